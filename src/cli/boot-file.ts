@@ -98,7 +98,8 @@ export function readBootFile(file: Uint8Array, { keepSystem = false } = {}): Rea
   return mistakes.length === 0 ? read : { kind: "mistaken", mistakes };
 }
 
-const removalNote = " The board has joined; its token and passwords were removed.";
+/** The comment that a board leaves in the file. */
+export const removalNote = " The board has joined; its token and passwords were removed.";
 
 /** Removes tokens and passwords, since any computer can read this partition. Keeps comments and order. */
 export function withoutSecrets(file: Uint8Array): string {

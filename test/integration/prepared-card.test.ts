@@ -1,5 +1,14 @@
 /** Cards from `bramble card prepare`, read by the first boot of boards, with a real API server on loopback. */
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -115,7 +124,9 @@ describe("a card that founds a fleet", () => {
     expect((await bramble(`card sign-in ${server}`)).out).toContain(kubeconfig);
     expect(readdirSync(join(scratch, ".kube"))).toEqual(["bramble-home.yaml"]);
     expect((await bramble(`card sign-in ${server}`)).err).toContain(`use ${kubeconfig}`);
-    expect((await bramble(`card prepare ${card} --found home`)).err).toContain("has a fleet home already");
+    expect((await bramble(`card prepare ${card} --found farm`)).err).toContain("has joined a fleet already");
+    const another = folderWith(ownImage);
+    expect((await bramble(`card prepare ${another} --found home`)).err).toContain("has a fleet home already");
 
     const second = folderWith(makersSystem);
     const line = `card prepare ${second} --release ${await releaseOf("1.0.0")} --data-dir ${scratch} --name shed`;
@@ -165,6 +176,28 @@ describe("preparing a maker's card", () => {
     expect(readdirSync(join(card, "bramble-install")).sort()).toEqual(files);
     expect(readFileSync(join(card, "user-data"), "utf8")).toBe(makersSystem["user-data"]);
     expect(existsSync(join(card, "bramble-error.txt"))).toBe(false);
+  });
+
+  it.each([
+    [{}, "is not a boot partition"],
+    [makersSystem, "has a bramble-install of its own"],
+  ])("does not empty the user's own folder bramble-install: %#", async (files, message) => {
+    const card = folderWith(files);
+    mkdirSync(join(card, "bramble-install"));
+    writeFileSync(join(card, "bramble-install/notes.txt"), "mine");
+    const { err } = await bramble(`card prepare ${card} --release ${await releaseOf("1.0.0")} --found home`);
+    expect(readdirSync(join(card, "bramble-install"))).toEqual(["notes.txt"]);
+    expect(err).toContain(message);
+  });
+
+  it("does not delete the release that it installs", async () => {
+    const card = folderWith(makersSystem);
+    const line = `card prepare ${card} --found home --release`;
+    await bramble(`${line} ${await releaseOf("1.0.0")}`);
+    const inner = join(card, "bramble-install/newer");
+    renameSync(await releaseOf("1.1.0"), inner);
+    expect((await bramble(`${line} ${inner}`)).err).toContain("keep it elsewhere");
+    expect(readdirSync(inner)).toContain("install.sh");
   });
 
   it("changes nothing if something is missing", async () => {

@@ -61,8 +61,6 @@ ${ownMark}
 set -uo pipefail
 error_file=${bootDir}/${errorFileName}
 output=/run/bramble-card.log
-# /tmp may be in memory, of which a small board has too little for the package.
-export TMPDIR=/var/tmp
 
 # Writes the end of the last command's output to the card. Unchanged text is not written again, to limit wear.
 report() {

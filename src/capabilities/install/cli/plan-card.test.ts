@@ -1,5 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
+import { hookScript } from "./card-scripts.ts";
 import { editBootFile } from "./edit-boot-file.ts";
 import { type Card, planCard } from "./plan-card.ts";
 
@@ -66,7 +67,8 @@ describe("a card with Imager's firstrun.sh", () => {
   });
 
   it("can be prepared again after a failed first start, when that script is gone", () => {
-    expect(planCard(cardWith({ "config.txt": "", "bramble-install": "" })).files).toEqual([]);
+    const card = cardWith({ "config.txt": "", "bramble-install": "", "bramble-install/hook.sh": hookScript });
+    expect(planCard(card).files).toEqual([]);
   });
 });
 

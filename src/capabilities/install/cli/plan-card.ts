@@ -3,7 +3,7 @@ import { parseDocument } from "yaml";
 import { withMemoryCgroup } from "../../../doctor/kernel-command-line.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { textOfBytes, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
-import { firstRunLine, installFolder, ownMark, vendorData } from "./card-scripts.ts";
+import { firstRunLine, hookName, installFolder, ownMark, vendorData } from "./card-scripts.ts";
 
 export interface Card {
   /** The folder at which the partition is mounted. */
@@ -29,7 +29,8 @@ export interface CardPlan {
 const cloudInitNames = ["user-data", "meta-data", "network-config"];
 /** Ubuntu 25.10 and later have the second one. */
 const commandLineNames = ["cmdline.txt", "current/cmdline.txt"];
-export const settingsNames = [...cloudInitNames, ...commandLineNames, "vendor-data", "firstrun.sh"];
+const hookPath = `${installFolder}/${hookName}`;
+export const settingsNames = [...cloudInitNames, ...commandLineNames, "vendor-data", "firstrun.sh", hookPath];
 
 /** Bramble's own images have the program already, and need only `bramble.yaml`. */
 export function hasOwnImage({ names }: Card): boolean {
@@ -41,8 +42,11 @@ export function planCard(card: Card): CardPlan {
   const hasCloudInit = card.files.has("user-data") && card.files.has("meta-data");
   const hasFirstRun = card.files.has("firstrun.sh") && commandLineNames.some((name) => startsFirstRun(card, name));
   // `firstrun.sh` deletes itself. After a failed first start, the board has the service already.
-  const wasPrepared = card.names.includes(installFolder);
+  const wasPrepared = textOnCard(card, hookPath).includes(ownMark);
   if (!hasCloudInit && !hasFirstRun && !wasPrepared) throw new UsageError(explainUnusable(card));
+  // FAT ignores the case of names.
+  if (!wasPrepared && card.names.some((name) => name.toLowerCase() === installFolder))
+    throw new UsageError(`${card.path} has a ${installFolder} of its own, and Bramble needs that name: move it away`);
   if (card.names.some((name) => /^kernel7l?\.img$/.test(name)))
     throw new UsageError(`${card.path} has a 32-bit system, on which Bramble does not run: write the 64-bit system`);
   const plans = [

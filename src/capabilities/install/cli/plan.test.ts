@@ -47,6 +47,7 @@ describe("chooseFleet", () => {
     ["founds one where there is none", [fresh], [], undefined, undefined],
     ["takes the first board's", [memberOf(home, "kitchen"), fresh], [], undefined, "home"],
     ["does not follow a later board into its fleet", [fresh, memberOf(farm, "barn")], [], undefined, undefined],
+    ["skips a board that cannot found one", [board("old", { bits: 32 }), memberOf(home, "b")], [], undefined, "home"],
     ["takes a later board's when it is named", [fresh, memberOf(farm, "barn")], [], "farm", "farm"],
     ["prefers the only kubeconfig to a board", [memberOf(farm, "barn")], [knownHome, knownHome], undefined, "home"],
     [

@@ -42,8 +42,8 @@ export interface KnownFleet extends FleetIdentity {
 }
 
 /**
- * The fleet that the boards join; undefined if they found a new one. Without a kubeconfig only the first board counts,
- * so that a board of another fleet never takes the others with it. Throws `UsageError` if the choice is ambiguous.
+ * The fleet that the boards join; undefined if they found a new one. Without a kubeconfig only the first usable board
+ * counts, so that a board of another fleet never takes the others with it. Throws `UsageError` if the choice is ambiguous.
  */
 export function chooseFleet(
   boards: readonly FoundBoard[],
@@ -54,7 +54,7 @@ export function chooseFleet(
   const memberships = boards.flatMap(({ facts }) => facts.membership ?? []).filter(isWanted);
   const candidates = known.filter(isWanted);
   const [first] = candidates;
-  if (first === undefined) return wantedName === undefined ? boards[0]?.facts.membership : memberships[0];
+  if (first === undefined) return wantedName === undefined ? boards.find(isUsable)?.facts.membership : memberships[0];
   const chosen = candidates.find(({ isChosen }) => isChosen);
   if (chosen !== undefined) return chosen;
   if (candidates.every(({ caSha256 }) => caSha256 === first.caSha256)) return first;
@@ -64,6 +64,12 @@ export function chooseFleet(
   throw new UsageError(
     `this machine has kubeconfigs of several fleets (${fleets}): choose one with --fleet or --kubeconfig`,
   );
+}
+
+/** Whether the board has a fleet, or could found one. */
+function isUsable(board: FoundBoard): boolean {
+  const newFleet = { fleet: undefined, takenNames: [], engine: undefined };
+  return board.facts.membership !== undefined || planBoard(board, newFleet, new Map()).kind === "install";
 }
 
 export interface InstallPlan {

@@ -1,5 +1,5 @@
 /** `bramble card prepare`: checks the card and the release, gets the board's admission to a fleet, and writes the card. */
-import { bootFileName, errorFileName } from "../../../cli/boot-file.ts";
+import { bootFileName, errorFileName, removalNote } from "../../../cli/boot-file.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import { formatUtcTime, issueToken } from "../../../cli/token-commands.ts";
@@ -10,7 +10,7 @@ import type { CardActions } from "./card-actions.ts";
 import { firstBootScript } from "./card-scripts.ts";
 import { type BoardSettings, editBootFile, type Membership } from "./edit-boot-file.ts";
 import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } from "./install-release.ts";
-import { type Card, hasOwnImage, planCard } from "./plan-card.ts";
+import { type Card, hasOwnImage, planCard, textOnCard } from "./plan-card.ts";
 
 export interface PrepareFlags extends AdministratorFiles, BoardSettings, Partial<ReleaseFlags> {
   readonly found?: string;
@@ -34,6 +34,10 @@ interface Admission {
 /** Changes neither the card nor the fleet until all checks have passed. Throws `UsageError`. */
 export async function prepareCard(path: string, flags: PrepareFlags, actions: Actions, io: CliContext): Promise<void> {
   const card = await actions.readCard(path);
+  if (textOnCard(card, bootFileName).includes(removalNote))
+    throw new UsageError(
+      `the board of ${path} has joined a fleet already, and would stay in it: write the card again, which deletes its pods and data; if you copied ${bootFileName} from another card, delete it`,
+    );
   const plan = hasOwnImage(card) ? { files: [], notes: [] } : planCard(card);
   // Finds the mistakes in the user's part of the file.
   editBootFile(card, { newFleet: { name: "bramble" } }, flags);
@@ -86,7 +90,7 @@ async function admit(flags: PrepareFlags, actions: Actions, io: CliContext): Pro
   if (found !== undefined)
     return {
       membership: { newFleet: { name: found, laptop: await actions.requestSignIn(found) } },
-      advice: `Eject the card and start the board: it founds the fleet ${found}. Then, on this laptop:\n\n    bramble card sign-in BOARD-NAME-OR-ADDRESS\n`,
+      advice: `Eject the card and start the board: it founds the fleet ${found}. Then, on this laptop:\n\n    bramble card sign-in BOARD-NAME-OR-ADDRESS\n\nPrepare the other cards after that, without --found.`,
     };
   if (token === undefined) return admitWithNewToken(flags, actions, io);
   if (join === undefined) throw new UsageError("a token needs the address of a voter: give it with --join");
@@ -117,7 +121,7 @@ async function chooseKubeconfig(files: AdministratorFiles, actions: Actions): Pr
   const [first] = known;
   if (first === undefined)
     throw new UsageError(
-      "this laptop has no kubeconfig of a fleet: give --kubeconfig, or --found NAME for a new fleet",
+      "this laptop has no kubeconfig of a fleet: give --kubeconfig, or --found NAME for a new fleet; if another card founds the fleet, start its board and run `bramble card sign-in` first",
     );
   if (first.isChosen) return files;
   if (known.every(({ caSha256 }) => caSha256 === first.caSha256))

@@ -51,7 +51,7 @@ export async function reachFleet(
     return { name, control, takenNames: await readNames(control), keepKubeconfig: async () => known.path };
   } catch (cause) {
     throw new UsageError(
-      `the fleet ${name} of ${known.path} does not answer (${messageOf(cause)}): name one of its voters too; or, if it no longer exists, found another with --fleet NAME`,
+      `the fleet ${name} of ${known.path} does not answer (${messageOf(cause)}): name one of its voters too; after a rekey, or if the fleet no longer exists, move that file away`,
       { cause },
     );
   }

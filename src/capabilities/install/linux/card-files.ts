@@ -1,7 +1,7 @@
 /** Reads and writes a card's boot partition, as any laptop mounts it. */
 import { createReadStream, createWriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rm, stat, statfs } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve, sep } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { bootFileName, errorFileName } from "../../../cli/boot-file.ts";
 import { byteText } from "../../../lib/byte-text.ts";
@@ -35,7 +35,7 @@ export async function readCard(path: string): Promise<Card> {
 /** The install folder of an earlier run counts as free, because it is replaced. */
 export async function requireCardSpace(path: string, release: readonly CheckedFile[]): Promise<void> {
   const folder = resolve(path, installFolder);
-  if (release.some((file) => resolve(dirname(file.path)) === folder))
+  if (release.some((file) => resolve(file.path).startsWith(folder + sep)))
     throw new UsageError(`the release is in ${folder}, which is emptied first: keep it elsewhere`);
   const { bavail, bsize } = await statfs(path);
   let freeBytes = bavail * bsize;
@@ -68,8 +68,9 @@ async function copyRelease(release: readonly CheckedFile[], folder: string): Pro
   await rm(join(folder, firstBootName), { force: true });
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder);
+  // The hook comes first, because the next run recognizes the folder by it.
+  await writeDurably(join(folder, hookName), hookScript);
   // `copyFile` would also copy the mode, which FAT refuses.
   for (const { name, path } of release)
     await pipeline(createReadStream(path), createWriteStream(join(folder, name), { flush: true }));
-  await writeDurably(join(folder, hookName), hookScript);
 }
