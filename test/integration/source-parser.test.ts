@@ -55,6 +55,8 @@ it("a process that fails is named, and started again in the next round", async (
   let command: Parameters<typeof parserProcess>[0] = ["false"];
   using fleet = await openWithFiles((...args) => parserProcess(command)(...args), { "map.yaml": configMap("a") });
   expect(await fleet.round()).toContain("Unreachable: the process that reads the files has failed (exit status 1)");
+  command = ["sh", "-c", "kill -KILL $$"];
+  expect(await fleet.round()).toMatch(/^Unreachable: .* the leader has too little memory/);
   command = program;
   expect(await fleet.round()).toMatch(/^Synced/);
 }, 120_000);

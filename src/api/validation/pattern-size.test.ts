@@ -6,6 +6,7 @@ import { patternSize } from "./pattern-size.ts";
 it.each([
   ["[a-z]{3}x", 4],
   [String.raw`\{3}`, 3],
+  [String.raw`\x{10000}\x{20000}{2}`, 3],
   ["[{9}(]{2,5}", 5],
   ["(a{10}b){10,}", 130],
   ["((a{999}){999}){999}", Number.POSITIVE_INFINITY],

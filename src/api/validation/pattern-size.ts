@@ -4,7 +4,7 @@
 export const patternSizeMax = 20_000;
 
 /** Matches a counted repetition, a quoted text, an escape, a class, or any other character. */
-const token = /\{(\d+)(?:,(\d*))?\}|\\Q.*?(?:\\E|$)|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]?|./gs;
+const token = /\{(\d+)(?:,(\d*))?\}|\\Q.*?(?:\\E|$)|\\x\{\w{1,8}\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]?|./gs;
 
 /**
  * The number of characters and classes in a pattern once its repetitions are written out: `[a-z]{3}x` has 4. Compiling

@@ -79,6 +79,13 @@ function explainEnd({ killedBy, status, error, stderr }: ProcessEnd, limits: Par
     return tooLargeError(`reading the files takes more than ${limits.processorSeconds} s of processor time`);
   if (stderr.includes("heap out of memory"))
     return tooLargeError(`reading the files takes more than ${limits.heapMb} MB of memory`);
+  // The kernel sends this signal when the board runs out of memory. A later try may succeed.
+  if (killedBy === "SIGKILL") {
+    return new SourceError(
+      "Unreachable",
+      "the process that reads the files was killed, probably because the leader has too little memory: free some there, or divide the files among several sources",
+    );
+  }
   const why = error?.message ?? /^\w*Error\b.*/m.exec(stderr)?.[0] ?? killedBy ?? (stderr || `exit status ${status}`);
   return new SourceError(
     "Unreachable",
