@@ -158,7 +158,7 @@ async function fetchVotersFromLeader(fleet: FleetConnection): Promise<FleetVoter
   }
 }
 
-async function fetchVoters(api: ApiTransport): Promise<FleetVoters> {
+export async function fetchVoters(api: ApiTransport): Promise<FleetVoters> {
   return fleetVotersSchema.parse(successBody(await api.request({ method: "GET", path: votersPath })));
 }
 

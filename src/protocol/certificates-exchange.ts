@@ -21,7 +21,11 @@ const clientCertificateSchema = z.object({
 });
 export type ClientCertificate = z.infer<typeof clientCertificateSchema>;
 
-export const certificateListSchema = z.object({ certificates: z.array(clientCertificateSchema) });
+export const certificateListSchema = z.object({
+  certificates: z.array(clientCertificateSchema),
+  /** The boards that have recorded an `admin.kubeconfig` of the present CA, even a revoked one. They had the CA's key. */
+  voters: z.array(z.string()),
+});
 export type CertificateList = z.infer<typeof certificateListSchema>;
 
 export const revocationSchema = z.union([

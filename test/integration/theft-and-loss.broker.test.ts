@@ -1,6 +1,8 @@
 /** `bramble access` and `bramble boards remove --stolen`, over HTTPS against a real voter. */
+import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { recordCertificate } from "../../src/apiserver/authentication/certificate-records.ts";
 import { boardRecordKey } from "../../src/apiserver/joining/board-record.ts";
 import { successBody } from "../../src/client/reply.ts";
 import { clientSigner } from "../../src/daemon/voter/fleet-key.ts";
@@ -96,7 +98,7 @@ describe("bramble access", { timeout: 90_000 }, () => {
     expect(await credentials()).toContainEqual(expect.objectContaining({ id: "grant/lost", rights: "view in shop" }));
     const watches = [await openWatch(lost), await openWatch(kept)];
 
-    expect(await succeed("access revoke lost")).toBe("grant/lost is revoked\n");
+    expect(await voter.bramble("access revoke lost")).toEqual({ code: 0, out: "grant/lost is revoked\n", err: "" });
     expect(await statusWith(lost)).toBe(401);
     await expect.poll(() => watches.map(({ isOpen }) => isOpen), patiently).toEqual([false, true]);
     await succeed("access grant lost --role edit");
@@ -134,6 +136,19 @@ describe("bramble access", { timeout: 90_000 }, () => {
     expect((await voter.bramble("access revoke kept")).err).toContain("give one of grant/kept, telemetry/kept");
     for (const id of added) await succeed(`access revoke ${id}`);
     expect((await credentials()).map(({ id }) => id)).toEqual(before);
+  });
+
+  it("lists and revokes a role that was given to everybody, and keeps the default bindings", async () => {
+    expect((await credentials()).filter(({ id }) => id.includes("system:"))).toEqual([]);
+    const defaults = await send("GET", `${rbac}/clusterrolebindings/system:basic-user`);
+    const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
+    const subjects = [{ kind: "Group", name: "system:authenticated" }];
+    await create(`${rbac}/clusterrolebindings`, "everybody", { roleRef, subjects });
+    const id = "group/system:authenticated";
+    expect(await credentials()).toContainEqual(expect.objectContaining({ id, rights: "view" }));
+    await succeed(`access revoke ${id} --yes`);
+    expect((await credentials()).map((each) => each.id)).not.toContain(id);
+    expect(await send("GET", `${rbac}/clusterrolebindings/system:basic-user`)).toEqual(defaults);
   });
 
   it("lists a certificate of an earlier release once it is used, and revokes it alone", async () => {
@@ -258,5 +273,21 @@ describe("bramble boards remove --stolen", { timeout: 90_000 }, () => {
   it("keeps no list for a mistyped name", async () => {
     expect((await voter.bramble("boards remove vna --stolen")).err).toContain('"vna" not found');
     expect(theftsSchema.parse(JSON.parse(await succeed("boards stolen -o json"))).thefts).toEqual([]);
+  });
+
+  it("asks for new keys for a former voter whose kubeconfig was revoked first, and lists its backups", async () => {
+    const value = JSON.stringify({ publicKeySha256: "1".repeat(64) });
+    await voter.store.transact({ compares: [], mutations: [{ type: "put", key: boardRecordKey("shed"), value }] });
+    const { certificatePem } = await (await voter.authority()).signAdmin();
+    const options = { store: voter.store, clock: systemClock };
+    await recordCertificate(options, new X509Certificate(certificatePem), { isNew: true, voter: "shed" });
+    await succeed("access revoke user/admin --yes");
+    await expect
+      .poll(() => voter.keepAdministrator().then(() => voter.bramble("access list")), patiently)
+      .toMatchObject({ code: 0 });
+    const out = await succeed("boards remove shed --stolen");
+    expect(out).toMatch(/keys\/fleet .*bramble rekey/);
+    expect(out).toMatch(/backups\/nightly .*bramble rekey/);
+    expect(out).toMatch(/secret\/shop\/db .*Unchanged: password/);
   });
 });

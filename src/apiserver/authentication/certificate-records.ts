@@ -82,11 +82,14 @@ export async function listCertificates(
   await store.readBarrier();
   const callerKey = caller && publicKeySha256(new X509Certificate(caller));
   const authorities = caPem.split(/(?=-----BEGIN )/).map((pem) => new X509Certificate(pem).publicKey);
-  const certificates = (await readRecords(store.reader))
-    .filter(({ expires }) => Date.parse(expires) >= clock.nowMs())
-    .filter(({ certificatePem }) => authorities.some((key) => new X509Certificate(certificatePem).verify(key)))
+  const records = (await readRecords(store.reader)).filter(({ certificatePem }) =>
+    authorities.some((key) => new X509Certificate(certificatePem).verify(key)),
+  );
+  const removals = await Promise.all(records.map(({ key }) => store.reader.get(removedBoardKey(key))));
+  const certificates = records
+    .filter(({ expires }, index) => removals[index] === undefined && Date.parse(expires) >= clock.nowMs())
     .map(({ certificatePem: _, ...record }) => ({ ...record, isCaller: record.key === callerKey }));
-  return { certificates };
+  return { certificates, voters: Array.from(new Set(records.flatMap(({ voter }) => voter ?? []))) };
 }
 
 /** Revokes a recorded certificate, or all certificates that a user has now. Throws `ApiError`. */
@@ -101,7 +104,8 @@ export async function revokeCertificates({ store, clock }: RecordOptions, body: 
   await store.readBarrier();
   const records = (await readRecords(store.reader)).filter(isAsked);
   if (records.length === 0 && "key" in asked) throw ApiError.notFound({ group: "", plural: "certificates" }, asked.key);
-  const mutations = records.flatMap((record) => [put(removedBoardKey(record.key)), forget(record)]);
+  // The records stay until they expire, because they show which boards have been voters.
+  const mutations = records.map(({ key }) => put(removedBoardKey(key)));
   if (mutations.length > 0) await store.transact({ compares: [], mutations });
   return { keys: records.map(({ key }) => key) };
 }

@@ -6,6 +6,7 @@ import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from
 import { nameValue } from "../option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../output.ts";
 import { administratorOptions } from "../shared-options.ts";
+import { findVoterWarnings } from "./check-voters.ts";
 import type { Credential } from "./credential.ts";
 import { type GrantFlags, grantAccess } from "./grant-access.ts";
 import { listCredentials, type Survey, surveyFleet, userCredential } from "./list-credentials.ts";
@@ -50,17 +51,20 @@ async function showAccess({ api }: FleetConnection, output: OutputFormat, io: Cl
   io.out(textTable([["ID", "HOLDER", "RIGHTS", "SINCE", "EXPIRES"], ...rows]));
 }
 
-async function revokeAccess({ api }: FleetConnection, id: string, isConfirmed: boolean, io: CliContext): Promise<void> {
-  const survey = await surveyFleet(api, io);
+async function revokeAccess(fleet: FleetConnection, id: string, isConfirmed: boolean, io: CliContext): Promise<void> {
+  const survey = await surveyFleet(fleet.api, io);
   const credential = await findCredential(survey, id, io);
   if (credential.isCaller && !isConfirmed) {
     throw new UsageError(
       `this command runs with ${credential.id}, and its kubeconfig would stop working. Root on a voter keeps access; elsewhere, first make another kubeconfig with \`bramble access grant\`. To go on, add --yes`,
     );
   }
+  // Check first, because the revocation may end the access of this command.
+  const warnings = await findVoterWarnings(fleet);
   const advice = await credential.revoke();
   io.out(`${credential.id} is revoked\n`);
   if (advice !== undefined) io.err(`${advice}\n`);
+  for (const warning of warnings) io.err(`warning: ${warning}\n`);
 }
 
 /** `reference` is an id, or its name alone if that is unique. Throws `UsageError`. */

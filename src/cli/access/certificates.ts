@@ -3,7 +3,7 @@ import type { ApiTransport } from "../../api/exchange.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import {
-  type ClientCertificate,
+  type CertificateList,
   certificateListSchema,
   certificatesPath,
   type Revocation,
@@ -11,9 +11,9 @@ import {
 } from "../../protocol/certificates-exchange.ts";
 
 /** Undefined if the voter runs a release that records no certificates. */
-export async function fetchCertificates(api: ApiTransport): Promise<readonly ClientCertificate[] | undefined> {
+export async function fetchCertificates(api: ApiTransport): Promise<CertificateList | undefined> {
   const reply = await api.request({ method: "GET", path: certificatesPath });
-  return reply.status === 404 ? undefined : certificateListSchema.parse(successBody(reply)).certificates;
+  return reply.status === 404 ? undefined : certificateListSchema.parse(successBody(reply));
 }
 
 export async function revokeCertificates(api: ApiTransport, body: Revocation): Promise<void> {

@@ -4,11 +4,10 @@ import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { clusterRoleResource } from "../../api/kinds/rbac/cluster-role.ts";
 import { roleResource } from "../../api/kinds/rbac/role.ts";
 import { ApiClient } from "../../client/api-client.ts";
-import { successBody } from "../../client/reply.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { fleetVotersSchema, votersPath } from "../../protocol/operations-exchange.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
+import { fetchVoters } from "../voter-commands.ts";
 import { accessGrants, createGrant, type GrantedRole } from "./account-grants.ts";
 
 export interface GrantFlags {
@@ -30,7 +29,7 @@ export async function grantAccess(
   const trustedByPods = (await client.get(configMapResource, rootCa)).data?.["ca.crt"] ?? "";
   // The current CA comes first. A former one may follow, whose key a thief may have.
   const [caPem = ""] = trustedByPods.split(/(?=-----BEGIN )/);
-  const { voters } = fleetVotersSchema.parse(successBody(await fleet.api.request({ method: "GET", path: votersPath })));
+  const { voters } = await fetchVoters(fleet.api);
   const token = await createGrant(fleet.api, accessGrants, { name, role }, io);
 
   const user = `${name}@${fleet.fleet}`;

@@ -36,6 +36,9 @@ export interface Survey {
 
 const administrator = "admin";
 const administrators = "system:masters";
+const defaultsLabel = "kubernetes.io/bootstrapping";
+/** Matches the users and groups of Kubernetes and Bramble, apart from those that let in strangers or every account. */
+const builtInName = /^(system|bramble):(?!(anonymous|unauthenticated|authenticated|serviceaccounts(:.*)?)$)/;
 const keyDigits = 12;
 const reviewPath = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
 const reviewSchema = z.object({
@@ -44,7 +47,7 @@ const reviewSchema = z.object({
 
 export async function surveyFleet(api: ApiTransport, io: CliContext): Promise<Survey> {
   const client = new ApiClient(api);
-  const certificates = await fetchCertificates(api);
+  const certificates = (await fetchCertificates(api))?.certificates;
   if (certificates === undefined) io.err("warning: this voter's release lists no certificates: upgrade all voters\n");
   const review = successBody(await api.request({ method: "POST", path: reviewPath, body: {} }));
   return {
@@ -107,7 +110,8 @@ export function userCredential({ api, client, bindings, caller }: Survey, name: 
   };
 }
 
-function groupCredential({ client, bindings, caller }: Survey, name: string): Credential {
+function groupCredential({ client, bindings: all, caller }: Survey, name: string): Credential {
+  const bindings = all.filter((binding) => !isDefaultRole(binding, name));
   const subject = { kind: "Group", name };
   return {
     id: `group/${name}`,
@@ -118,10 +122,18 @@ function groupCredential({ client, bindings, caller }: Survey, name: string): Cr
   };
 }
 
-/** The users or groups that bindings name, without Kubernetes' and Bramble's own. */
+/** The users or groups that bindings name, without the built-in ones. */
 function boundNames({ bindings }: Survey, kind: string): readonly string[] {
-  const names = bindings.flatMap(({ subjects = [] }) => subjects.filter((each) => each.kind === kind));
-  return Array.from(new Set(names.map(({ name }) => name))).filter((name) => !/^(system|bramble):/.test(name));
+  const names = bindings.flatMap((binding) =>
+    (binding.subjects ?? []).filter((each) => each.kind === kind && !isDefaultRole(binding, each.name)),
+  );
+  return Array.from(new Set(names.map(({ name }) => name))).filter((name) => !builtInName.test(name));
+}
+
+/** Whether this is one of the roles that every fleet gives to a built-in group, such as the right to discover the API. */
+function isDefaultRole({ metadata, roleRef }: Binding, subjectName: string): boolean {
+  const isDefaultBinding = metadata.labels?.[defaultsLabel] !== undefined && roleRef.name !== "cluster-admin";
+  return isDefaultBinding && subjectName.startsWith("system:");
 }
 
 async function grants(survey: Survey, kind: GrantKind, prefix: string): Promise<Credential[]> {

@@ -49,11 +49,7 @@ function startParts(board: Board, membership: VoterMembership): RunningPart {
   const voters = () => membership.members.map(({ address }) => address);
   const record = startLoop(recordPart(membership, health), context);
   health.onChange(() => record.wake());
-  return combineParts(
-    health,
-    record,
-    startLoop(certificatesPart({ board, membership, voters }), context),
-    startClock(context, membership),
-    startHardware(context),
-  );
+  const certificates = startLoop(certificatesPart({ board, membership, voters }), context);
+  membership.onRevocation = () => certificates.wake();
+  return combineParts(health, record, certificates, startClock(context, membership), startHardware(context));
 }

@@ -7,7 +7,7 @@ export const backupHoldings: HoldingFinder = {
   subject: "backup passwords",
   async find(board) {
     const schedules = await board.list(backupScheduleResource);
-    return schedules.filter((schedule) => mayHaveRun(schedule, board)).flatMap(credentialsOf);
+    return schedules.filter((each) => mayHaveRun(each, board)).flatMap((each) => holdingsOfSchedule(each, board.name));
   },
 };
 
@@ -19,7 +19,7 @@ function mayHaveRun({ spec, status }: BackupSchedule, { name, node, holdings }: 
   return holdings.some(({ id }) => id === ownSecret || /^(claim|copy)\//.test(id));
 }
 
-function credentialsOf({ metadata: { name }, spec }: BackupSchedule): readonly Holding[] {
+function holdingsOfSchedule({ metadata: { name }, spec }: BackupSchedule, board: string): readonly Holding[] {
   const secret = { namespace: destinationNamespace, name: spec.secretName };
   const password: Holding = {
     id: `backup-password/${name}`,
@@ -33,5 +33,11 @@ function credentialsOf({ metadata: { name }, spec }: BackupSchedule): readonly H
     advice: `Replace it at the server, then in the Secret ${spec.secretName}.`,
     secret: { ...secret, keys: ["ssh-privatekey", "secret-access-key"] },
   };
-  return spec.repository.startsWith("/") ? [password] : [password, login];
+  const contents: Holding = {
+    id: `backups/${name}`,
+    what: "access to backups, which have all Secrets and the CA's key",
+    advice: "If the thief can have read the repository, run `bramble rekey`, then replace all Secrets.",
+  };
+  if (!spec.repository.startsWith("/")) return [password, login, contents];
+  return spec.board === board ? [password, contents] : [password];
 }

@@ -4,11 +4,10 @@ import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
 import { fetchCertificates } from "../../../cli/access/certificates.ts";
+import { fetchVoters } from "../../../cli/voter-commands.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { objectKey } from "../../../client/object-cache.ts";
-import { successBody } from "../../../client/reply.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { fleetVotersSchema, votersPath } from "../../../protocol/operations-exchange.ts";
 import {
   type Holding,
   type HoldingFinder,
@@ -31,13 +30,13 @@ export interface BoardFacts {
 
 export async function readBoardFacts(client: ApiClient, name: string): Promise<BoardFacts> {
   const api = client.transport;
-  const { voters } = fleetVotersSchema.parse(successBody(await api.request({ method: "GET", path: votersPath })));
-  const certificates = (await fetchCertificates(api)) ?? [];
+  const { voters } = await fetchVoters(api);
+  const recordedVoters = (await fetchCertificates(api))?.voters ?? [];
   const note = await client.find(configMapResource, lostBoardNoteName(name));
   return {
     name,
     node: await client.find(nodeResource, { name }),
-    wasVoter: voters.some(({ node }) => node === name) || certificates.some(({ voter }) => voter === name),
+    wasVoter: voters.some(({ node }) => node === name) || recordedVoters.includes(name),
     noted: note && (readLostBoardNote(note) ?? [unknownHolding("pods", "the Secrets of pods that were evicted")]),
   };
 }

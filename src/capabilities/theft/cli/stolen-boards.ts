@@ -10,6 +10,7 @@ import { lostBoardNoteName } from "../contract/lost-board-note.ts";
 import {
   boardOfRecord,
   type Exposure,
+  findUnchangedKeys,
   isOpen,
   readTheftRecord,
   theftRecord,
@@ -30,7 +31,7 @@ export async function finishTheft(client: ApiClient, board: string, finders: rea
     await writeRecord(client, await readBoardFacts(client, board), finders);
   const note = await client.find(configMapResource, lostBoardNoteName(board));
   if (note !== undefined) await client.remove(configMapResource, note);
-  for (const { key, voter, isCaller } of (await fetchCertificates(client.transport)) ?? [])
+  for (const { key, voter, isCaller } of (await fetchCertificates(client.transport))?.certificates ?? [])
     if (voter === board && !isCaller) await revokeCertificates(client.transport, { key });
 }
 
@@ -46,7 +47,7 @@ export async function describeThefts(
     if (board === undefined || (only !== undefined && board !== only)) return [];
     const items = readTheftRecord(record).map((exposure) => {
       const { id, what, advice } = exposure;
-      return { id, what, advice, isOpen: isOpen(exposure, fleet) };
+      return { id, what, advice, isOpen: isOpen(exposure, fleet), unchangedKeys: findUnchangedKeys(exposure, fleet) };
     });
     return { board, items };
   });
@@ -54,7 +55,10 @@ export async function describeThefts(
   if (output === "json") return `${JSON.stringify({ thefts }, undefined, 2)}\n`;
   const texts = thefts.map(({ board, items }) => {
     if (items.length === 0) return `${board} had no Secrets or claims that the fleet knows of.\n`;
-    const rows = items.map(({ id, what, advice = "", isOpen }) => [id, what, isOpen ? advice : "Nothing more."]);
+    const rows = items.map(({ id, what, advice = "", isOpen, unchangedKeys }) => {
+      const unchanged = unchangedKeys.length > 0 ? ` Unchanged: ${unchangedKeys.join(", ")}` : "";
+      return [id, what, isOpen ? advice + unchanged : "Nothing more."];
+    });
     return `${board} had:\n\n${textTable([["ITEM", "WHAT", "TO DO"], ...rows])}`;
   });
   return texts.join("\n") || "No stolen board is on the list.\n";

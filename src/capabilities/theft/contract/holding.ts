@@ -13,7 +13,7 @@ export const holdingSchema = z.object({
   what: z.string(),
   /** What to do about it; absent if the removal of the board settles it. */
   advice: z.string().optional(),
-  /** The holding is settled when a value of this Secret changes; with `keys`, one of these. */
+  /** The holding is settled when all secret values of this Secret have changed; with `keys`, only these count. */
   secret: z.object({ namespace: z.string(), name: z.string(), keys: z.array(z.string()).optional() }).optional(),
 });
 export type Holding = z.infer<typeof holdingSchema>;

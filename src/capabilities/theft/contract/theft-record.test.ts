@@ -18,6 +18,10 @@ it.each([
   ["kubernetes.io/service-account-token", { token: "old" }, undefined, false],
   ["kubernetes.io/service-account-token", { token: "old", "ca.crt": "old" }, { token: "old", "ca.crt": "new" }, true],
   ["Opaque", { password: "old" }, { renamed: "old" }, true],
+  ["Opaque", { password: "old", token: "old" }, { password: "new", token: "old" }, true],
+  ["Opaque", { password: "old", DB_HOST: "old" }, { password: "old", DB_HOST: "new" }, true],
+  ["Opaque", { password: "old", username: "old", unset: "" }, { password: "new", username: "old", unset: "" }, false],
+  ["Opaque", { username: "old" }, { username: "new" }, false],
 ])("judges a Secret of type %s that goes from %j to %j", (type, before, after, isStillOpen) => {
   const exposure = toExposure(holding, withSecret(type, before));
   expect(isOpen(exposure, withSecret(type, before))).toBe(true);

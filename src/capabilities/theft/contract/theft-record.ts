@@ -14,6 +14,8 @@ const theftRecordType = "bramble.io/stolen-board";
 export const rootCaMap = { namespace: "kube-system", name: "kube-root-ca.crt" };
 const theftRecordNamespace = "kube-system";
 const namePrefix = "bramble-stolen-board-";
+/** Keys whose values are not secret, and usually stay when a password is replaced. */
+const publicKeyName = /(^|[-_.])(user|username|host|hostname|port|database|known_hosts|crt|pub)$/i;
 
 const exposureSchema = holdingSchema.extend({
   /** Digests of the Secret's values at the time of the removal, by key. */
@@ -67,24 +69,32 @@ export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
   // A certificate that is renewed for the same key protects nothing.
   const usual = secret.type === "kubernetes.io/tls" ? ["tls.key"] : isToken ? ["token"] : undefined;
   const keys = holding.secret?.keys ?? usual;
-  const values = Object.entries(secret.data ?? {}).filter(([key]) => keys?.includes(key) ?? true);
+  const held = Object.entries(secret.data ?? {}).filter(
+    ([key, value]) => value !== "" && (keys?.includes(key) ?? true),
+  );
+  const confidential = held.filter(([key]) => !publicKeyName.test(key));
+  const values = confidential.length > 0 ? confidential : held;
   const digests = Object.fromEntries(values.map(([key, value]) => [key, contentVersion(value)]));
   return { ...holding, digests, ...(isToken && { endsWithSecret: true }) };
 }
 
 /** Whether a person must still act. Deleting a Secret settles nothing, because its values stay valid elsewhere. */
-export function isOpen(
-  { advice, secret: place, digests = {}, endsWithSecret, caPem }: Exposure,
-  fleet: FleetSecrets,
-): boolean {
+export function isOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
+  const { advice, secret: place, digests = {}, endsWithSecret, caPem } = exposure;
   if (advice === undefined) return false;
   // After a rekey the founding CA stays in the file, behind the new one.
   if (caPem !== undefined) return fleet.rootCa?.data?.["ca.crt"]?.startsWith(caPem.trim()) ?? true;
   if (place === undefined) return true;
   const secret = fleet.secret(place.namespace, place.name);
   if (secret === undefined) return endsWithSecret !== true;
-  return !Object.entries(digests).some(([key, digest]) => {
-    const value = ownValue(secret.data, key);
-    return value !== undefined && contentVersion(value) !== digest;
+  return Object.keys(digests).length === 0 || findUnchangedKeys(exposure, fleet).length > 0;
+}
+
+/** The exposed keys of the Secret that have no new value yet. */
+export function findUnchangedKeys({ secret: place, digests = {} }: Exposure, fleet: FleetSecrets): readonly string[] {
+  const data = place && fleet.secret(place.namespace, place.name)?.data;
+  return Object.keys(digests).filter((key) => {
+    const value = ownValue(data, key);
+    return value === undefined || contentVersion(value) === digests[key];
   });
 }
