@@ -18,6 +18,7 @@ import { createJoinService } from "../../src/apiserver/joining/join-service.ts";
 import { TestApi } from "../../src/apiserver/testing/test-api.ts";
 import { unusedServices } from "../../src/apiserver/testing/unused-services.ts";
 import { cardCommands } from "../../src/capabilities/install/linux/card-commands.ts";
+import { findKnownFleets } from "../../src/capabilities/install/linux/laptop-kubeconfigs.ts";
 import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
 import { brambleCommand } from "../../src/cli/testing/bramble-command.ts";
 import { initFleet } from "../../src/daemon/commands/init.ts";
@@ -156,6 +157,15 @@ describe("a card that founds a fleet", () => {
     writeFileSync(path, readFileSync(path, "utf8").replace(/MI[GH]\w+/, "AAAA"));
     await expect(start(card)).rejects.toThrow("bramble-error.txt");
     expect(readFileSync(join(card, "bramble-error.txt"), "utf8")).toContain("prepare the card again");
+  });
+
+  it("makes its own board's kubeconfig count only on Linux", async () => {
+    const { path: dataDir } = await start(await foundingCard());
+    expect(await findKnownFleets({ dataDir })).toMatchObject([{ fleet: "home" }]);
+    const { platform } = process;
+    opened.defer(() => void Object.defineProperty(process, "platform", { value: platform }));
+    Object.defineProperty(process, "platform", { value: "darwin" });
+    expect(await findKnownFleets({ dataDir })).toEqual([]);
   });
 
   it("is waited for", async () => {

@@ -38,7 +38,9 @@ export async function findKnownFleets(files: AdministratorFiles): Promise<readon
   }
   const names = (await readdir(kubeDirectory()).catch(ignoreMissingPath)) ?? [];
   const saved = names.filter((name) => /^bramble-.+\.yaml$/.test(name)).map((name) => join(kubeDirectory(), name));
-  const usual = [join(kubeDirectory(), "config"), new FleetDirectory(dataDir).adminKubeconfigPath];
+  // Only Linux can be a voter. On Windows, any user could create that path.
+  const ofVoter = process.platform === "linux" ? [new FleetDirectory(dataDir).adminKubeconfigPath] : [];
+  const usual = [join(kubeDirectory(), "config"), ...ofVoter];
   // The usual files may be missing, or belong to other clusters, whose kubeconfigs bramble cannot read.
   const found = await Promise.all([
     kubeconfigList === undefined ? undefined : readFleet(files, kubeconfigList, true).catch(() => undefined),
