@@ -1,8 +1,8 @@
 /**
  * The logs of removed containers: hard links to the engine's files, so that no line is written twice. The path holds
- * all metadata:
- * `<namespace>/<resource>_<pod's creation>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
- * Files of earlier releases lack the pod's creation.
+ * all metadata: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
+ * If the pod's creation is known, that path is a directory with the file `<pod's creation>.log`. Release 0.6.0 reads only
+ * the first five elements of a path, so it finds such logs, too.
  */
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
@@ -24,15 +24,15 @@ export interface SizedFile extends KeptFile {
   readonly keptMs: number;
 }
 
-/** Even a short log occupies one disk block, and its pod's directory another. */
-const overheadBytes = 8 * 1024;
+/** Even a short log occupies one disk block, and so do its own directory and its pod's. */
+const overheadBytes = 12 * 1024;
 
 /** Returns the path of a kept log file. Part 0 holds the older lines, part 1 the newer ones. */
 export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, nowMs: number): string {
   const { namespace, owner, pod, container, run, startMs, endMs = nowMs, exitCode = "" } = logged;
   const name = [container, run, Math.round(startMs), Math.round(endMs), exitCode, part].join("_");
-  const folder = logged.podCreatedMs === undefined ? owner.resource : `${owner.resource}_${logged.podCreatedMs}`;
-  return join(root, namespace, folder, owner.name, pod, `${name}.log`);
+  const path = join(root, namespace, owner.resource, owner.name, pod, `${name}.log`);
+  return logged.podCreatedMs === undefined ? path : join(path, `${logged.podCreatedMs}.log`);
 }
 
 /** Hard-links a log file, and returns the disk space that it uses. Skips an empty or missing file. */
@@ -63,10 +63,10 @@ export async function withSizes(files: readonly KeptFile[]): Promise<SizedFile[]
 }
 
 function parsePath(root: string, path: string): KeptFile | undefined {
-  const [namespace = "", folder = "", name = "", pod = "", file = ""] = relative(root, path).split("/");
+  const [namespace = "", resource = "", name = "", pod = "", file = "", inner = ""] = relative(root, path).split("/");
   const [, container, run = "", start, end, code] = /^([^_]+)_(\w{12})_(\d+)_(\d+)_(-?\d*)_[01]\.log$/.exec(file) ?? [];
   if (container === undefined) return undefined;
-  const [resource = "", created] = folder.split("_");
+  const [, created] = /^(\d+)\.log$/.exec(inner) ?? [];
   return {
     path,
     namespace,

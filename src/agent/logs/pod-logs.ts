@@ -1,7 +1,7 @@
 /** Links container logs for log collectors, and keeps the logs of removed containers within a budget. */
 import { createWriteStream } from "node:fs";
 import { rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, relative } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -111,8 +111,10 @@ export class PodLogs {
     const surplus = new Set(
       filesOverBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
     );
-    for (const { path } of surplus)
-      await this.#turns.run(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), 4)));
+    for (const { path } of surplus) {
+      const levels = relative(root, dirname(path)).split("/").length;
+      await this.#turns.run(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), levels)));
+    }
     const left = files.filter((file) => !surplus.has(file));
     // Logs that were kept meanwhile may count twice, until the next sweep.
     this.#keptBytes = left.reduce((sum, { bytes }) => sum + bytes, Math.max(0, this.#keptBytes - before));
