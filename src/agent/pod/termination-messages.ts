@@ -81,7 +81,7 @@ export class TerminationMessages {
   }
 }
 
-export async function readLogEnd(runtime: Runtime, id: string, tailLines: number, bytesMax: number): Promise<string> {
+async function readLogEnd(runtime: Runtime, id: string, tailLines: number, bytesMax: number): Promise<string> {
   const options = { follow: false, tailLines, sinceMs: undefined, timestamps: false, isVerbatim: true };
   let end = Buffer.alloc(0);
   for await (const chunk of runtime.logs(id, options, new AbortController().signal))

@@ -122,7 +122,7 @@ describe("a pod on trial", () => {
     expect([bench.images(), findCrashedContainer(bench.reported("2"))]).toEqual([["sensor:2"], undefined]);
   });
 
-  it("is ended after three crashes without the link, and reported with its log", async () => {
+  it("is ended after three crashes without the link, and reported without its log", async () => {
     const start = bench.engine.start.bind(bench.engine);
     bench.engine.start = async (id) => {
       await start(id);
@@ -135,7 +135,7 @@ describe("a pod on trial", () => {
     mendLink();
     expect(await failure("crashes")).toMatchObject({
       reason: "WentBack",
-      message: "container main crashed 3 times, last with exit code 7\nno such sensor",
+      message: "container main crashed 3 times, last with exit code 7",
     });
     expect(bench.board.voter.eventReasons).toContain("WentBack");
   });

@@ -4,8 +4,6 @@ import type { AgentContext } from "../../../agent/agent-context.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { Problem } from "../../../agent/pod/container-status.ts";
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
-import { readLogEnd } from "../../../agent/pod/termination-messages.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
@@ -18,14 +16,12 @@ import { readTrialSettings } from "../contract/trial.ts";
 import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
 import { ImagePrefetch } from "./images-ahead.ts";
 import type { KeptSet, KeptSets, Sets } from "./kept-sets.ts";
-import { firstStanding, isOnTrial, livePods, planLocalRollback, type SetFacts, type Verdict } from "./plan.ts";
+import { firstStanding, isOnTrial, livePods, planLocalRollback, type SetFacts } from "./plan.ts";
 import { PodHistories } from "./pod-courses.ts";
 import { standInUid } from "./stand-in-uid.ts";
 import { imageFetchProblem, rolledBackPodStatus } from "./statuses.ts";
 
 const checkMs = 3 * pulseMs;
-const logLinesMax = 10;
-const logBytesMax = 2_048;
 
 export class LocalRollback {
   readonly #context: AgentContext;
@@ -131,7 +127,7 @@ export class LocalRollback {
 
   async #reconcile(): Promise<Outcome> {
     const known = this.#pods;
-    const sets = await this.#planDaemonSets(await this.#collectGoodPods());
+    const sets = this.#planDaemonSets(await this.#collectGoodPods());
     try {
       await this.#keptSets.save(sets);
     } finally {
@@ -164,7 +160,7 @@ export class LocalRollback {
     return sets;
   }
 
-  async #planDaemonSets(before: Sets): Promise<Sets> {
+  #planDaemonSets(before: Sets): Sets {
     const nowMs = this.#context.clock.monotonicMs();
     const earlier = this.#sinceMs;
     const sinceMs = new Map<string, number>();
@@ -191,26 +187,9 @@ export class LocalRollback {
         hasImages: ({ metadata }) => this.#prefetches.get(metadata.uid ?? "")?.state === "there",
       };
       const next = planLocalRollback(standing, facts);
-      if (next !== undefined)
-        sets.set(name, {
-          good,
-          standing: { ...next, verdict: next.verdict && (await this.#addLogToVerdict(next.verdict)) },
-        });
+      if (next !== undefined) sets.set(name, { good, standing: next });
     }
     return sets;
-  }
-
-  /** Adds the end of the pod's log to the verdict. Must run before the pod's containers are removed. */
-  async #addLogToVerdict(verdict: Verdict): Promise<Verdict> {
-    if (verdict.log !== undefined) return verdict;
-    const { runtime } = this.#context;
-    const read = async () => {
-      const { containers } = observePod(verdict.uid, await runtime.list(`${label.uid}=${verdict.uid}`));
-      const crashed = containers.find(({ name, state }) => name === verdict.container && state === "exited");
-      const container = crashed ?? containers.find(({ role }) => role === "app") ?? containers[0];
-      return container === undefined ? "" : readLogEnd(runtime, container.id, logLinesMax, logBytesMax);
-    };
-    return { ...verdict, log: (await read().catch(() => "")).trimEnd() };
   }
 
   #applyDecisions(sets: Sets): void {

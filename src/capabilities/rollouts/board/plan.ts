@@ -30,9 +30,6 @@ const verdictSchema = z.object({
   uid: z.string(),
   /** Why the board stopped the pod. */
   cause: z.string(),
-  /** The container with the most relevant log. */
-  container: z.string().optional(),
-  log: z.string().optional(),
   /** The pod's `status.reason`; absent until it is known whether the link comes back without the pod. */
   reason: z.enum([wentBackReason, wentBackInVainReason]).optional(),
 });
@@ -112,7 +109,7 @@ function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | 
   const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : findCrashedContainer({ status });
   if (crashed !== undefined) {
     const cause = `container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
-    return { uid, cause, container: crashed.name, reason: wentBackReason };
+    return { uid, cause, reason: wentBackReason };
   }
   const { deadlineSeconds = Number.POSITIVE_INFINITY } = readTrialSettings(pod) ?? {};
   if (unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000)

@@ -6,10 +6,10 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { FetchState } from "./images-ahead.ts";
 import type { Verdict } from "./plan.ts";
 
-export function rolledBackPodStatus({ reason, cause, log = "" }: Verdict, nowMs: number): PodStatus {
+export function rolledBackPodStatus({ reason, cause }: Verdict, nowMs: number): PodStatus {
   const notReady = { status: "False", reason: "PodFailed", lastTransitionTime: formatTime(nowMs) } as const;
   const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, ...notReady }));
-  return { phase: "Failed", reason, message: `${cause}\n${log}`.trimEnd(), conditions };
+  return { phase: "Failed", reason, message: cause, conditions };
 }
 
 /** Returns why the images cannot be fetched. Undefined during a download, which must not count as a failure. */

@@ -27,8 +27,8 @@ export function readTrialSettings(pod: Pod): Trial | undefined {
 }
 
 /**
- * `status.reason` of a failed pod that its board has replaced with the last good one. The message has the cause,
- * followed by the last log lines.
+ * `status.reason` of a failed pod that its board has replaced with the last good one. The message has the cause.
+ * Boards of earlier releases add the last log lines.
  */
 export const wentBackReason = "WentBack";
 /** `status.reason` of a pod that was wrongly blamed for a link outage: the link stayed down after the pod stopped. */

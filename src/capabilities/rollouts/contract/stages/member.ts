@@ -35,7 +35,7 @@ export function findMemberFailure({ pod }: Member): Cause | undefined {
   if (pod === undefined) return undefined;
   if (pod.status.reason === wentBackReason) {
     const [words = "", ...lines] = (pod.status.message ?? "").split("\n");
-    return { words: words || "its board went back by itself", log: lines.join("\n") };
+    return { words: words || "its board went back by itself", log: lines.join("\n") || undefined };
   }
   const crashed = isConditionTrue(pod.status.conditions, "ContainersReady") ? undefined : findCrashedContainer(pod);
   if (crashed === undefined) return undefined;

@@ -1,38 +1,53 @@
-/** Reads the end of a failed container's log from its board, for the events and alerts of a rollout. */
+/** Reads the end of a failed container's log from its board, for the state and alerts of a rollout. */
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { parseLogOptions } from "../../../../apiserver/streams/log/log-options.ts";
 import { openBoardLog } from "../../../../apiserver/streams/log/serve-log.ts";
+import { readAnswer } from "../../../../apiserver/streams/read-answer.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
+import { boardRunsSchema } from "../../../../protocol/log-runs.ts";
+import { wentBackReason } from "../../contract/trial.ts";
 
 const linesMax = 10;
 const lineLengthMax = 200;
 /** The timeout for reading the log. It is short, because the rollback waits for the log. */
 const timeoutMs = 3_000;
 
-/** Returns the last log lines; undefined if reading fails or times out. Never rejects. */
+/** Returns the last log lines; undefined if there is no log, or reading fails or times out. Never rejects. */
 export async function readLastLogLines(
   boards: BoardStreams,
   pod: Pod,
-  container: string,
+  container: string | undefined,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { name, namespace = "", uid = "" } = pod.metadata;
-  const query = new URLSearchParams({ tailLines: `${linesMax}`, limitBytes: "65536" });
-  const request = { ...parseLogOptions(query, 0), type: "log", namespace, pod: name, uid, container } as const;
   const chunks: Uint8Array[] = [];
   const client = { isGone: false, write: async (bytes: Uint8Array) => void chunks.push(bytes), end() {}, fail() {} };
   try {
-    const write = await openBoardLog(
-      boards,
-      pod.spec.nodeName ?? "",
-      request,
-      AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
-    );
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+    const request =
+      pod.status.reason === wentBackReason ? await lastRunRequest(boards, pod, limited) : logRequest(pod, container);
+    if (request === undefined) return undefined;
+    const write = await openBoardLog(boards, pod.spec.nodeName ?? "", request, limited);
     await write(client);
   } catch {
     return undefined;
   }
   const lines = Buffer.concat(chunks).toString().trimEnd().split("\n");
   return lines.map((line) => oneLine(line, lineLengthMax).trimEnd()).join("\n");
+}
+
+function logRequest({ metadata: { name, namespace = "", uid = "" } }: Pod, container: string | undefined) {
+  if (container === undefined) return undefined;
+  const query = new URLSearchParams({ tailLines: `${linesMax}`, limitBytes: "65536" });
+  return { ...parseLogOptions(query, 0), type: "log", namespace, pod: name, uid, container } as const;
+}
+
+/** A board removes the containers of a pod that it rolls back, but keeps their logs. A crashing container starts last. */
+async function lastRunRequest(boards: BoardStreams, { metadata, spec }: Pod, signal: AbortSignal) {
+  const { name: pod, namespace = "" } = metadata;
+  const listing = { type: "logRuns", namespace, filter: { pod } } as const;
+  const answer = await readAnswer(boards, spec.nodeName ?? "", listing, { signal, answerMsMax: timeoutMs });
+  const run = boardRunsSchema.parse(JSON.parse(answer.toString())).at(-1)?.run;
+  if (run === undefined) return undefined;
+  return { type: "logRun", namespace, pod, run, timestamps: false, tailLines: linesMax } as const;
 }

@@ -117,7 +117,7 @@ function rolloutController<T extends Workload>(
     signal: AbortSignal,
   ): Promise<RolloutStatus> {
     const read = found.slice(0, logsMax).map(async ({ failure, member: { pod }, container }) => {
-      const log = pod && container !== undefined ? await readLastLogLines(boards, pod, container, signal) : failure.log;
+      const log = failure.log ?? (pod && (await readLastLogLines(boards, pod, container, signal)));
       return [failure, { ...failure, log }] as const;
     });
     const logged = new Map(await Promise.all(read));

@@ -1,0 +1,29 @@
+import { expect, it } from "vitest";
+import { makePod } from "../../../../client/testing/objects.ts";
+import type { BoardStreams } from "../../../../protocol/board-stream.ts";
+import { readLastLogLines } from "./last-lines.ts";
+
+/** A board that has kept the logs of these runs, the oldest first. */
+function boardWith(runs: readonly string[]): BoardStreams {
+  const listed = runs.map((run, startMs) => ({ run, pod: "web", container: "main", startMs }));
+  return {
+    open: async (_, request) => ({
+      async *read() {
+        yield Buffer.from(request.type === "logRun" ? `log of ${request.run}\n` : JSON.stringify(listed));
+      },
+      write: async () => {},
+      finish() {},
+      resize() {},
+      close() {},
+      ended: Promise.resolve({ type: "closed" }),
+    }),
+  };
+}
+
+it.each([
+  [["first", "last"], "log of last"],
+  [[], undefined],
+])("reads the kept log of a pod that its board has rolled back: %j", async (runs, log) => {
+  const pod = makePod("web", { spec: { nodeName: "b1" }, status: { phase: "Failed", reason: "WentBack" } });
+  expect(await readLastLogLines(boardWith(runs), pod, undefined, new AbortController().signal)).toBe(log);
+});
