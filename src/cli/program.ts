@@ -16,6 +16,7 @@ import {
   addTokenCommands,
   addVoterCommands,
 } from "./fleet-commands.ts";
+import { moveLeadingOptions } from "./leading-options.ts";
 import { addLocalCommands } from "./local/local-commands.ts";
 import { fallBackToBoard, runWithLocalHint } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
@@ -37,7 +38,8 @@ export function runProgram(
   io: CliContext,
   sets: readonly CommandSet[],
 ): Promise<void> {
-  return runWithLocalHint(buildProgram(actions, io, sets), args, actions);
+  const program = buildProgram(actions, io, sets);
+  return runWithLocalHint(program, moveLeadingOptions(program, args), actions);
 }
 
 export function buildProgram(actions: CliActions, io: CliContext, sets: readonly CommandSet[]): Command {
