@@ -76,22 +76,27 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
 /**
  * Checks the address on every request, because the name may resolve differently at any time. Requests must never reach
  * this board's local-only services, or a metadata server. Anybody can make a name resolve to another namespace's pod, so
- * the fleet's ranges are open only to the names of Services, and to addresses, which only administrators may write.
+ * a name reaches only its Service's addresses in the fleet's ranges. Only administrators may write an address as the host.
  */
 function renderExternalRouting(
-  { host, isService }: PoolExternalServer,
+  { host, serviceAddresses }: PoolExternalServer,
   fleetRanges: readonly string[],
 ): readonly string[] {
   const respond503 = (reason: string) =>
     `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
   const isName = parseAddress(host) === undefined;
   const outsideOnly = `${respond503("resolves to an address inside the fleet: name the Service that has it")} if { var(txn.external) -m ip ${fleetRanges.join(" ")} }`;
+  // Each address has its own line, because HAProxy limits the words of a line.
+  const fleetRules = [
+    ...serviceAddresses.map((address) => `acl of_service var(txn.external) -m ip ${address}`),
+    serviceAddresses.length === 0 ? outsideOnly : `${outsideOnly} !of_service`,
+  ];
   return [
     isName
       ? `http-request do-resolve(txn.external,names,ipv4) str(${host})`
       : `http-request set-var(txn.external) ipv4(${host})`,
     `${respond503("has no address")} unless { var(txn.external) -m found }`,
-    ...(isName && !isService ? [outsideOnly] : []),
+    ...(isName ? fleetRules : []),
     `${respond503("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
     "http-request set-dst var(txn.external)",
   ];

@@ -6,6 +6,7 @@ import type { BoardService } from "../../../api/services/board-service.ts";
 import { usableTargets } from "../../../api/services/usable-endpoints.ts";
 import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
+import { aliasesAnnotation, annotationItems } from "../../compose/contract/annotations.ts";
 import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
 import { followExternalNames, serviceOfHost } from "../contract/external-names.ts";
@@ -52,8 +53,8 @@ export interface ProxyPool {
 }
 
 export interface PoolExternalServer extends ExternalServer {
-  /** Whether the name ends at a Service of the fleet, which the API has checked. Other names must lead out of it. */
-  readonly isService: boolean;
+  /** The addresses of the Service at which the name ends, which the API has checked. The rest of the fleet is closed. */
+  readonly serviceAddresses: readonly string[];
 }
 
 export interface PoolCookie {
@@ -230,8 +231,19 @@ function findBackendServers(
 }
 
 function planExternalServer(server: ExternalServer, services: ProxySources["services"]): PoolExternalServer {
-  const last = followExternalNames(server.host, (key) => services.get(key)?.externalName).at(-1);
-  return { ...server, isService: serviceOfHost(last ?? "") !== undefined };
+  const last = followExternalNames(server.host, (key) => services.get(key)?.externalName).at(-1) ?? "";
+  const { namespace, name = "" } = serviceOfHost(last) ?? {};
+  const isOfPod = !last.startsWith(`${name}.${namespace}.svc.`);
+  const serviceAddresses = Array.from(services.values())
+    .filter((each) => each.namespace === namespace && namesOf(each).includes(name))
+    .flatMap(({ clusterIP, endpoints }) =>
+      clusterIP === undefined || isOfPod ? endpoints.map(({ address }) => address) : clusterIP,
+    );
+  return { ...server, serviceAddresses: serviceAddresses.sort() };
+}
+
+function namesOf(service: BoardService): readonly string[] {
+  return [service.name, ...annotationItems(service, aliasesAnnotation).map((alias) => alias.toLowerCase())];
 }
 
 /** Plans the sticky cookie. Each Service of an Ingress gets its own name, so the cookies do not overwrite each other. */

@@ -8,12 +8,14 @@ import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
+import { anEndpoint, aService } from "../../names/board/testing/services.ts";
 import type { ProxyPlan } from "../board/proxy-plan.ts";
 import { isPortFree } from "./free-ports.ts";
 import { removeIngressProxy } from "./ingress-proxy.ts";
 import { changeServers } from "./proxy-socket.ts";
 import { aCertificate } from "./testing/a-certificate.ts";
 import { anIngress, nginx, ProxyUnderTest, seenByPod, toService } from "./testing/proxy-under-test.ts";
+import { fleetAddress } from "./testing/test-names.ts";
 
 const rule = (host: string | undefined, name: string, path = "/") => ({
   ...(host !== undefined && { host }),
@@ -86,11 +88,31 @@ it("only the name of a Service may resolve to an address inside the fleet", asyn
   };
   const hosts = ["disguised", "pod", "chained", "service"];
   const ingress = anIngress("external", { rules: hosts.map((host) => rule(host, host)) });
-  await proxy.serve([ingress], pods, new Map(), { externalNames });
+  const others = [aService({ name: "inside", clusterIP: fleetAddress })];
+  await proxy.serve([ingress], pods, new Map(), { externalNames, others });
   const answers = await Promise.all(hosts.map((host) => proxy.ask(host)));
   const inside = expect.stringContaining("resolves to an address inside the fleet");
   // The Service's name passes this check, and is stopped by the next one, for loopback addresses.
   expect(answers.map(({ body }) => body)).toEqual([inside, inside, inside, expect.stringContaining("not allowed")]);
+});
+
+const endpointsAt = (address: string) => ({ clusterIP: undefined, endpoints: [anEndpoint({ address })] });
+
+it("the name of a Service leads only to that Service's addresses, even if the name server gives another", async () => {
+  const ingress = anIngress("external", { rules: [rule("site", "site")] });
+  const externalNames = { site: "inside.default.svc.cluster.local" };
+  const refusal = "resolves to an address inside the fleet";
+  // An address of the Service passes this check, and is stopped by the next one, for loopback addresses.
+  for (const [fields, answer] of [
+    [{ clusterIP: "127.42.0.2" }, refusal],
+    [endpointsAt(fleetAddress), "not allowed"],
+    [endpointsAt("127.42.0.2"), refusal],
+    [{ name: "aliased", annotations: { "bramble.io/aliases": "Inside" }, clusterIP: fleetAddress }, "not allowed"],
+    [{ name: "other", clusterIP: fleetAddress }, refusal],
+  ] as const) {
+    await proxy.serve([ingress], pods, new Map(), { externalNames, others: [aService({ name: "inside", ...fields })] });
+    await expect.poll(async () => (await proxy.ask("site")).body).toContain(answer);
+  }
 });
 
 describe("a certificate", () => {

@@ -61,6 +61,8 @@ export interface AskOptions {
 }
 
 export interface ServeOptions {
+  /** Further Services of the namespace `default`. */
+  readonly others?: readonly BoardService[];
   /** The targets of ExternalName Services. */
   readonly externalNames?: Readonly<Record<string, string>>;
   readonly classes?: readonly IngressClass[];
@@ -122,9 +124,9 @@ export class ProxyUnderTest implements AsyncDisposable {
     ingresses: readonly Ingress[],
     pods: Readonly<Record<string, readonly string[]>>,
     certificates: ReadonlyMap<string, SecretData> = new Map(),
-    { externalNames = {}, classes = [], alter = (plan) => plan }: ServeOptions = {},
+    { externalNames = {}, others = [], classes = [], alter = (plan) => plan }: ServeOptions = {},
   ): Promise<void> {
-    const services = new Map<string, BoardService>();
+    const services = new Map(others.map((service) => [`default/${service.name}`, service]));
     for (const [name, externalName] of Object.entries(externalNames))
       services.set(`default/${name}`, aService({ name, type: "ExternalName", externalName }));
     for (const [name, addresses] of Object.entries(pods)) {
