@@ -53,6 +53,7 @@ export function serviceLoadBalancerController(
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const service = services.cache.get(key);
     if (service === undefined || service.metadata.deletionTimestamp !== undefined) return done;
+    events.report(service, { type: "Normal", reason: "HasExternalIPs" }, describeExternalIps(service));
     const ranges = readAddressRanges(configMaps.cache.get(settingsKey));
     if (ranges === "invalid") return done;
     const conflict = ranges === undefined ? findPortConflict(service) : undefined;
@@ -138,6 +139,12 @@ export function serviceLoadBalancerController(
     ],
     reconcile,
   });
+}
+
+/** Earlier releases let every user set external IPs. The author is not known, so all of them are reported. */
+function describeExternalIps({ spec: { externalIPs = [] } }: Service): string | undefined {
+  if (externalIPs.length === 0) return undefined;
+  return `it asks every board for the traffic of ${externalIPs.join(", ")}, which needs the right to use externalips.bramble.io unless it was set before 0.7.0: remove spec.externalIPs if no administrator has agreed`;
 }
 
 /** Why the Service has no address of its own, or not the one that it asks for. */

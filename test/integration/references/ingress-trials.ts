@@ -69,6 +69,10 @@ export const ingressTrials: Trials = {
 
     await shop.create("Ingress", "any", ingress(undefined));
     await expectRefused(team.tryCreate("Ingress", "any", ingress(undefined, "web", "/login")), "for any host");
+    await fleet.pass(1000);
+    await shop.in("team").create("Ingress", "any", ingress(undefined, "web", "/login"));
+    const notice = /UsesOtherNamespace: .*for any host/;
+    await fleet.until("the rule is reported", async () => notice.test(await team.events("any")));
   },
 
   async Backends({ fleet, shop, team }) {
@@ -93,7 +97,7 @@ export const ingressTrials: Trials = {
     await team.patch("Ingress", "site", ingress("team.example", "later", "/new"));
   },
 
-  async "Sign-in services"({ shop, team }) {
+  async "Sign-in services"({ fleet, shop, team }) {
     const asking = (url: string) =>
       ingress("team.example", "web", "/", { "nginx.ingress.kubernetes.io/auth-url": url });
     await shop.create("Service", "web", service());
@@ -103,6 +107,8 @@ export const ingressTrials: Trials = {
       await expectRefused(team.tryCreate("Ingress", "site", asking(`http://${name}/verify`)), "of another namespace");
     await expectRefused(team.tryCreate("Ingress", "site", asking("http://192.0.2.1/verify")), "use a name");
     await shop.in("team").create("Ingress", "by-administrator", asking(`http://${shopName}/verify`));
+    const notice = /UsesOtherNamespace: .*auth-url leads to the Service shop\/web/;
+    await fleet.until("the use is reported", async () => notice.test(await team.events("by-administrator")));
     await shop.patch("Service", "web", sharedWith("*"));
     await team.create("Ingress", "site", asking(`http://${shopName}/verify`));
   },

@@ -37,10 +37,13 @@ export const serviceTrials: Trials = {
       await expectRefused(team.tryCreate("Service", "web", service(spec)), "range", 422);
   },
 
-  async "External IPs"({ shop, team }) {
+  async "External IPs"({ fleet, shop, team }) {
     const refusal = "needs the right to use externalips.bramble.io";
     await expectRefused(team.tryCreate("Service", "grab", service({ externalIPs: ["10.99.0.1"] })), refusal);
     await shop.in("team").create("Service", "old", service({ externalIPs: ["192.0.2.1"] }));
+    await fleet.until("the address is reported", async () =>
+      /HasExternalIPs: .*192.0.2.1/.test(await team.events("old")),
+    );
     await team.patch("Service", "old", { spec: { selector: { app: "new" } } });
     await expectRefused(team.tryPatch("Service", "old", { spec: withPorts(80, 443) }), refusal);
     await expectRefused(team.tryPatch("Service", "old", { spec: { externalIPs: ["192.0.2.2"] } }), refusal);

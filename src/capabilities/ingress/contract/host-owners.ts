@@ -12,6 +12,7 @@ export class HostOwners {
   readonly #ingresses: readonly Ingress[];
   /** The Ingresses that name each host, the oldest first. Rules without a host are under `anyHost`. */
   readonly #byHost = new Map<string, Ingress[]>();
+  #completeHosts: ReadonlySet<string> | undefined;
 
   /** `ingresses` must be sorted oldest first. */
   constructor(ingresses: readonly Ingress[]) {
@@ -75,10 +76,8 @@ export class HostOwners {
 
   #withUnroutedPaths(hosts: readonly string[]): readonly string[] {
     if (hosts.length === 0) return hosts;
-    const { routes } = computeIngressRoutes(this.#ingresses);
-    const forAllPaths = routes.filter(({ path }) => path === undefined || (path.kind === "prefix" && path.key === ""));
-    const complete = new Set(forAllPaths.map(({ host }) => host));
-    return hosts.filter((host) => !complete.has(host));
+    this.#completeHosts ??= hostsWithAllPaths(this.#ingresses);
+    return hosts.filter((host) => !this.#completeHosts?.has(host));
   }
 
   /** The host's oldest Ingress, unless its namespace is that of `user` or shares the host with it. */
@@ -91,6 +90,12 @@ export class HostOwners {
     );
     return isShared || owner?.metadata.namespace === namespace ? undefined : owner;
   }
+}
+
+function hostsWithAllPaths(ingresses: readonly Ingress[]): ReadonlySet<string> {
+  const { routes } = computeIngressRoutes(ingresses);
+  const forAllPaths = routes.filter(({ path }) => path === undefined || (path.kind === "prefix" && path.key === ""));
+  return new Set(forAllPaths.map(({ host }) => host));
 }
 
 function hasRuleFor({ spec: { rules = [] } }: Ingress, host: string | undefined): boolean {

@@ -47,7 +47,7 @@ it("an Ingress shows the boards that listen for it; one of another class is left
   const foreign = anIngress("foreign", { ingressClassName: "nginx", rules: [aRule("b", "none")] });
   const world = worldOf({ ingresses: [own, foreign] });
   const status = { loadBalancer: { ingress: [{ ip: "10.99.0.1" }, { ip: "10.99.0.2" }] } };
-  expect(planIngresses(world)).toEqual({ statuses: [{ ingress: own, status }], problems: [] });
+  expect(planIngresses(world)).toEqual({ statuses: [{ ingress: own, status }], problems: [], notices: [] });
   expect(planIngresses({ ...world, ingresses: [{ ...own, status }] }).statuses).toEqual([]);
   const nodes = [makeBoard("b1", "80", { site: "attic" })];
   expect(planIngresses({ ...world, nodes }).statuses).toEqual([]);

@@ -12,7 +12,7 @@ import { balancerAddresses } from "../../../../controllers/service-load-balancer
 import { parseAddress } from "../../../../lib/ipv4.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { serviceRestrictionKeys } from "../../contract/foreign-guards.ts";
-import { foreignBackends } from "../../contract/foreign-services.ts";
+import { foreignBackends, foreignSignInServices } from "../../contract/foreign-services.ts";
 import { HostOwners } from "../../contract/host-owners.ts";
 import {
   compareOldestFirst,
@@ -31,9 +31,11 @@ import {
 import { orderedCertificates } from "../../contract/ordered-certificates.ts";
 import { readPasswords } from "../../contract/password-file.ts";
 import { findExternalServer, findServicePort } from "../../contract/service-port.ts";
-import { sharedWithAnnotation } from "../../contract/sharing.ts";
+import { type ForeignUse, sharedWithAnnotation } from "../../contract/sharing.ts";
 import { findSignInService } from "../../contract/sign-in-service.ts";
 import { classOfService, ingressServiceKey } from "../address/plan.ts";
+
+const noticedUsesMax = 3;
 
 export interface IngressInputs {
   readonly ingresses: readonly Ingress[];
@@ -49,6 +51,8 @@ export interface IngressPlan {
   /** The Ingresses whose status changes. */
   readonly statuses: readonly { readonly ingress: Ingress; readonly status: Ingress["status"] }[];
   readonly problems: readonly IngressProblem[];
+  /** Uses of other namespaces that need no consent if their author is trusted there. The author is not known any more. */
+  readonly notices: readonly IngressProblem[];
 }
 
 /** Plans the status and lists the problems of each Ingress, except those of other Ingress controllers. */
@@ -77,13 +81,15 @@ export function planIngresses(world: IngressInputs): IngressPlan {
     });
   });
   const served = own.flatMap(({ ingresses }) => ingresses).sort(compareOldestFirst);
+  const uses = findForeignUses(served, world);
   const problems = [
     ...own.flatMap(({ ingresses }) => findIngressProblems(ingresses, world)),
-    ...findForeignUses(served, world),
+    ...uses.filter(({ trustedIn }) => trustedIn === undefined).flatMap(reportUseWithoutConsent),
   ];
   return {
     statuses,
     problems: [...problems, ...(byClass.get(undefined) ?? []).flatMap((each) => findClassProblem(each, world))],
+    notices: reportTrustedUses(uses.filter(({ trustedIn }) => trustedIn !== undefined)),
   };
 }
 
@@ -125,19 +131,36 @@ function findIngressProblems(ingresses: readonly Ingress[], world: IngressInputs
   ];
 }
 
-/**
- * The API refuses new uses. These are from an earlier release, or their consent was withdrawn. Uses that a trusted author
- * may make without consent are left out.
- */
-function findForeignUses(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
+function findForeignUses(ingresses: readonly Ingress[], world: IngressInputs): readonly ForeignUse[] {
   const owners = new HostOwners(ingresses);
-  return ingresses
-    .flatMap((ingress) => [...owners.foreignHosts(ingress), ...foreignBackends(ingress, (key) => world.service(key))])
-    .filter(({ trustedIn }) => trustedIn === undefined)
-    .flatMap(({ ingress, reason, message, hostOwner }) => [
-      { ingress, reason, message: `it is still served, but ${message}` },
-      ...(hostOwner === undefined ? [] : [reportToOwner(hostOwner, ingress)]),
-    ]);
+  const { routes } = computeIngressRoutes(ingresses);
+  const services = (key: string) => world.service(key);
+  return ingresses.flatMap((ingress) => [
+    ...owners.foreignHosts(ingress),
+    ...foreignBackends(ingress, services),
+    ...foreignSignInServices(ingress, routes, services),
+    ...owners.overlaps(ingress),
+  ]);
+}
+
+/** The API refuses new uses. This one is from an earlier release, or its consent was withdrawn. */
+function reportUseWithoutConsent({ ingress, reason, message, hostOwner }: ForeignUse): readonly IngressProblem[] {
+  return [
+    { ingress, reason, message: `it is still served, but ${message}` },
+    ...(hostOwner === undefined ? [] : [reportToOwner(hostOwner, ingress)]),
+  ];
+}
+
+/** A rule without a host may overlap every host of the fleet, so an Ingress's notice names only its first uses. */
+function reportTrustedUses(uses: readonly ForeignUse[]): readonly IngressProblem[] {
+  return Array.from(
+    Map.groupBy(uses, ({ ingress }) => ingress),
+    ([ingress, own]) => {
+      const messages = own.slice(0, noticedUsesMax).map(({ message }) => message);
+      const message = `it is served, but would be refused to a user of only this namespace, because ${messages.join("; ")}`;
+      return { ingress, reason: "UsesOtherNamespace", message };
+    },
+  );
 }
 
 function reportToOwner(owner: Ingress, user: Ingress): IngressProblem {

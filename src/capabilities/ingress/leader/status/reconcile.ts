@@ -29,7 +29,8 @@ export function ingressController(
   const secrets = informers.for(secretResource);
   const status = new StatusWriter(context, ingressResource);
   const events = new LastingEvents(new EventRecorder(context, "ingress"));
-  const reasons = new Set<string>();
+  /** The type of each event that has been reported, by its reason. */
+  const types = new Map<string, "Normal" | "Warning">();
 
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
     const all = Array.from(ingresses.cache.values()).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
@@ -41,13 +42,15 @@ export function ingressController(
       secret: (name) => secrets.cache.get(name),
       certificateFault,
     });
-    for (const { reason } of plan.problems) reasons.add(reason);
+    for (const { reason } of plan.problems) types.set(reason, "Warning");
+    for (const { reason } of plan.notices) types.set(reason, "Normal");
+    const byIngress = Map.groupBy([...plan.problems, ...plan.notices], ({ ingress }) => ingress);
     for (const ingress of all) {
-      for (const reason of reasons) {
-        const found = plan.problems.filter((problem) => problem.ingress === ingress && problem.reason === reason);
+      for (const [reason, type] of types) {
+        const found = byIngress.get(ingress)?.filter((problem) => problem.reason === reason) ?? [];
         const message =
           found.length === 0 ? undefined : Array.from(new Set(found.map((problem) => problem.message))).join("; ");
-        events.report(ingress, { type: "Warning", reason }, message);
+        events.report(ingress, { type, reason }, message);
       }
     }
     for (const { ingress, status: next } of plan.statuses) await status.write(ingress, next, undefined, signal);
