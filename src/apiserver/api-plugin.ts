@@ -68,6 +68,6 @@ export interface OperationSources {
   readonly boards: BoardStreams;
   /** The name of this voter's own board. */
   readonly node: string;
-  /** The SHA-256 of the CA, by which the fleet's backups are told from those of other fleets. */
-  readonly caSha256: string;
+  /** The SHA-256 of the fleet's first CA, which identifies the fleet also after a rekey. */
+  readonly foundingCaSha256: () => Promise<string>;
 }

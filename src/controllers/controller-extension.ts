@@ -20,8 +20,8 @@ export interface LeaderContext extends ControllerContext {
   readonly keptPorts: readonly number[];
   /** The certificate of the fleet's CA. */
   readonly caPem: string;
-  /** The CA certificates with which pods verify the API server, if they differ from `caPem`. */
-  readonly podsCaPem?: string;
+  /** After a rekey, the fleet's first CA. It still identifies the fleet, and pods still trust it. */
+  readonly foundingCaPem?: string | undefined;
   /** The voters, which are the endpoints of the `kubernetes` Service. */
   readonly apiServers: ApiServersSource;
   /** The current time for schedules; undefined while the clock may be wrong. */

@@ -42,7 +42,8 @@ export function makeControllers(
   extensions: readonly ControllerExtension[],
 ): readonly Controller[] {
   const { kinds, presence, podCidr, serviceRange, keptPorts, caPem, apiServers, timeMs, timeZones } = context;
-  const { podsCaPem = caPem } = context;
+  const { foundingCaPem } = context;
+  const podsCaPem = foundingCaPem === undefined ? caPem : `${caPem.trim()}\n${foundingCaPem.trim()}\n`;
   const hooks = mergeHooks(extensions);
   return [
     daemonSetController(context, hooks),

@@ -26,7 +26,12 @@ const claims = namespaces.map((namespace) => ({ namespace, name: "data", node: "
 // The other options are for requests that only an administrator may make.
 const operations = createOperations({
   plugins: fleet.api.plugins,
-  pluginSources: { api: fleet.api.asTransport(administrator), boards: repository, node: "b1", caSha256: "0f0f" },
+  pluginSources: {
+    api: fleet.api.asTransport(administrator),
+    boards: repository,
+    node: "b1",
+    foundingCaSha256: async () => "0f",
+  },
   overview: async () => ({ applications: [], attention: [], claims }),
 } as Partial<OperationsOptions> as OperationsOptions);
 

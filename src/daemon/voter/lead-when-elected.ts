@@ -100,7 +100,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     serviceRange,
     keptPorts: reservedBoardPorts(board.identity.ports),
     caPem,
-    ...(succession !== undefined && { podsCaPem: `${caPem.trim()}\n${succession.foundingCaPem.trim()}\n` }),
+    foundingCaPem: succession?.foundingCaPem,
     apiServers: succession === undefined ? onLan : apiServersInMesh(onLan, store, informers),
     timeMs: () => board.time.scheduleMs,
     timeZones: boardTimeZones(),

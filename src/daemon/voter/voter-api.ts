@@ -12,6 +12,7 @@ import { EventStore } from "../../apiserver/events/event-store.ts";
 import { createHttpListener, type HttpListener, type TlsFiles } from "../../apiserver/http/http-listener.ts";
 import { serveHttp } from "../../apiserver/http/serve-http.ts";
 import { createJoinService } from "../../apiserver/joining/join-service.ts";
+import { readSuccession } from "../../apiserver/joining/stored-succession.ts";
 import { createOperations, type OperationsOptions } from "../../apiserver/operations/operations.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { VoterStreams } from "../../boards/streams/voter-streams.ts";
@@ -158,7 +159,7 @@ export async function serveVoterApi(
         api: client.transport,
         boards: boardStreams,
         node: identity.node,
-        caSha256: certificateSha256(caPem),
+        foundingCaSha256: async () => certificateSha256((await readSuccession(store.reader))?.foundingCaPem ?? caPem),
       },
       plugins: [...server.plugins, rekeyPlugin({ board, state, client })],
       keyring,

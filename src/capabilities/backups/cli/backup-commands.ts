@@ -52,7 +52,7 @@ export function addBackupCommands(
     .action(async (flags: ListFlags) => {
       const { repository } = flags;
       const listScheduleBackups = async (session: ObjectSession) =>
-        listBackups(session, await findSchedule(session, flags.schedule));
+        (await listBackups(session, await findSchedule(session, flags.schedule))).backups;
       const backups = await (repository === undefined
         ? listScheduleBackups(await openShare(flags))
         : io

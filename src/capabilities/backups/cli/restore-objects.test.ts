@@ -2,17 +2,18 @@
 import { beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
-import { backupListPath } from "../contract/backup-catalogue.ts";
+import { type BackupList, backupListPath } from "../contract/backup-catalogue.ts";
 
 const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
 const names = ["db", "files"];
 let api: TestApi;
+let list: BackupList;
 
 const backupOf = (id: string, claims: readonly string[]) => ({
   id,
   timeMs: 0,
   fleet: "home",
-  authority: "0f",
+  authority: "0f".repeat(8),
   schedule: "nightly",
   claims: claims.map((name) => ({ claim: `default/${name}`, snapshot: id, files: 1, bytes: 1 })),
 });
@@ -33,7 +34,7 @@ async function restore(flags: string, failing: readonly string[] = [], refusedMe
   const withBackups = Object.assign(Object.create(transport), {
     request(request: Loose, signal: Loose) {
       if (request.method === refusedMethod) return { status: 403, body: {} };
-      return request.path === backupListPath ? { status: 200, body: { backups } } : transport.request(request, signal);
+      return request.path === backupListPath ? { status: 200, body: list } : transport.request(request, signal);
     },
   });
   const asked: Record<string, string> = {};
@@ -55,6 +56,7 @@ async function restore(flags: string, failing: readonly string[] = [], refusedMe
 }
 
 beforeEach(async () => {
+  list = { backups };
   api = await TestApi.open();
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
   await send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "True" }] } });
@@ -90,6 +92,12 @@ it("restores the claims of one pod from the newest backup that has both, and say
     /^Pods use default\/db together with default\/files, so all are restored from the backup 0000000a/,
   );
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+});
+
+it("after a rekey, chooses among the backups of the CA that the voter names, not of the kubeconfig's", async () => {
+  const authority = "ab".repeat(8);
+  list = { authority, backups: [backupOf("0000000c", names), { ...backupOf("0000000a", names), authority }] };
+  expect((await restore("")).asked).toEqual({ db: "0000000a", files: "0000000a" });
 });
 
 it.each(["--only", "--backup 0000000b"])("restores one claim with %s, and warns of the other", async (flags) => {

@@ -216,10 +216,8 @@ async function findClaim(
 async function chooseScheduleBackup(session: ObjectSession, flags: ClaimFlags, isWanted: (claim: string) => boolean) {
   const schedule = await findSchedule(session, flags.schedule);
   const { name } = schedule.metadata;
-  const backups = await listBackups(session, schedule);
-  const own = backups.filter(
-    (backup) => backup.schedule === name && session.fleet.caSha256.startsWith(backup.authority),
-  );
+  const { backups, authority } = await listBackups(session, schedule);
+  const own = backups.filter((backup) => backup.schedule === name && backup.authority === authority);
   const newest = own.find(({ claims }) => claims.some(({ claim }) => isWanted(claim))) ?? own[0];
   return {
     backups,

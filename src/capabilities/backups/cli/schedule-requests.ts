@@ -6,6 +6,7 @@ import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import {
+  authorityOf,
   type Backup,
   type BackupList,
   backupListPath,
@@ -39,13 +40,15 @@ export async function findSchedule(session: ObjectSession, name: string | undefi
   );
 }
 
-/** All backups in the schedule's repository, newest first. */
-export async function listBackups(session: ObjectSession, { metadata }: BackupSchedule): Promise<Backup[]> {
+/** All backups in the schedule's repository, newest first, and the `authority` of those that this fleet has made. */
+export async function listBackups(
+  session: ObjectSession,
+  { metadata }: BackupSchedule,
+): Promise<{ readonly backups: Backup[]; readonly authority: string }> {
   const body = { schedule: metadata.name };
-  return warnOfUnreadableSnapshots(
-    session.io,
-    backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })),
-  );
+  const list = backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body }));
+  const { authority = authorityOf(session.fleet.caSha256) } = list;
+  return { backups: warnOfUnreadableSnapshots(session.io, list), authority };
 }
 
 export function warnOfUnreadableSnapshots(io: Pick<CliContext, "err">, list: BackupList): Backup[] {

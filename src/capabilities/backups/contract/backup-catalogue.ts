@@ -44,7 +44,7 @@ const backupSchema = z.object({
   id: z.string(),
   timeMs: z.number(),
   fleet: z.string(),
-  /** The first digits of the SHA-256 of the fleet's CA: a new fleet may have the name of a lost one. */
+  /** The first digits of the SHA-256 of the fleet's first CA: a new fleet may have the name of a lost one. */
   authority: z.string(),
   schedule: z.string(),
   claims: z.array(savedClaimSchema),
@@ -57,6 +57,11 @@ const backupSchema = z.object({
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
+
+/** The `authority` of a fleet's backups. */
+export function authorityOf(foundingCaSha256: string): string {
+  return foundingCaSha256.slice(0, 16);
+}
 
 /** The short form of an ID, which restic shows and accepts. */
 export function shortId(id: string): string {
@@ -204,6 +209,8 @@ export function findLastGroupBackup(backups: readonly Backup[], id: string, clai
 export const backupListPath = "/bramble/v1/backups/list";
 export const backupListRequestSchema = z.object({ schedule: z.string().min(1) });
 export const backupListSchema = z.object({
+  /** The `authority` of the answering fleet's own backups. 0.6.0 does not send it. */
+  authority: z.string().optional(),
   backups: z.array(backupSchema),
   unreadable: z.array(z.string()).optional(),
 });

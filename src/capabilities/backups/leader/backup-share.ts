@@ -61,7 +61,7 @@ function reduceSchedule({ apiVersion, kind, metadata: { name }, status }: Backup
 
 async function listOwnBackups(sources: OperationSources, namespace: string, body: unknown) {
   const { metadata } = await new ApiClient(sources.api).get(namespaceResource, { name: namespace });
-  const { backups, unreadable } = await (await import("./read-backups.ts")).listBackups(sources, body);
+  const list = await (await import("./read-backups.ts")).listBackups(sources, body);
   const isOwn = (key: string) => key.startsWith(`${namespace}/`);
   const reduceBackup = (backup: Backup): Backup => ({
     ...backup,
@@ -72,6 +72,6 @@ async function listOwnBackups(sources: OperationSources, namespace: string, body
   const createdMs = parseTime(metadata.creationTimestamp ?? "") ?? 0;
   // Other fleets may use the repository, and have a namespace of this name. Only a restore opens their earlier backups.
   const isOpen = ({ timeMs, authority }: Backup) =>
-    timeMs >= sinceMs && (timeMs < createdMs || sources.caSha256.startsWith(authority));
-  return { backups: backups.filter(isOpen).map(reduceBackup), unreadable };
+    timeMs >= sinceMs && (timeMs < createdMs || authority === list.authority);
+  return { ...list, backups: list.backups.filter(isOpen).map(reduceBackup) };
 }

@@ -6,7 +6,12 @@ import { causesText } from "../../../api/validation/cause.ts";
 import type { OperationSources } from "../../../apiserver/api-plugin.ts";
 import { objectsOfNamespace } from "../../../apiserver/operations/snapshot-objects.ts";
 import { ApiClient } from "../../../client/api-client.ts";
-import { backupListRequestSchema, backupObjectsRequestSchema, parseBackups } from "../contract/backup-catalogue.ts";
+import {
+  authorityOf,
+  backupListRequestSchema,
+  backupObjectsRequestSchema,
+  parseBackups,
+} from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { namespaceManifests } from "./namespace-objects.ts";
@@ -21,7 +26,7 @@ export function listBackups(sources: OperationSources, body: unknown) {
   const { schedule } = parseRequest(backupListRequestSchema, body);
   return withRepositorySession(sources, schedule, async (session) => {
     const { snapshots, unreadable } = await session.list(listMsMax);
-    return { backups: parseBackups(snapshots), unreadable };
+    return { authority: authorityOf(await sources.foundingCaSha256()), backups: parseBackups(snapshots), unreadable };
   });
 }
 

@@ -6,6 +6,7 @@ import type { Leader } from "../../../platform/board/leader.ts";
 import { bramble } from "../../../platform/host/release.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import { authorityOf } from "../contract/backup-catalogue.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { pathRestoreController } from "../leader/path-restore-controller.ts";
 import type { BackupPorts } from "../leader/ports.ts";
@@ -24,7 +25,7 @@ export function backupsLeader(leader: Leader): ControllerExtension & SchedulerEx
   };
 }
 
-function backupPorts(leader: Leader): BackupPorts {
+export function backupPorts(leader: Leader): BackupPorts {
   const { board, replicated, keyring, boardStreams: boards, caPem, timeMs, timeZones } = leader;
   const { node, fleet, ports, podCidr, serviceCidr } = board.identity;
   const options = {
@@ -41,7 +42,7 @@ function backupPorts(leader: Leader): BackupPorts {
     boards,
     node,
     fleet,
-    authority: certificateSha256(caPem).slice(0, 16),
+    authority: authorityOf(certificateSha256(leader.foundingCaPem ?? caPem)),
     timeMs,
     timeZones,
     takeState: async () => ({ parts: await writeSnapshot(options), keys: keyring.text }),

@@ -46,7 +46,8 @@ export async function openBackupJobs(
 ): Promise<BackupJobServer> {
   const { node, board, desired } = context;
   const view = () => desired.slice.value.view;
-  const id = `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`;
+  const { succession, current } = board.credentials;
+  const id = `${node}-${certificateSha256(succession?.foundingCaPem ?? current.caPem).slice(0, 8)}`;
   const self: BackupBoard = {
     node,
     volumes: context.services.volumes,
