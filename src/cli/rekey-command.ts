@@ -104,7 +104,8 @@ Pods keep running, and the API pauses for some seconds. These stop working:
   - every kubeconfig and certificate of a person or program; ${path} gets a new one
   - join tokens, signed-in browsers, telemetry readers, and copies of service account tokens
 
-A thief also knows what your Secrets contain, including the password of your backups. Change them afterwards.
+A thief also knows what your Secrets contain: change them afterwards. That includes the password of your backups.
+Suspend your BackupSchedules until they have a new repository, or the next backup gives the thief the new keys.
 `;
 }
 

@@ -19,7 +19,7 @@ export const rekeyAnswerSchema = z.object({ caPem: z.string(), certificatePem: z
 export type RekeyAnswer = z.infer<typeof rekeyAnswerSchema>;
 
 /** One change of the fleet's keys. It contains nothing that must stay secret. */
-export const rekeySchema = z.object({
+const rekeySchema = z.object({
   caPem: z.string(),
   /** The id of the new key that signs service account tokens. */
   tokenKeyId: z.string(),
@@ -34,3 +34,12 @@ export const successionSchema = z.object({
   rekeys: z.array(z.object({ text: z.string(), signature: z.base64() })).min(1),
 });
 export type Succession = z.infer<typeof successionSchema>;
+
+export function parseRekey(text: string): Rekey {
+  return rekeySchema.parse(JSON.parse(text));
+}
+
+/** The latest rekey of a trusted succession. */
+export function latestRekey({ rekeys }: Succession): Rekey {
+  return parseRekey(rekeys.at(-1)?.text ?? "");
+}

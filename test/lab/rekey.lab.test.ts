@@ -12,7 +12,7 @@ import { HttpsTransport, type HttpsTransportOptions } from "../../src/platform/h
 import { LevelStateBackend } from "../../src/platform/level/level-state-backend.ts";
 import { createCsrForKey, createKeyAndCsr } from "../../src/platform/pki/board-key.ts";
 import { openFleetAuthority } from "../../src/platform/pki/fleet-authority.ts";
-import { joinPath } from "../../src/protocol/join-exchange.ts";
+import { defaultTelemetryPort, joinPath } from "../../src/protocol/join-exchange.ts";
 import { renewPath } from "../../src/protocol/operations-exchange.ts";
 import { rekeyPath } from "../../src/protocol/rekey-exchange.ts";
 import { brambleProcess } from "./bramble-process.ts";
@@ -122,9 +122,9 @@ async function statusAt(voter: string, credential: Credential, path: string, bod
   return (await transport.request(request).finally(() => transport.close())).status;
 }
 
-/** Whether the control broker of b1 accepts an MQTT CONNECT of the board b4 with this certificate. */
-async function opensBroker({ certificatePem: cert, keyPem: key }: Credential): Promise<boolean> {
-  const socket = connect({ host: addressOf("b1"), port: 8883, ca: caOf("b1"), cert, key });
+/** Whether a broker of b1 accepts an MQTT CONNECT of the board b4 with this certificate. */
+async function opensBroker({ certificatePem: cert, keyPem: key }: Credential, port = 8883): Promise<boolean> {
+  const socket = connect({ host: addressOf("b1"), port, ca: caOf("b1"), cert, key });
   socket.write(Buffer.from("\x10\x14\x00\x04MQTT\x04\x02\x00\x04\x00\x08board/b4", "latin1"));
   const accepted = once(socket, "data").then(([answer]) => answer[3] === 0);
   const refused = once(socket, "close").then(() => false);
@@ -172,6 +172,7 @@ describe("a fleet whose voter was stolen", { tags: ["long", "first-try"], timeou
     expect(await statusAt("b1", forged.administrator, "/api")).toBe(200);
     expect(await statusAt("b1", forged.token, "/api")).toBe(200);
     expect(await opensBroker(forged.board)).toBe(true);
+    expect(await opensBroker(forged.administrator, defaultTelemetryPort)).toBe(true);
     expect(await openWithStolenKeys(stolen, "/registry/core/secrets/default/before")).toContain(btoa("earlier"));
     await expect(fromLaptop("rekey --yes")).rejects.toThrow(/the voter b3 does not answer.*boards remove b3/);
     await fromLaptop("boards remove b3 --stolen");
@@ -214,6 +215,9 @@ describe("a fleet whose voter was stolen", { tags: ["long", "first-try"], timeou
       expect(await statusAt(voter, {}, joinPath, joining)).toBe(401);
     }
     for (const credential of [own, forged.board]) expect(await opensBroker(credential)).toBe(false);
+    for (const credential of [own, forged.administrator])
+      expect(await opensBroker(credential, defaultTelemetryPort)).toBe(false);
+    // Images and copies travel within the mesh, which no longer has the stolen key.
     const meshKey = (await lab.on("b1")(["sh", "-c", `wg pubkey < ${stolen}/wireguard.key`])).trim();
     for (const board of ["b1", "b2", "b4"]) {
       const peers = await lab.on(board)(["wg", "show", "all", "peers"]);

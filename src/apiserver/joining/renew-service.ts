@@ -51,7 +51,7 @@ function parseRequest(body: unknown): RenewRequest {
 
 async function requireKnown(
   { store: { reader } }: RenewOptions,
-  { node, certificate }: CertifiedBoard,
+  { node, certificate, isKnownByKey }: CertifiedBoard,
   hasEnded: boolean,
 ): Promise<void> {
   const [removed, record, registered] = await Promise.all([
@@ -64,9 +64,10 @@ async function requireKnown(
     throw ApiError.forbidden(forbiddenTo, node, "another board now has this name: join under a different name");
   }
   if (!hasEnded || registered !== undefined) return;
+  const state = isKnownByKey ? "is from before a rekey" : "has expired";
   throw ApiError.forbidden(
     forbiddenTo,
     node,
-    "the board's certificate has expired and its Node was deleted: reset the board, then join with a new token",
+    `the board's certificate ${state} and its Node was deleted: reset the board, then join with a new token`,
   );
 }

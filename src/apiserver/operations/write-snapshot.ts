@@ -1,6 +1,8 @@
+import { ApiError } from "../../api/api-error.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import type { ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
+import { isLatestCa, readSuccession } from "../joining/stored-succession.ts";
 import { encodeSnapshotFile } from "./snapshot-file.ts";
 
 export interface WriteSnapshotOptions {
@@ -19,6 +21,10 @@ export async function writeSnapshot(options: WriteSnapshotOptions): Promise<read
   const { store, fleet, caPem, podCidr, serviceCidr, apiPort, version, clock } = options;
   await store.readBarrier();
   const { appliedIndex, term, revision, bytes } = await store.snapshot();
+  const succession = await readSuccession(store.reader);
+  // Such a snapshot could not be restored: this voter has neither the CA nor the encryption key of its state.
+  if (succession !== undefined && !isLatestCa(succession, caPem))
+    throw ApiError.serviceUnavailable("this voter is changing to the fleet's new keys; try again");
   const hosts = store.members.map(({ address }) => hostOf(address));
   return encodeSnapshotFile(
     {

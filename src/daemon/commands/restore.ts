@@ -9,7 +9,6 @@ import type { SnapshotHeader } from "../../apiserver/operations/snapshot-file.ts
 import type { RestoredFleet, RestoreOptions } from "../../cli/cli-actions.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { FileDisk } from "../../platform/disk/file-disk.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { FleetDirectory, type FleetFiles } from "../../platform/host/fleet-directory.ts";
 import type { StateSource } from "../../platform/host/state-source.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
@@ -22,9 +21,8 @@ import { fleetKeyKey } from "../voter/fleet-key.ts";
 import { quarantine } from "../voter/quarantine.ts";
 import { foundingFiles } from "./founding-files.ts";
 import { describeBoard, newVoterId, thisMachine } from "./new-board.ts";
+import { requireFleetNotRunning } from "./running-fleet.ts";
 import { readKeys, readSnapshot } from "./snapshot-files.ts";
-
-const answerMsMax = 3_000;
 
 interface NewVoter {
   readonly fleet: string;
@@ -104,31 +102,4 @@ async function createVoterFiles(
   const ranges = { podCidr, ...(serviceCidr !== undefined && { serviceCidr }) };
   const caKeyPem = decryptValue(fleetKeyKey, caKey.value, { find: (one) => keys.get(one) });
   return foundingFiles({ ...voter, ports, ...ranges, bootstrap: false }, { caPem, caKeyPem });
-}
-
-/** Throws `UsageError` if the fleet is still running, because the restore would undo its later changes. */
-async function requireFleetNotRunning(
-  { fleet, caPem, apiServers }: SnapshotHeader,
-  serversFound: readonly string[],
-): Promise<void> {
-  const servers = Array.from(new Set([...apiServers, ...serversFound]));
-  const answers = await Promise.all(servers.map((server) => isVoterAt(server, caPem)));
-  const living = servers.filter((_, place) => answers[place]);
-  if (living.length === 0) return;
-  throw new UsageError(
-    `the fleet ${fleet} is still running (${living.join(", ")}), and restoring would undo its later changes: ` +
-      "run `bramble reset` on its voters first, or restore a copy under another name with --fleet",
-  );
-}
-
-async function isVoterAt(server: string, caPem: string): Promise<boolean> {
-  const transport = new HttpsTransport({ server, caPem });
-  try {
-    await transport.request({ method: "GET", path: "/healthz" }, AbortSignal.timeout(answerMsMax));
-    return true;
-  } catch {
-    return false;
-  } finally {
-    transport.close();
-  }
 }

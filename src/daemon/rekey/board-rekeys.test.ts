@@ -1,5 +1,5 @@
 import { createPublicKey } from "node:crypto";
-import { mkdir, mkdtemp, rm, rmdir } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, rmdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CompactEncrypt } from "jose";
@@ -14,6 +14,8 @@ import { newVoterId } from "../commands/new-board.ts";
 import { openCredentials, savePendingRekey } from "./board-rekeys.ts";
 
 const names = { fleet: "home", node: "shed", address: "10.99.0.1" };
+const ports = { api: 6443, mqtt: 8883, telemetry: 8884, wireguard: 51820 };
+const founder = { ...names, voterId: newVoterId("shed"), ports, podCidr: "10.42.0.0/16", bootstrap: true };
 
 it.each(["encryption.keys.new", "pki/ca.crt.new", "pki/board.crt.new"])(
   "a voter that fails to write %s completes the rekey at its next start",
@@ -21,8 +23,6 @@ it.each(["encryption.keys.new", "pki/ca.crt.new", "pki/board.crt.new"])(
     const directory = new FleetDirectory(await mkdtemp(join(tmpdir(), "rekey-")));
     onTestFinished(() => rm(directory.path, { recursive: true }));
     const [former, next] = await Promise.all([createFleetAuthority("home"), createFleetAuthority("home")]);
-    const ports = { api: 6443, mqtt: 8883, telemetry: 8884, wireguard: 51820 };
-    const founder = { ...names, voterId: newVoterId("shed"), ports, podCidr: "10.42.0.0/16", bootstrap: true };
     const files = await foundingFiles(founder, former);
     await directory.write(files);
     const publicKey = createPublicKey(files.pki.keyPem);
@@ -46,3 +46,16 @@ it.each(["encryption.keys.new", "pki/ca.crt.new", "pki/board.crt.new"])(
     expect(await directory.readRekey("pending")).toBeUndefined();
   },
 );
+
+it.each(["pki/rekey.json", "pki/rekey-pending.json"])("a new fleet does not inherit %s", async (file) => {
+  const directory = new FleetDirectory(await mkdtemp(join(tmpdir(), "rekey-")));
+  onTestFinished(() => rm(directory.path, { recursive: true }));
+  const [former, own] = await Promise.all([createFleetAuthority("home"), createFleetAuthority("home")]);
+  const succession = extendSuccession(undefined, former, { caPem: former.caPem, tokenKeyId: "key", voters: [] });
+  await mkdir(join(directory.path, "pki"));
+  await writeFile(join(directory.path, file), JSON.stringify({ succession, certificatePem: former.caPem }));
+  await directory.write(await foundingFiles(founder, own));
+
+  const credentials = await openCredentials(directory);
+  expect([credentials.current.caPem, credentials.succession]).toEqual([own.caPem, undefined]);
+});

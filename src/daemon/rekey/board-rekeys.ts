@@ -6,8 +6,7 @@ import { createPrivateKey } from "node:crypto";
 import { z } from "zod";
 import { BoardCredentials } from "../../platform/board/board-credentials.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { latestRekey } from "../../platform/pki/succession.ts";
-import { successionSchema } from "../../protocol/rekey-exchange.ts";
+import { latestRekey, successionSchema } from "../../protocol/rekey-exchange.ts";
 
 const boardRekeySchema = z.object({
   succession: successionSchema,

@@ -41,6 +41,10 @@ export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
     throw cannotRekey("a change of the encryption key is unfinished: run `bramble encryption rotate` first");
   }
   const { items: nodes } = await client.list(nodeResource);
+  const isBoard = ({ node }: Member) => nodes.some(({ metadata }) => metadata.name === node);
+  if (board.identity.voterOnly && !store.members.some(isBoard)) {
+    throw cannotRekey("none of its voters is a board, so its pods would lose the API: run `bramble voters add` first");
+  }
   for (const node of nodes) await requireFollower(state, node);
   const voters = await Promise.all(
     store.members.map(async (member) => ({ member, certificate: await voterCertificate(context, member) })),

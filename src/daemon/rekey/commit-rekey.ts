@@ -15,12 +15,12 @@ import { type EncryptionKey, newEncryptionKey } from "../../apiserver/encryption
 import { nextKey, primaryKey, primaryText } from "../../apiserver/encryption/primary-key.ts";
 import { encryptValue } from "../../apiserver/encryption/value-cipher.ts";
 import { tokenNamespace } from "../../apiserver/joining/check-token.ts";
-import { readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
+import { isLatestCa, readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
 import { objectKey } from "../../apiserver/storage/object-key.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import { extendSuccession, latestRekey } from "../../platform/pki/succession.ts";
+import { extendSuccession } from "../../platform/pki/succession.ts";
 import type { RekeyAnswer } from "../../protocol/rekey-exchange.ts";
 import { type Mutation, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
 import { fleetKeyKey, foundingKeyKey } from "../voter/fleet-key.ts";
@@ -35,7 +35,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   const caRevision = (await replicated.reader.get(fleetKeyKey))?.modRevision ?? revision(0);
   const before = await readSuccession(store.reader);
   const { caPem } = credentials.current;
-  if (before !== undefined && certificateSha256(latestRekey(before).caPem) !== certificateSha256(caPem)) {
+  if (before !== undefined && !isLatestCa(before, caPem)) {
     throw concurrentRekey();
   }
   const caKeyPem = (await store.reader.get(fleetKeyKey))?.value;

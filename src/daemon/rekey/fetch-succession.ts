@@ -19,8 +19,8 @@ export interface SuccessionAnswer {
 }
 
 /** Asks the API at `server`, such as `10.99.0.1:6443`, without trusting it and without credentials. */
-export async function fetchSuccession(server: string): Promise<SuccessionAnswer> {
-  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(answerMsMax) };
+export async function fetchSuccession(server: string, timeoutMs = answerMsMax): Promise<SuccessionAnswer> {
+  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(timeoutMs) };
   const [response]: IncomingMessage[] = await once(get(`https://${server}${successionPath}`, options), "response");
   const certificate = response?.socket instanceof TLSSocket ? response.socket.getPeerX509Certificate() : undefined;
   if (response === undefined || certificate === undefined) throw new OperationalError("it has no certificate");

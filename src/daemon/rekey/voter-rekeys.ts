@@ -2,12 +2,11 @@
 import { ApiError } from "../../api/api-error.ts";
 import type { HttpHandlers, HttpListener } from "../../apiserver/http/http-listener.ts";
 import { apiReply, sendReply } from "../../apiserver/http/send-reply.ts";
-import { readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
+import { isLatestCa, readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
 import { followPrefix } from "../../apiserver/storage/follow-prefix.ts";
 import { delay } from "../../lib/clock.ts";
 import type { Board } from "../../platform/board/board.ts";
-import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
-import { formerAuthorities, latestRekey, verifiedRekey } from "../../platform/pki/succession.ts";
+import { formerAuthorities, verifiedRekey } from "../../platform/pki/succession.ts";
 import { type Succession, successionPath } from "../../protocol/rekey-exchange.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
@@ -46,10 +45,7 @@ export class VoterRekeys {
     const { current, succession } = this.#board.credentials;
     const stored = await readSuccession(this.#store.reader);
     this.#stored = stored;
-    this.#isInStep =
-      stored === undefined
-        ? succession === undefined
-        : certificateSha256(latestRekey(stored).caPem) === certificateSha256(current.caPem);
+    this.#isInStep = stored === undefined ? succession === undefined : isLatestCa(stored, current.caPem);
     if (this.#isInStep) this.#inStep.resolve();
     return this.#isInStep;
   }

@@ -10,6 +10,7 @@ import { tokenSecret } from "../../api/board-token.ts";
 import { nodeResource, nodeSchema } from "../../api/kinds/node.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../api/kinds/service-account.ts";
+import { type WriteSnapshotOptions, writeSnapshot } from "../../apiserver/operations/write-snapshot.ts";
 import { successBody } from "../../client/reply.ts";
 import { FleetClock } from "../../lib/fleet-clock.ts";
 import { newTokenCredential } from "../../lib/join-token.ts";
@@ -23,10 +24,13 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { bramble } from "../../platform/host/release.ts";
 import { systemClock, systemRandom } from "../../platform/host/system-clock.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { createFleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import { rekeyAnswerSchema, rekeyPath } from "../../protocol/rekey-exchange.ts";
 import { initFleet } from "../commands/init.ts";
 import { joinFleet } from "../commands/join.ts";
+import { requireFleetNotRunning } from "../commands/running-fleet.ts";
 import { openCredentials } from "../rekey/board-rekeys.ts";
+import { checkRekey, type RekeyContext } from "../rekey/check-rekey.ts";
 import { followVoter } from "../rekey/follow-rekey.ts";
 import { startVoter } from "./start-voter.ts";
 
@@ -107,6 +111,13 @@ async function fleetOfOne() {
   const server = `${address}:${ports.api}`;
   let administrator: Omit<HttpsTransportOptions, "server"> = await kubeconfigUser({ dataDir: directory.path });
   return {
+    server,
+    get board() {
+      return board;
+    },
+    get voter() {
+      return voter;
+    },
     async addNode(name: string, kubeletVersion: string) {
       const node = { apiVersion: "v1", kind: "Node", metadata: { name }, status: { nodeInfo: { kubeletVersion } } };
       await voter.client.create(nodeResource, nodeSchema.parse(node));
@@ -124,11 +135,13 @@ async function fleetOfOne() {
       const files = { identity: await own.readIdentity(), credentials: await openCredentials(own) };
       return { ...board, ...files, directory: own, environment: { ...board.environment, clock }, time: clock };
     },
-    async rekey(): Promise<string> {
+    /** `beforeRestart` runs while the state has the new keys, and the voter's files the former ones. */
+    async rekey(beforeRestart?: () => Promise<void>): Promise<string> {
       const transport = new HttpsTransport({ ...administrator, server });
       const reply = await transport.request({ method: "POST", path: rekeyPath, body: {} });
       transport.close();
       administrator = rekeyAnswerSchema.parse(successBody(reply));
+      await beforeRestart?.();
       await eventually("the voter has followed", () => board.credentials.superseded.aborted, waitMs);
       await voter.stop();
       board = { ...board, credentials: await openCredentials(directory) };
@@ -154,8 +167,33 @@ it("after two rekeys, a board with a clock from 1970 follows, unless it has no N
 
 it("a fleet is not rekeyed while a board could not follow", { timeout: 120_000 }, async () => {
   const fleet = await fleetOfOne();
+  const checkAs = (changes: Partial<Board["identity"]>) => {
+    const { board, voter } = fleet;
+    const state = { store: voter.store } as RekeyContext["state"];
+    return checkRekey({
+      board: { ...board, identity: { ...board.identity, ...changes } },
+      state,
+      client: voter.client,
+    });
+  };
+  await expect(checkAs({ sharedBroker: { url: "mqtts://127.0.0.1:1" } })).rejects.toThrow("meet at a shared broker");
+  await expect(checkAs({ voterOnly: true })).rejects.toThrow("none of its voters is a board");
   await fleet.addNode("unknown", bramble.kubeletVersion);
   await expect(fleet.rekey()).rejects.toThrow("it has no record of the key of unknown");
   await fleet.addNode("older", bramble.kubeletVersion.replace(bramble.version, "0.6.0"));
   await expect(fleet.rekey()).rejects.toThrow("older runs an older release");
+});
+
+it("no snapshot is saved halfway through a rekey, and no earlier one is restored beside the rekeyed fleet", {
+  timeout: 120_000,
+}, async () => {
+  const fleet = await fleetOfOne();
+  const header = { fleet: "home", caPem: fleet.board.credentials.current.caPem, apiServers: [fleet.server] };
+  await fleet.rekey(async () => {
+    const store = { reader: fleet.voter.store.reader, readBarrier() {}, snapshot: () => ({}) };
+    const saving = writeSnapshot({ ...header, store } as unknown as WriteSnapshotOptions);
+    await expect(saving).rejects.toThrow("changing to the fleet's new keys");
+  });
+  await expect(requireFleetNotRunning(header, [])).rejects.toThrow("the fleet home is still running");
+  await requireFleetNotRunning({ ...header, caPem: (await createFleetAuthority("home")).caPem }, []);
 });

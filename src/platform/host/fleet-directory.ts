@@ -83,6 +83,8 @@ export class FleetDirectory {
       [this.#pkiPath("board.key"), pki.keyPem],
       [this.#pkiPath("board.crt"), pki.certificatePem],
       [this.#pkiPath(firstSignInFile), firstSignIn && JSON.stringify(firstSignIn)],
+      [this.#pkiPath(rekeyFiles.pending), undefined],
+      [this.#pkiPath(rekeyFiles.done), undefined],
       [this.adminKubeconfigPath, adminKubeconfig],
       [this.#encryptionKeysPath, encryptionKeys],
       [this.#identityPath, serializeIdentity(identity)],
@@ -90,7 +92,7 @@ export class FleetDirectory {
     const madeFirst = await this.#makeDirectories();
     try {
       for (const [path, text] of files) {
-        // An attempt that lost power may have left a file that this board must not have, such as a CA's key.
+        // A former fleet, or an attempt that lost power, may have left a file that this board must not have, such as a CA's key.
         if (text === undefined) await rm(path, { force: true });
         else await writeDurably(path, text);
       }

@@ -1,6 +1,6 @@
 /** The chain of a fleet's CAs, in which each one has signed the rekey that replaced it. */
 import { sign, verify, X509Certificate } from "node:crypto";
-import { type Rekey, rekeySchema, type Succession } from "../../protocol/rekey-exchange.ts";
+import { parseRekey, type Rekey, type Succession } from "../../protocol/rekey-exchange.ts";
 import type { AuthorityPems } from "./fleet-authority.ts";
 
 /** Adds a rekey, signed by the CA that it replaces. `succession` is undefined at a fleet's first rekey. */
@@ -27,11 +27,6 @@ export function verifiedRekey({ rekeys }: Succession, caPem: string): Rekey | un
   return reached;
 }
 
-/** The latest rekey of a trusted succession. */
-export function latestRekey({ rekeys }: Succession): Rekey {
-  return parseRekey(rekeys.at(-1)?.text ?? "");
-}
-
 /** The CAs of a trusted succession that have been replaced, oldest first. */
 export function formerAuthorities({ foundingCaPem, rekeys }: Succession): readonly string[] {
   return [foundingCaPem, ...rekeys.slice(0, -1).map(({ text }) => parseRekey(text).caPem)];
@@ -39,10 +34,6 @@ export function formerAuthorities({ foundingCaPem, rekeys }: Succession): readon
 
 export function isSignedBy(certificatePem: string, caPem: string): boolean {
   return new X509Certificate(certificatePem).verify(new X509Certificate(caPem).publicKey);
-}
-
-function parseRekey(text: string): Rekey {
-  return rekeySchema.parse(JSON.parse(text));
 }
 
 /** The prefix keeps this signature apart from the CA's signatures on certificates. */

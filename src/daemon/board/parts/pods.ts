@@ -46,8 +46,8 @@ import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
 import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
 import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
-import { latestRekey } from "../../../platform/pki/succession.ts";
 import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
+import { latestRekey } from "../../../protocol/rekey-exchange.ts";
 import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 
 /** The longest time that a pod waits for the name server; the pod may not need DNS at all. */
