@@ -173,6 +173,18 @@ describe("the commands", () => {
     const { code, err } = await bramble(line);
     expect([code, err]).toEqual([1, expect.stringMatching(/User "ann" cannot .*ClusterRole.* cluster-admin\n$/)]);
   });
+
+  it("backup restore claim --to names the role that it needs, and leaves the claim as it is", async () => {
+    await create("/api/v1/nodes", { metadata: { name: "spare" } });
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    await fleet.send("PATCH", "/api/v1/nodes/spare/status", { status }, merge);
+    const readClaim = async () => (await fleet.get("/api/v1/namespaces/team/persistentvolumeclaims/data")).body;
+    const before = await readClaim();
+    const { code, err } = await bramble("backup restore claim data --to spare");
+    expect([code, err]).toEqual([1, expect.stringMatching(/cannot patch .*persistentvolumes.* cluster-admin\n$/)]);
+    expect(await readClaim()).toEqual(before);
+    await fleet.send("DELETE", "/api/v1/nodes/spare");
+  });
 });
 
 describe("the share", () => {
@@ -197,6 +209,12 @@ describe("the share", () => {
     expect(body.backups.map(({ id }: Loose) => id)).toEqual(["bbbbbbbb"]);
     const objects = { schedule: "nightly", backup: "cccccccc", namespace: "team" };
     expect((await askShare("POST", backupObjectsPath, objects)).status).toBe(405);
+  });
+
+  it("cannot be opened to another fleet's backups by its user", async () => {
+    const body = { metadata: { annotations: { "bramble.io/backups-of-fleet": "ee" } } };
+    const refusal = await askAs("ann", { method: "PATCH", path: "/api/v1/namespaces/team", body, contentType: merge });
+    expect(refusal.body.message).toContain("opens the backups of another fleet");
   });
 
   it("takes requests for an own volume, but no other change, and none from a viewer", async () => {

@@ -67,7 +67,8 @@ export const dataTrials: Trials = {
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const boards = { open: () => Promise.reject(new Error("this fleet has no backups")) };
     const ending = new AbortController();
-    const running = runControllers(context, [claimRestoreController(context, { boards, node: "b1" })], ending.signal);
+    const ports = { boards, node: "b1", authority: "ca" };
+    const running = runControllers(context, [claimRestoreController(context, ports)], ending.signal);
     // Without a schedule, each restore that begins fails at once.
     await fleet.until("a restore begins", async () => (await team.events("own")).includes("RestoreFailed"));
     await fleet.pass(1000);

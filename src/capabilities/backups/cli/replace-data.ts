@@ -1,7 +1,7 @@
 /** Asks the leader to replace the data of claims from a backup, and waits for the result. */
 
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
@@ -11,6 +11,7 @@ import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import {
   annotate,
   askEveryMs,
+  patch,
   read,
   requireReady,
   retryUntilVoterAnswers,
@@ -168,6 +169,8 @@ async function planReplacement(
   if (to === undefined)
     throw new UsageError(`board ${board}, which has ${name}, is not connected: start it, or name another with --to`);
   await requireReady(session, to);
+  // A namespace's user may not give a volume to another board. An empty patch is refused before any claim is held.
+  if (isLost) await patch(session, persistentVolumeResource, volume.metadata, {});
   for (const pod of await session.claims.podsOf(claim)) requireMovable(pod, { why: preparing, board: to }, flags);
   return {
     ...wanted,

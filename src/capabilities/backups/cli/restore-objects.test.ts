@@ -18,7 +18,8 @@ const backupOf = (id: string, claims: readonly string[]) => ({
   claims: claims.map((name) => ({ claim: `default/${name}`, snapshot: id, files: 1, bytes: 1 })),
 });
 /** As 0.6.0 has made them: without groups. */
-const backups = [backupOf("0000000b", ["db"]), backupOf("0000000a", names)];
+const ownBackups = [backupOf("0000000b", ["db"]), backupOf("0000000a", names)];
+const backups = [{ ...backupOf("0000000f", names), authority: "ee", timeMs: Date.UTC(2100, 0) }, ...ownBackups];
 
 async function send(method: "POST" | "PATCH", path: string, body: object): Promise<void> {
   const reply = await api.send(method, path, body, method === "PATCH" ? "application/merge-patch+json" : undefined);
@@ -123,4 +124,13 @@ it("leaves a claim that waits for a backup waiting for it, if the pods cannot be
 it("lets the pods go on with the present data if nothing is restored", async () => {
   const { code } = await restore("", names);
   expect([code, await copying("db"), await copying("files")]).toEqual([1, undefined, undefined]);
+});
+
+it("opens another fleet's backups to the namespace only if one of them is restored", async () => {
+  const opened = async () =>
+    (await api.get("/api/v1/namespaces/default")).body.metadata.annotations?.["bramble.io/backups-of-fleet"];
+  await restore("");
+  expect(await opened()).toBeUndefined();
+  const { code, err } = await restore("--backup 0000000f");
+  expect([code, await opened(), err]).toEqual([0, "ee", expect.stringContaining("belongs to another fleet")]);
 });

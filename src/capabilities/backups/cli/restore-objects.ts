@@ -23,7 +23,7 @@ import { backupsSinceMs } from "../contract/backups-since.ts";
 import { findManualVolumePaths, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../contract/source-entries.ts";
-import { openEarlierBackups } from "./open-earlier-backups.ts";
+import { openEarlierBackups, openForeignBackup } from "./open-earlier-backups.ts";
 import {
   type ClaimRequest,
   isConnected,
@@ -77,7 +77,7 @@ async function restoreGroup(
   flags: ClaimFlags,
 ): Promise<void> {
   const { io } = session;
-  const { backups, request, schedule } = await chooseScheduleBackup(session, flags, (each) => each === key);
+  const { backups, authority, request, schedule } = await chooseScheduleBackup(session, flags, (each) => each === key);
   const isFixed = flags.backup !== undefined || flags.only === true;
   const found = planGroupRestore(listBackupsUpTo(backups, request.backup), key, usedWith, isFixed);
   if (found === undefined)
@@ -100,8 +100,11 @@ async function restoreGroup(
     io.err(
       `Warning: ${key} started again without its earlier data. To get that data, run this again with --backup ${former}\n`,
     );
-  for (const member of [key, ...others].filter((each) => parsePathKey(each) === undefined))
-    await openEarlierBackups(session, parseObjectKey(member).namespace ?? "", backup.timeMs);
+  for (const member of [key, ...others].filter((each) => parsePathKey(each) === undefined)) {
+    const { namespace = "" } = parseObjectKey(member);
+    await openEarlierBackups(session, namespace, backup.timeMs);
+    if (backup.authority !== authority) await openForeignBackup(session, namespace, backup);
+  }
   await restoreClaimsAndPaths(session, [key, ...others], { ...request, backup: backup.id }, flags);
 }
 
@@ -160,7 +163,9 @@ function findVolume({ api }: ObjectSession, claim: PersistentVolumeClaim): Promi
 /** Creates a namespace's missing objects, and restores the data of its claims. Other objects stay unchanged. */
 export async function restoreNamespace(session: RestoreSession, flags: ClaimFlags): Promise<void> {
   const { namespace, io } = session;
-  const { backups, request } = await chooseScheduleBackup(session, flags, (claim) => claim.startsWith(`${namespace}/`));
+  const { backups, authority, request } = await chooseScheduleBackup(session, flags, (claim) =>
+    claim.startsWith(`${namespace}/`),
+  );
   const [itself, ...objects] = await fetchBackupObjects(session, request);
   if (itself === undefined)
     throw new UsageError(
@@ -168,6 +173,8 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
     );
   await createIfMissing(session, itself);
   await openEarlierBackups(session, namespace ?? "", backupsSinceMs({ annotations: itself.metadata.annotations }));
+  const backup = chooseBackup(backups, request.backup);
+  if (backup.authority !== authority) await openForeignBackup(session, namespace ?? "", backup);
   // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
@@ -221,6 +228,7 @@ async function chooseScheduleBackup(session: ObjectSession, flags: ClaimFlags, i
   const newest = own.find(({ claims }) => claims.some(({ claim }) => isWanted(claim))) ?? own[0];
   return {
     backups,
+    authority,
     schedule,
     request: { schedule: name, backup: chooseBackup(backups, flags.backup ?? newest?.id).id },
   };

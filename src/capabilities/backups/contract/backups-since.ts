@@ -4,6 +4,7 @@
  */
 import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
 import { parseTime } from "../../../api/meta/time.ts";
+import type { Backup } from "./backup-catalogue.ts";
 
 /** On a Namespace, by restores: the time from which backups count as its own, if that is before its creation. */
 export const backupsSinceAnnotation = "bramble.io/backups-since";
@@ -11,4 +12,15 @@ export const backupsSinceAnnotation = "bramble.io/backups-since";
 /** The time of the oldest backup that the namespace's claims may get. */
 export function backupsSinceMs({ creationTimestamp = "", annotations }: Partial<ObjectMeta>): number {
   return parseTime(annotations?.[backupsSinceAnnotation] ?? "") ?? parseTime(creationTimestamp) ?? 0;
+}
+
+/** On a Namespace, by restores: the `authority` of another fleet whose backups its claims may get. */
+export const backupsOfFleetAnnotation = "bramble.io/backups-of-fleet";
+
+/** Whether a namespace may get this backup of another fleet. Backups before its creation depend on `backupsSinceMs` alone. */
+export function isForeignBackupOpen(
+  { creationTimestamp = "", annotations }: Partial<ObjectMeta>,
+  { timeMs, authority }: Pick<Backup, "timeMs" | "authority">,
+): boolean {
+  return timeMs < (parseTime(creationTimestamp) ?? 0) || annotations?.[backupsOfFleetAnnotation] === authority;
 }

@@ -306,6 +306,20 @@ it("gives a namespace no backup that is older than itself, until an administrato
   expect(jobsOf("restoreClaim")).toHaveLength(1);
 });
 
+it("gives a namespace no backup of another fleet, until an administrator allows it", async () => {
+  await createSchedule();
+  const moved = boards.snapshots.map((each) => JSON.parse(JSON.stringify(each).replaceAll("home/ca/", "home/ee/")));
+  boards.snapshots.splice(0, moved.length, ...moved);
+  await annotate("a", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });
+  await pass();
+  expect((await annotationsOf("a"))["bramble.io/restore-failure"]).toContain("belongs to another fleet");
+  expect(jobsOf("restoreClaim")).toEqual([]);
+  const annotations = { "bramble.io/backups-of-fleet": "ee" };
+  await send("PATCH", "/api/v1/namespaces/default", { metadata: { annotations } });
+  await pass(10 * minuteMs);
+  expect(jobsOf("restoreClaim")).toHaveLength(1);
+});
+
 it("keeps a claim waiting that no backup has", async () => {
   await createSchedule({ claims: { selector: { matchLabels: { app: "a" } } } });
   await annotate("b", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });

@@ -1,15 +1,23 @@
-/** Only users who may read all backups can open earlier ones to a namespace. */
+/** Only users who may read all backups can open earlier ones, or those of another fleet, to a namespace. */
 import { ApiError } from "../../../api/api-error.ts";
 import { isNamespace } from "../../../api/kinds/kind-guards.ts";
 import { ofKind } from "../../../apiserver/admission/admission.ts";
 import { backupObjectsPath } from "../contract/backup-catalogue.ts";
-import { backupsSinceAnnotation } from "../contract/backups-since.ts";
+import { backupsOfFleetAnnotation, backupsSinceAnnotation } from "../contract/backups-since.ts";
+
+const guarded = [
+  { key: backupsSinceAnnotation, owner: "a deleted namespace" },
+  { key: backupsOfFleetAnnotation, owner: "another fleet" },
+];
 
 export const guardBackupsSince = ofKind(isNamespace, async ({ access }, request, { metadata }) => {
-  const since = metadata.annotations?.[backupsSinceAnnotation];
-  if (since === undefined || since === request.oldObject?.metadata.annotations?.[backupsSinceAnnotation]) return;
+  const changed = guarded.find(({ key }) => {
+    const value = metadata.annotations?.[key];
+    return value !== undefined && value !== request.oldObject?.metadata.annotations?.[key];
+  });
+  if (changed === undefined) return;
   const right = { type: "path", verb: "post", path: backupObjectsPath } as const;
   if ((await access.authorizer.authorize(request.identity, right)).type === "allowed") return;
-  const why = `the annotation ${backupsSinceAnnotation} opens the backups of a deleted namespace, which needs the ClusterRole cluster-admin`;
+  const why = `the annotation ${changed.key} opens the backups of ${changed.owner}, which needs the ClusterRole cluster-admin`;
   throw ApiError.forbidden(request.resource, request.name, why);
 });

@@ -16,3 +16,5 @@ export interface BackupPorts extends JobPorts, Omit<BackupOwner, "schedule"> {
   /** The content of the two files of `bramble snapshot save`. */
   readonly takeState: () => Promise<{ readonly parts: readonly Uint8Array[]; readonly keys: string | undefined }>;
 }
+
+export type ClaimRestorePorts = JobPorts & Pick<BackupOwner, "authority">;

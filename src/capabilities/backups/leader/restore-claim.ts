@@ -10,9 +10,9 @@ import { createClaimForAsideData } from "../../volumes/contract/keep-aside.ts";
 import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { backupsSinceMs } from "../contract/backups-since.ts";
+import { backupsSinceMs, isForeignBackupOpen } from "../contract/backups-since.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
-import type { JobPorts } from "./ports.ts";
+import type { ClaimRestorePorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 
 export interface ClaimRestore extends RestoreRequest {
@@ -29,7 +29,7 @@ const listMsMax = 600_000;
 /** Restores a claim's data. A failure is returned with its reason in `failure`; an abort rejects. */
 export async function restoreClaim(
   client: ApiClient,
-  ports: JobPorts,
+  ports: ClaimRestorePorts,
   order: ClaimRestore,
   signal: AbortSignal,
 ): Promise<RestoreOutcome> {
@@ -43,7 +43,7 @@ export async function restoreClaim(
 
 async function runClaimRestore(
   client: ApiClient,
-  ports: JobPorts,
+  ports: ClaimRestorePorts,
   order: ClaimRestore,
   signal: AbortSignal,
 ): Promise<string> {
@@ -71,10 +71,14 @@ async function runClaimRestore(
   if (found === undefined)
     throw backupMissingError(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
   const { namespace = "" } = parseObjectKey(claim);
-  if (found.backup.timeMs < backupsSinceMs((await client.get(namespaceResource, { name: namespace }, signal)).metadata))
-    throw backupMissingError(
-      `the backup ${found.backup.id} is older than the namespace ${namespace}, so only an administrator can restore it, with \`bramble backup restore claim\``,
+  const owner = (await client.get(namespaceResource, { name: namespace }, signal)).metadata;
+  const closedError = (why: string) =>
+    backupMissingError(
+      `the backup ${found.backup.id} ${why}, so only an administrator can restore it, with \`bramble backup restore claim\``,
     );
+  if (found.backup.timeMs < backupsSinceMs(owner)) throw closedError(`is older than the namespace ${namespace}`);
+  if (found.backup.authority !== ports.authority && !isForeignBackupOpen(owner, found.backup))
+    throw closedError("belongs to another fleet");
   const { snapshot, bytes } = found.saved;
   const aside = timestampNumber(order.nowMs);
   const { hadData } = await session.use(board, {

@@ -18,14 +18,14 @@ import {
   restoreOrder,
 } from "../contract/restoring.ts";
 import { Cancellations } from "./cancellations.ts";
-import type { JobPorts } from "./ports.ts";
+import type { ClaimRestorePorts } from "./ports.ts";
 
 const retryMs = 30_000;
 /** The retry delay for a missing backup, which only an administrator can provide. */
 const missingRetryMs = 600_000;
 const noRequest = { [restoreOrder.key]: null, [restoreFailureAnnotation]: null };
 
-export function claimRestoreController(context: ControllerContext, ports: JobPorts): Controller {
+export function claimRestoreController(context: ControllerContext, ports: ClaimRestorePorts): Controller {
   const { client, informers } = context;
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
