@@ -10,7 +10,6 @@ import type { BoardStreams } from "../protocol/board-stream.ts";
 import type { MutatingStep, ValidatingStep } from "./admission/admission.ts";
 import type { Feature } from "./admission/release-features.ts";
 import type { HiddenFromBoard } from "./authorization/node/board-objects.ts";
-import type { ShareRoute } from "./operations/namespace-share.ts";
 import type { PluginStream } from "./streams/plugin-stream.ts";
 import type { BoardQuery } from "./streams/proxy/node-proxy.ts";
 
@@ -70,4 +69,22 @@ export interface OperationSources {
   readonly node: string;
   /** The SHA-256 of the fleet's first CA, which identifies the fleet also after a rekey. */
   readonly foundingCaSha256: () => Promise<string>;
+}
+
+export interface ShareRequest {
+  readonly namespace: string;
+  readonly method: string;
+  /** The path that an administrator would use. */
+  readonly path: string;
+  readonly query: Readonly<Record<string, string>>;
+  readonly body: unknown;
+}
+
+export interface ShareRoute {
+  readonly method: "GET" | "POST" | "PATCH";
+  readonly path: string;
+  /** Whether the name of an object follows the path. */
+  readonly isNamed?: boolean;
+  /** Resolves with the JSON of the answer, which must have nothing of other namespaces. Throws `ApiError`. */
+  answer(sources: OperationSources, request: ShareRequest & { readonly name: string }): Promise<unknown>;
 }

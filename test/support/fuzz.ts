@@ -65,7 +65,7 @@ export async function outcomeOf(
 }
 
 /** A refusal that only passes on one of V8's or Node's complaints about the code is not clear. */
-export const wordsOfBugs =
+const wordsOfBugs =
   /Cannot read prop|is not a function|is not iterable|call stack|is out of range|must be of type|Invalid (array|string) length|\[object /;
 
 export function pick<Item>(random: Random, items: readonly Item[]): Item {

@@ -1,26 +1,8 @@
 /** Serves a namespace's share of the fleet (`protocol/namespace-share.ts`), from the routes of plugins. */
 import { ApiError } from "../../api/api-error.ts";
-import type { OperationSources } from "../api-plugin.ts";
+import type { OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import type { RequestAttributes, Rights } from "../authorization/request-attributes.ts";
 import { nameAfter } from "../streams/plugin-stream.ts";
-
-export interface ShareRequest {
-  readonly namespace: string;
-  readonly method: string;
-  /** The path that an administrator would use. */
-  readonly path: string;
-  readonly query: Readonly<Record<string, string>>;
-  readonly body: unknown;
-}
-
-export interface ShareRoute {
-  readonly method: "GET" | "POST" | "PATCH";
-  readonly path: string;
-  /** Whether the name of an object follows the path. */
-  readonly isNamed?: boolean;
-  /** Resolves with the JSON of the answer, which must have nothing of other namespaces. Throws `ApiError`. */
-  answer(sources: OperationSources, request: ShareRequest & { readonly name: string }): Promise<unknown>;
-}
 
 /** To read the share, a user must see the namespace's claims and pods. To change it, the user must be able to mount claims. */
 export function shareRights(namespace: string, purpose: "read" | "change"): Rights {

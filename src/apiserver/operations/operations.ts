@@ -22,7 +22,7 @@ import {
   votersPath,
 } from "../../protocol/operations-exchange.ts";
 import { type Overview, overviewOfNamespace, overviewPath } from "../../protocol/telemetry/overview.ts";
-import type { ApiPlugin, OperationSources } from "../api-plugin.ts";
+import type { ApiPlugin, OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import { listCertificates, revokeCertificates } from "../authentication/certificate-records.ts";
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
@@ -31,7 +31,7 @@ import { boardKnownByKey, certifiedBoard } from "../joining/certified-board.ts";
 import { type BoardCaller, type RejoinOptions, rejoin, reportMembership } from "../joining/rejoin-service.ts";
 import { leave, type RemoveBoardOptions, removeBoard } from "../joining/remove-board.ts";
 import { renew } from "../joining/renew-service.ts";
-import { answerShare, type ShareRequest, type ShareRoute } from "./namespace-share.ts";
+import { answerShare } from "./namespace-share.ts";
 import {
   inviteVoter,
   listVoters,

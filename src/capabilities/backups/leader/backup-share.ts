@@ -2,8 +2,8 @@
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
-import type { OperationSources } from "../../../apiserver/api-plugin.ts";
-import { outsideShare, type ShareRoute } from "../../../apiserver/operations/namespace-share.ts";
+import type { OperationSources, ShareRoute } from "../../../apiserver/api-plugin.ts";
+import { outsideShare } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import {

@@ -8,7 +8,8 @@ import {
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { outsideShare, type ShareRoute } from "../../../apiserver/operations/namespace-share.ts";
+import type { ShareRoute } from "../../../apiserver/api-plugin.ts";
+import { outsideShare } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { copyReportsOf, hasUnreadableReport, serializeCopyReports } from "../contract/copy-report.ts";
