@@ -23,6 +23,7 @@ describe("bramble dashboard", () => {
       expect(out).toContain("\n    https://10.99.0.1:6443/dashboard/\n\n");
       expect(out).toMatch(/\nhttps:\/\/10\.99\.0\.1:6443\/dashboard\/#code=[a-z2-7]{20}\n\n[█▀▄ \n]{400}/);
       expect(out).toMatch(/administrator until 2023-11-1[45]T/);
+      expect(out).toContain("bramble access revoke dashboard/administrator");
     }
     const path = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/dashboard-administrator";
     expect((await fleet.get(path)).body.roleRef.name).toBe("cluster-admin");

@@ -65,7 +65,7 @@ Browsers warn about the certificate, because it is signed by the fleet's own CA.
 Anyone with the token or the link is an administrator until ${expirationTimestamp}. To revoke it earlier, together with all
 remembered devices:
 
-    bramble delete serviceaccount ${name} -n ${namespace}
+    bramble access revoke dashboard/administrator
 `);
 }
 

@@ -20,6 +20,8 @@ import { administratorOptions } from "./shared-options.ts";
 /** The file that receives the new credentials. */
 export interface KubeconfigTarget {
   readonly path: string;
+  /** Whether the kubeconfig in use stays as it is, and so stops working. */
+  readonly isNewFile: boolean;
   /** Selects that file once it is saved. */
   readonly files: AdministratorFiles;
   save(answer: RekeyAnswer): Promise<void>;
@@ -57,7 +59,7 @@ async function rekey(actions: CliActions & RekeyActions, flags: RekeyFlags, io: 
   const { api, fleet } = await actions.connect(flags);
   const check = await checkFleet(api);
   const target = await actions.openKubeconfigTarget(flags);
-  io.err(consequences(check, target.path));
+  io.err(consequences(check, target));
   if (flags.yes !== true && !(await io.ask?.(`Rekey the fleet ${fleet}?`))) {
     throw new UsageError("nothing was changed: confirm on a terminal, or add --yes");
   }
@@ -73,6 +75,7 @@ async function rekey(actions: CliActions & RekeyActions, flags: RekeyFlags, io: 
     );
   });
   io.out(`${fleet} is rekeyed: its voters refuse the old keys, and each board follows when it reaches a voter\n`);
+  io.err(nextSteps(target));
 }
 
 async function checkFleet(api: ApiTransport): Promise<RekeyCheck> {
@@ -95,18 +98,25 @@ async function commit(api: ApiTransport, target: KubeconfigTarget): Promise<void
   }
 }
 
-function consequences({ boards }: RekeyCheck, path: string): string {
+function consequences({ boards }: RekeyCheck, { path, isNewFile }: KubeconfigTarget): string {
   const names = boards.map(({ node, isAway }) => (isAway ? `${node} (away)` : node)).sort();
+  const yours = isNewFile ? `yours too: you get a new one, ${path}` : `but ${path} gets a new certificate`;
   return `These boards get new certificates: ${names.join(", ")}.
-If one of them is stolen or unknown to you, stop now, and remove it with \`bramble boards remove\`.
+If one of them is stolen or unknown to you, stop now, and remove it with \`bramble boards remove --stolen\`.
 
 Pods keep running, and the API pauses for some seconds. These stop working:
-  - every kubeconfig and certificate of a person or program; ${path} gets a new one
+  - every kubeconfig and certificate of a person or program, ${yours}
   - join tokens, signed-in browsers, telemetry readers, and copies of service account tokens
 
 A thief also knows what your Secrets contain: change them afterwards. That includes the password of your backups.
 Suspend your BackupSchedules until they have a new repository, or the next backup gives the thief the new keys.
 `;
+}
+
+function nextSteps({ path, isNewFile }: KubeconfigTarget): string {
+  const grants = "Revoke each grant that `bramble access list` shows, and create it again: its token has ended.\n";
+  if (!isNewFile) return grants;
+  return `The kubeconfig that you used has stopped working. From now on, set KUBECONFIG to ${path}, or give it with --kubeconfig.\n${grants}`;
 }
 
 async function post(api: ApiTransport, path: string): Promise<unknown> {

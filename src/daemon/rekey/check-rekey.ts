@@ -71,7 +71,7 @@ async function requireFollower(state: VoterState, { metadata: { name }, status }
 async function voterCertificate({ board, state }: RekeyContext, { id, node, address }: Member) {
   const { caPem, certificatePem } = board.credentials.current;
   if (id === state.id) return new X509Certificate(certificatePem);
-  const remedy = `start it, or, if it is lost or stolen, run \`bramble boards remove ${node}\``;
+  const remedy = `start it, or run \`bramble boards remove ${node}\`, with --stolen if somebody else may have it`;
   const server = `${hostOf(address)}:${board.identity.ports.api}`;
   const { certificate, succession } = await fetchSuccession(server).catch((error: unknown) => {
     throw cannotRekey(`the voter ${node} does not answer (${messageOf(error)}): ${remedy}`);

@@ -21,7 +21,10 @@ export interface SuccessionAnswer {
 /** Asks the API at `server`, such as `10.99.0.1:6443`, without trusting it and without credentials. */
 export async function fetchSuccession(server: string, timeoutMs = answerMsMax): Promise<SuccessionAnswer> {
   const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(timeoutMs) };
-  const [response]: IncomingMessage[] = await once(get(`https://${server}${successionPath}`, options), "response");
+  const sent = get(`https://${server}${successionPath}`, options);
+  const [response]: IncomingMessage[] = await once(sent, "response").catch((cause: unknown) => {
+    throw options.signal.aborted ? new OperationalError(`no answer within ${timeoutMs / 1_000} s`) : cause;
+  });
   const certificate = response?.socket instanceof TLSSocket ? response.socket.getPeerX509Certificate() : undefined;
   if (response === undefined || certificate === undefined) throw new OperationalError("it has no certificate");
   let text = "";

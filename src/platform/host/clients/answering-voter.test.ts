@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
 import { findRespondingVoter } from "./answering-voter.ts";
 
-/** Voters that answer after so many milliseconds, refuse at once, or say nothing. */
-async function chosen(voters: Readonly<Record<string, number | "refuses" | "silent">>) {
+/** Voters that answer after so many milliseconds, refuse at once, say nothing, or have a new CA. */
+async function chosen(voters: Readonly<Record<string, number | "refuses" | "silent" | "rekeyed">>) {
   const clock = new VirtualClock(0);
   const asked: string[] = [];
   const ask = (server: string, signal: AbortSignal) => {
@@ -11,6 +11,7 @@ async function chosen(voters: Readonly<Record<string, number | "refuses" | "sile
     return new Promise<void>((resolve, reject) => {
       const manner = voters[server];
       if (manner === "refuses") reject(new Error("ECONNREFUSED"));
+      if (manner === "rekeyed") reject(Object.assign(new Error("self-signed"), { code: "SELF_SIGNED_CERT_IN_CHAIN" }));
       if (typeof manner === "number") clock.after(manner, resolve);
       signal.addEventListener("abort", () => reject(signal.reason));
     });
@@ -39,4 +40,9 @@ it("asks the others as soon as the first one refuses, and after two seconds of s
 it("gives up after ten seconds, and names all that were asked", async () => {
   const { answer } = await chosen({ b1: "silent", b2: "silent" });
   expect(answer).toBe("no voter answers at b1, b2 (no answer within 10 s): check that one runs and is reachable");
+});
+
+it("names a voter with an unknown CA, even if the first voter is gone", async () => {
+  const { answer } = await chosen({ b1: "silent", b2: "rekeyed" });
+  expect(answer).toMatch(/^b2 has a certificate of an unknown CA.*rekeyed/);
 });

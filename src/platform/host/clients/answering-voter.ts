@@ -1,5 +1,6 @@
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
+import { unknownCaError } from "./unknown-ca.ts";
 
 /** The total time to wait for an answer from any voter. */
 const answerMsMax = 10_000;
@@ -8,7 +9,7 @@ const timeoutMs = 2_000;
 
 /**
  * Returns the first of `servers`, or another that answers if the first is silent. `ask` resolves with any answer.
- * Throws `FleetUnreachableError` that names all of them.
+ * Throws `FleetUnreachableError` that names all of them, or one that has an unknown CA.
  */
 export async function findRespondingVoter(
   servers: readonly [string, ...string[]],
@@ -28,7 +29,11 @@ export async function findRespondingVoter(
   try {
     return await Promise.any([asked, ...others.map((server) => silence.then(() => tried(server)))]);
   } catch (cause) {
-    const [first] = cause instanceof AggregateError ? cause.errors : [cause];
+    const failures: readonly unknown[] = cause instanceof AggregateError ? cause.errors : [cause];
+    // After a rekey, the first voter of an old kubeconfig may be the stolen one, which does not answer at all.
+    const [unknownCa] = servers.flatMap((server, index) => unknownCaError(server, failures[index]) ?? []);
+    if (unknownCa !== undefined) throw unknownCa;
+    const [first] = failures;
     const reason = first instanceof Error && first.cause !== undefined ? first.cause : first;
     throw new FleetUnreachableError(
       `no voter answers at ${servers.join(", ")} (${messageOf(reason)}): check that one runs and is reachable`,

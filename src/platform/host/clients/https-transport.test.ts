@@ -13,12 +13,15 @@ const voter = await fleet.voter("b1");
 afterEach(() => fleet.close());
 
 /** The administrator's transport to a voter that answers with `handler`. */
-async function transportTo(handler: (request: IncomingMessage, response: ServerResponse) => unknown) {
+async function transportTo(
+  handler: (request: IncomingMessage, response: ServerResponse) => unknown,
+  clientFleet = fleet,
+) {
   const { caPem: ca, certificatePem: cert, keyPem: key } = voter.credentials;
   const server = createServer({ ca, cert, key, requestCert: true }, handler);
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  const transport = new HttpsTransport({ server: `127.0.0.1:${port}`, ...(await fleet.admin()) });
+  const transport = new HttpsTransport({ server: `127.0.0.1:${port}`, ...(await clientFleet.admin()) });
   fleet.atEnd(() => {
     transport.close();
     server.closeAllConnections();
@@ -39,6 +42,11 @@ async function eventsOf(transport: HttpsTransport, controller = new AbortControl
 }
 
 describe("HttpsTransport", () => {
+  it("tells a voter with another CA from one that does not answer", async () => {
+    const transport = await transportTo((_incoming, response) => response.end(), await TestFleet.create());
+    await expect(transport.request(request)).rejects.toThrow(/unknown CA.*rekeyed.*bramble access grant/);
+  });
+
   it("sends what it is given and returns refusals as replies", async () => {
     const transport = await transportTo(async (incoming, response) => {
       let body = "";

@@ -7,6 +7,7 @@ import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../..
 import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
 import { readJsonLines } from "../../../protocol/json-lines.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
+import { unknownCaError } from "./unknown-ca.ts";
 
 export interface HttpsTransportOptions {
   /** The voter's API address, such as `10.99.0.1:6443`. */
@@ -125,6 +126,8 @@ export class HttpsTransport implements ApiTransport {
       return response;
     } catch (cause) {
       signal?.throwIfAborted();
+      const unknownCa = unknownCaError(this.#server, cause);
+      if (unknownCa !== undefined) throw unknownCa;
       throw new FleetUnreachableError(
         `${this.#server} does not answer (${messageOf(cause)}): check that a voter runs there and is reachable`,
         { cause },

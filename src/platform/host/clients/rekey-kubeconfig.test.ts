@@ -28,6 +28,7 @@ it("writes a new file beside a kubeconfig with a token", async () => {
   const text = writeKubeconfig({ ...place, ...former }).replace(/client-certificate-data.*\n.*/, "token: mine");
   const files = await laptopWith(text);
   const target = await openKubeconfigTarget(files);
+  expect(target.isNewFile).toBe(true);
   await target.save(next);
   expect(await readFile(files.kubeconfig, "utf8")).toBe(text);
   expect(await kubeconfigUser(target.files)).toMatchObject({ ...place, ...next });

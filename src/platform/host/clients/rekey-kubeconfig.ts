@@ -29,6 +29,7 @@ export async function openKubeconfigTarget(files: AdministratorFiles): Promise<K
       : parts.reduce((text, part) => text.replaceAll(present(part), toBase64(answer[part])), own.text);
   return {
     path,
+    isNewFile: own === undefined,
     files: { dataDir: files.dataDir, kubeconfig: path, ...(own && files.context && { context: files.context }) },
     save: (answer) => writeDurably(path, render(answer)),
   };
