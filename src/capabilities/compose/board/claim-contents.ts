@@ -1,4 +1,4 @@
-/** Fills claims with the files that a pod's annotations request. Loaded with the first such pod. */
+/** Fills claims with the files that a pod's annotations request. The module is imported when first needed. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { podImages } from "../../../agent/pod/pod-image.ts";

@@ -15,8 +15,8 @@ import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
 const volumeLocks = new KeyedMutex();
 
 /**
- * The files are unpacked beside the volume, and moved into it when they are complete. The directory itself stays, because
- * another container may have it mounted. After a power cut, the next call goes on with the move.
+ * Unpacks the files beside the volume, and moves them in when they are complete. The volume's directory is never
+ * replaced, because a container may have it mounted. After a power cut, the next call continues the move.
  */
 export function fillVolume(
   directory: string,
@@ -45,7 +45,7 @@ export function fillVolume(
       await chmod(directory, mode);
       await syncDirectory(directory);
       await rmdir(complete);
-      // Otherwise a power cut could repeat the move, after the program has deleted files or changed the owner.
+      // Without this sync, a power cut could repeat the move after the container has changed the files or owner.
       await syncDirectory(dirname(complete));
     } catch (thrown) {
       await rm(incoming, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-/** Preserves the data that a Compose service writes to its image's `VOLUME`s. Loaded with the first such pod. */
+/** Preserves the data that a Compose service writes to its image's `VOLUME`s. Imported when first needed. */
 
 import { join } from "node:path";
 import type { AgentContext } from "../../../agent/agent-context.ts";

@@ -19,7 +19,7 @@ export interface ReadProject {
   convert(builds?: ReadonlyMap<string, string>): Converted;
 }
 
-/** Throws `UsageError`. On a board of the fleet, the project's folder is used in place. */
+/** Loads a Compose project, or throws `UsageError`. On a board, pods mount the project's folder directly. */
 export async function readProject(
   { paths, input }: ProjectPaths,
   flags: ComposeFlags,

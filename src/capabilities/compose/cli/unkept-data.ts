@@ -30,7 +30,7 @@ export async function warnOfOlderBoards({ api, io }: ObjectSession): Promise<voi
   );
 }
 
-/** Throws `ComposeError` if the apply would replace a pod that has started without claims. Warns of other unkept data. */
+/** Warns about `VOLUME` data outside claims. Throws `ComposeError` if the apply would lose it unexpectedly. */
 export async function refuseDataLoss(
   session: ObjectSession,
   { namespace, objects }: Converted,

@@ -21,7 +21,7 @@ export const imageVolumePrefix = "bramble-image-volume-";
 export const needsClaimsReason = "ImageVolumesNeedClaims";
 /** This condition is `False` on a pod with data in a VOLUME that no claim backs, and absent on other pods. */
 export const imageVolumesKeptCondition = "bramble.io/ImageVolumesKept";
-/** The reason of `imageVolumesKeptCondition` if the next pod will get claims. */
+/** The reason in the `imageVolumesKeptCondition` of a pod without claims, whose replacement will get claims. */
 export const startedWithoutClaims = "StartedWithoutClaims";
 
 const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
@@ -86,7 +86,7 @@ function parsePathsFromMessage(message: string): readonly string[] {
   return jsonAs(pathsSchema, message.slice(message.indexOf("["))) ?? [];
 }
 
-/** The condition of a pod that has written to `unkept` without claims; undefined if there are none. */
+/** Builds the pod condition that warns about data in the `unkept` VOLUMEs; undefined if that list is empty. */
 export function dataLossCondition({ metadata }: Pod, unkept: readonly ImageVolume[]) {
   const [first] = unkept;
   if (first === undefined) return undefined;

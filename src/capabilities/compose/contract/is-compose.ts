@@ -30,7 +30,7 @@ export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   return /^[ {]*["']?services["']? *:|^[\w.-]+: *\r?\n {1,4}(image|build):/m.test(text);
 }
 
-/** Ignores a wrong encoding, which the file's parser reports later. */
+/** Decodes the bytes as text, and ignores an invalid encoding. The file's parser reports that later. */
 function decodeLeniently(bytes: Uint8Array): string {
   try {
     return textOfBytes(bytes);

@@ -92,7 +92,7 @@ interface SeparationContext {
 
 /** Chooses claims and folders that other projects do not use. Call `findProjectConflict` first. */
 export function separateProject(project: ProjectObjects, neighbours: Neighbours): Separated {
-  const context = separationContext(project, neighbours);
+  const context = buildSeparationContext(project, neighbours);
   const objects = new Map(project.objects.map((object) => [object, object]));
   const renamed = new Map<string, string>();
   const findings: Finding[] = [];
@@ -119,7 +119,7 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
   return { objects, renamed, findings };
 }
 
-function separationContext(project: ProjectObjects, { live, earlier }: Neighbours): SeparationContext {
+function buildSeparationContext(project: ProjectObjects, { live, earlier }: Neighbours): SeparationContext {
   const services = new Set(parseWorkloads(project.objects).map(({ service }) => service));
   const coming = parseWorkloads(earlier);
   const running = parseWorkloads(live).filter(({ service }) => !coming.some((each) => each.service === service));
@@ -151,7 +151,7 @@ function findExistingClaim(name: string, { project, claims, own, others }: Separ
   const isShared = ({ metadata }: PlainObject) =>
     shared !== undefined &&
     (metadata.annotations?.[sharedNameAnnotation] === shared.name || (shared.isExternal && metadata.name === name));
-  // A claim that a user has created or restored.
+  // Whether the claim has this name and no project uses it. A user has then created or restored it.
   const isUnclaimed = (claim: PlainObject, called: string) =>
     claim.metadata.name === called &&
     readProjectLabel(claim) === undefined &&
@@ -179,7 +179,7 @@ function chooseUnusedClaimName(name: string, { project, claims, others }: Separa
   return isFree(prefixed) && !isConverted ? prefixed : hashed;
 }
 
-/** The names that a project's claim may have, if the converter calls it `name`. */
+/** Lists the names that a project's claim may have: plain, with the project as prefix, and with a hash too. */
 export function possibleClaimNames(name: string, key: string): readonly [string, string, string] {
   const prefixed = `${projectNameFromKey(key)}-${name}`;
   return [name, prefixed, `${prefixed}-${hashName(key)}`];
@@ -260,7 +260,7 @@ function withRenamedVolumes(
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** The project name in a key. A key begins with the namespace, unless that equals the project name. */
+/** Extracts the project name from a key, which is `namespace.project`, or only `project` if both are equal. */
 function projectNameFromKey(key: string): string {
   return key.slice(key.indexOf(".") + 1);
 }

@@ -1,12 +1,12 @@
 /**
- * A value of a Compose file with its place. It records which keys were read, so that the others can be reported:
- * no key can be dropped silently.
+ * A value of a Compose file, with its file name and line. It records which keys were read, so that unread keys can be
+ * reported and none is ignored silently.
  */
 import { ComposeError, type Place } from "./notes.ts";
 
 type Scalar = string | number | boolean | null;
 type Data = Scalar | Value[] | Map<string, Value>;
-/** Data with plain values in it, for `Value.with`. */
+/** The input of `Value.with`: plain JSON data, which may contain `Value`s. */
 type Loose = Scalar | Value | undefined | readonly Loose[] | { readonly [key: string]: Loose };
 
 export class Value {

@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { appNameLabel, projectLabel } from "./annotations.ts";
 
-/** These kinds, together with the claims, show which project uses which data. */
+/** The workload kinds, with their API versions, that are listed to find out which project uses which data. */
 export const workloadKinds: ReadonlyMap<string, string> = new Map([
   ["Deployment", "apps/v1"],
   ["DaemonSet", "apps/v1"],

@@ -16,7 +16,7 @@ export const composeTelemetry: TelemetryExtension = () => ({
   },
 });
 
-/** Reports a pod with data outside any claim. The report names no workload, because it explains no failure. */
+/** Warns about a pod with data outside any claim. The warning names no workload, because nothing has failed. */
 function findDataLossRisk(pod: Pod): Trouble | undefined {
   const condition = findCondition(pod.status.conditions, imageVolumesKeptCondition);
   if (condition?.reason !== startedWithoutClaims || isPodFinished(pod)) return undefined;

@@ -1,4 +1,4 @@
-/** Adds images to the agent: the pods of a workload run the same build, and the board fetches it itself. */
+/** Extends the agent, so that all pods of a workload run the same image build, and the board downloads it. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
@@ -89,7 +89,7 @@ function imageRequestFactory(
     makeSpace,
     onProgress(progress) {
       download.progress(progress);
-      // The first report counts the bytes of earlier attempts.
+      // The first progress report includes the bytes of earlier attempts, so it does not count as new data.
       firstBytes ??= progress.bytes;
       if (progress.bytes > firstBytes) onBytes?.();
     },

@@ -60,7 +60,7 @@ export class BoardImages {
 
   readonly pull: FetchImage = (request, signal) => this.#puller.pull(request, signal);
 
-  /** Resolves when the client has ended the session. */
+  /** Receives an image upload. Resolves when the client has ended the session. */
   async receive(link: UploadLink, signal: AbortSignal): Promise<void> {
     await (await import("./upload/receive-upload.ts")).receiveUpload(this.#board, link, signal);
   }

@@ -17,7 +17,7 @@ export function findLoadedImage(slice: SliceView, reference: string): SliceImage
   return loadedImages(slice).findLast(({ image }) => image === fullImageName(reference));
 }
 
-/** The build that the slice names: that of the pod's pin, or else the last one that was loaded. */
+/** Finds the pod's image build in the slice: the build of its ImagePin, or else the most recently loaded one. */
 export function findBuildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {
   const loaded = findLoadedImage(slice, use.image)?.builds[0];
   if (loaded === undefined && use.policy === "Never") return undefined;
@@ -35,7 +35,7 @@ export interface LocalFacts {
   readonly isRestart: boolean;
 }
 
-/** Whether to ask the voter. A pin in the slice may have just expired, as when all pods of a rollout are replaced. */
+/** Whether to ask the voter which build to run. The slice's ImagePin may have just expired, as in a rollout. */
 export function shouldAskVoter(
   pod: Pod,
   use: ImageUse,

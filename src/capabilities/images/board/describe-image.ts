@@ -7,7 +7,7 @@ import type { Blob, Chunks, Repository } from "./ports.ts";
 const known = new Map<string, string[]>();
 const knownMax = 200;
 
-/** Throws `FetchError` if the tag cannot be resolved. The architectures are left out if they cannot be read. */
+/** Resolves a tag to its digest, size and (if readable) architectures. Throws `FetchError` if that fails. */
 export async function describeImage(repository: Repository, version: string, signal: AbortSignal) {
   const { digest, size } = await repository.resolve(version, signal);
   const architectures =

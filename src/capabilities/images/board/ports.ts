@@ -19,7 +19,7 @@ export function isFetchFailure(thrown: unknown, failure: FetchFailure): thrown i
   return thrown instanceof FetchError && thrown.failure === failure;
 }
 
-/** One repository, at its mirrors and its registry. Both functions throw `FetchError`. */
+/** One image repository, read from its mirrors or its registry. Both methods throw `FetchError`. */
 export interface Repository {
   /** Resolves a tag or digest to its manifest or index. Registries do not count this as a pull. */
   resolve(version: string, signal: AbortSignal): Promise<Blob>;
@@ -75,7 +75,7 @@ export interface ImageStore {
   unpacksZstd(): Promise<boolean>;
   /** Loads an image archive into the engine. Throws `ImageRefusedError`. */
   load(archive: Chunks, signal: AbortSignal): Promise<void>;
-  /** Throws `ImageRefusedError` unless containers can be made from the image. Remove that name afterwards. */
+  /** Throws `ImageRefusedError` if no container can be created from the image. The caller must untag `name` later. */
   check(name: string): Promise<void>;
   /** Resolves when all loaded images are flushed to disk. */
   flush(): Promise<void>;

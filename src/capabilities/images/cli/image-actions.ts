@@ -18,7 +18,7 @@ export interface ImageUpload {
   readonly holders: readonly string[];
   /** The build that this one replaces. Changed layers are sent as differences from its layers. */
   readonly former: readonly ImagePlatform[];
-  /** `what` is a label such as `layer 2 of 5: sending`. */
+  /** Reports the upload's progress. `what` is a label such as `layer 2 of 5: sending`. */
   readonly onProgress: (what: string, bytes: number, totalBytes: number) => void;
   readonly onWarning: (text: string) => void;
 }
@@ -32,6 +32,6 @@ export interface SentImage {
 }
 
 export interface ImageActions {
-  /** A source is an archive, `-` for standard input, or a local engine's image. `name` overrides the images' names. */
+  /** Opens images from archives, standard input (`-`) or the local engine. `name` overrides the images' names. */
   openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
 }

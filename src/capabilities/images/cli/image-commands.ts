@@ -101,7 +101,7 @@ interface ImageRow {
   };
 }
 
-/** Loaded images, and then the other named ones that the Nodes list. */
+/** Builds the table rows: loaded images first, then the other named images in the Nodes' status. */
 function buildImageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): readonly ImageRow[] {
   const rows = new Map<string, ImageRow>();
   for (const each of loaded.toSorted((one, other) => one.spec.image.localeCompare(other.spec.image))) {

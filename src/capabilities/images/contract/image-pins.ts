@@ -20,7 +20,7 @@ const pinNamesOf = memoize((pod: Pod): readonly string[] =>
   imageOrigins.flatMap((origin) => imageUsesOf(pod).map((use) => imagePinName(pod, use, origin))),
 );
 
-/** Whether the pin was made for an announced version. Such a pin names no pod until one has started with it. */
+/** Whether the pin was made to prefetch a rollout's next image. It has no pod UID until a pod has started with it. */
 export function isPrefetchPin({ spec }: ImagePin): boolean {
   return spec.podUID === undefined;
 }

@@ -22,7 +22,7 @@ export const uploadRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("held"), blob: blobSchema }),
   /** Sends the last `bytes` bytes of the blob. */
   z.object({ type: z.literal("blob"), blob: blobSchema, bytes: byteCount }),
-  /** Unpacks a layer that the board has, as the base of a difference. Answer: `hashesAnswerSchema`, of its files. */
+  /** Unpacks a stored layer as the base for a delta. The answer (`hashesAnswerSchema`) has the hashes of its files. */
   z.object({ type: z.literal("base"), blob: blobSchema }),
   /** Asks for the piece hashes of the named files in the base layer. Answer: `hashesAnswerSchema`. */
   z.object({ type: z.literal("pieces"), names: z.array(z.uint32()) }),

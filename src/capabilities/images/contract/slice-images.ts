@@ -1,4 +1,4 @@
-/** ImagePins and LoadedImages as a slice has them. A board gets those that its pods name, and the images that it keeps. */
+/** The schemas of ImagePins and LoadedImages in a slice. A board gets those that its pods use or that it stores. */
 import { z } from "zod";
 import { imageBuildSchema } from "../../../api/rules/images/image-build.ts";
 

@@ -22,7 +22,7 @@ export const noRegistry: LookUpImage = () => Promise.reject(new Error("this vote
 
 export interface ImagePinnerOptions {
   readonly client: ApiClient;
-  /** The informers must not be running yet. */
+  /** The shared informers. They must not have been started yet. */
   readonly informers: SharedInformers;
   readonly clock: Clock;
   readonly lookUpImage: LookUpImage;
@@ -67,8 +67,8 @@ export class ImagePinner {
   }
 
   /**
-   * Returns the valid pin, or creates one. Rejects with the reason if no pin can be made now. `isAhead`: the pod is
-   * only announced (`nextPodOf`).
+   * Returns the valid pin, or creates one. Rejects with the reason if no pin can be made now. `isAhead` is true if the
+   * pod does not exist yet, and a rollout has only announced it.
    */
   pin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
     const key = this.#pinKey(pod, use);

@@ -1,4 +1,4 @@
-/** Each image of the pod must have a build for the board's architecture. */
+/** A scheduler filter: each image of the pod must have a build for the board's architecture. */
 
 import { imagesOfNode } from "../../../api/kinds/node-images.ts";
 import { fullImageName, type ImageOrigin } from "../../../api/rules/images/image-name.ts";

@@ -18,7 +18,7 @@ export function imagesLeader(
     controllers: [loadedImageController(context), imagePinController(context)],
     scheduling: {
       retriesOn: [loadedImageResource, imagePinResource],
-      // If a registry does not answer, the pod's board asks it again and reports the result.
+      // Resolves the tags before scheduling. If a registry does not answer, the pod's board tries again later.
       prepare: (pod, signal) =>
         imagesToLookUp(pod, nodes.cache.list(), pinner).map((use) => pinner.pin(pod, use, signal)),
       filterFor: (pod) => imageFilter(pod, pinner),

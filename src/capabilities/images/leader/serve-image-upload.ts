@@ -1,4 +1,4 @@
-/** Joins a client that loads an image to the board that receives it (`contract/image-upload.ts`). */
+/** Relays an image upload between the client and the receiving board (`contract/image-upload.ts`). */
 import { ApiError } from "../../../api/api-error.ts";
 import { asRefusal } from "../../../apiserver/streams/board-refusal.ts";
 import type { ByteLink } from "../../../apiserver/streams/byte-link.ts";
@@ -7,7 +7,7 @@ import { acceptWebSocket } from "../../../apiserver/streams/websocket/accept-web
 import { webSocketLink } from "../../../apiserver/streams/websocket/websocket-link.ts";
 import type { BoardStream } from "../../../protocol/board-stream.ts";
 
-/** Opens the board's end before the connection is accepted. Throws `ApiError`. */
+/** Opens a stream to the board, or throws `ApiError`. Returns a function that accepts and relays the WebSocket. */
 export async function openImageUpload(
   { boards, clock }: StreamSources,
   board: string,

@@ -27,14 +27,14 @@ export interface BootImagesOptions {
 /** Files to ignore: metadata that Windows and macOS leave on a card, text files and checksums. */
 const noArchive = /^(\.|desktop\.ini$|thumbs\.db$)|\.(txt|md|sha256)$/i;
 
-/** `loadBootImages` with this board's engine and architecture. */
+/** Loads the image archives of the boot partition into this board's engine. Returns one line per failure. */
 export async function loadOwnBootImages(bootDir: string, progress: (line: string) => void): Promise<readonly string[]> {
   const { arch: architecture } = await readBoardFacts("/");
   const engine = await openImageStore(engineSocketPath(process.env));
   return loadBootImages(bootDir, { engine, architecture, scratch: scratchParent(), progress });
 }
 
-/** Returns one error line for each archive that failed. The other archives are still loaded. */
+/** Loads each archive in the folder `images`. Continues after a failure, and returns one error line for each. */
 export async function loadBootImages(bootDir: string, options: BootImagesOptions): Promise<readonly string[]> {
   const folder = (await readdir(bootDir, { withFileTypes: true })).find(
     (each) => each.isDirectory() && /^images$/i.test(each.name),

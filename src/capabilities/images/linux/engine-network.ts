@@ -38,7 +38,7 @@ const infoSchema = z.object({
 });
 
 export async function readEngineNetwork(socketPath: string): Promise<EngineNetwork> {
-  // A voter may look up images while its own engine is down.
+  // Use defaults if the engine is down, because a voter must still be able to look up images.
   const info = infoSchema.parse(
     await loadDockerode(socketPath)
       .info()
@@ -57,7 +57,7 @@ export async function readEngineNetwork(socketPath: string): Promise<EngineNetwo
   };
 }
 
-/** The engine masks a proxy's credentials, so they are read from its environment, command line or configuration. */
+/** Finds the proxy URL with its credentials, which `docker info` masks, in dockerd's settings or environment. */
 async function unmaskProxyUrl(shown: string, socketPath: string): Promise<string> {
   const [, place] = /xxxxx:xxxxx@(.*)$/.exec(shown) ?? [];
   if (place === undefined) return shown;

@@ -46,7 +46,7 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
         signal,
         stallMs: answerMs,
       }).catch((thrown: unknown) => {
-        // A board without blobs does not listen.
+        // A refused connection means that the board has no blobs: it then runs no blob server.
         if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
       });
       if (sent === undefined) return undefined;

@@ -19,7 +19,7 @@ export interface EndpointPlace {
   readonly path: string;
   /** The scheme of a mirror's URL. The default is HTTPS, and also HTTP for the engine's insecure registries. */
   readonly scheme?: string;
-  /** The registry that a mirror stands for. */
+  /** For a mirror: the name of the registry that it mirrors. */
   readonly mirrorOf?: string;
   readonly credentials: readonly RegistryCredential[];
 }
@@ -38,7 +38,7 @@ const tokenBytesMax = 64 * 1024;
 const tokenSchema = z.object({ token: z.string().optional(), access_token: z.string().optional() });
 const limitedMs = { usual: 5 * 60_000, max: 6 * 3_600_000 };
 
-/** Rate limits by host and user, for the whole process: until when to suspend manifest requests, or all requests. */
+/** Registry rate limits that this process has hit, by host and user: their end, and whether all requests wait. */
 const limits = new Map<string, { readonly untilMs: number; readonly isOfAll: boolean }>();
 
 export class RegistryEndpoint {
@@ -64,7 +64,7 @@ export class RegistryEndpoint {
     };
   }
 
-  /** Returns a 200 or 206 response. Starts afresh each time, as tokens and redirects expire. Throws `FetchError`. */
+  /** Returns a 200 or 206 response, or throws `FetchError`. Redirects are not cached, because they expire. */
   async request(request: RegistryRequest): Promise<IncomingMessage> {
     const { host, credentials } = this.#place;
     const { who } = this.exchangeOptions(request.signal);
@@ -140,7 +140,7 @@ export class RegistryEndpoint {
     const start = new URL(`${this.#scheme ?? "https:"}//${host}/v2/${this.#place.path}/${path}`);
     let url = start;
     const response = await followRedirects(first, start, { who, redirectsMax }, (next) => {
-      // Only content that is named by its digest may come without TLS.
+      // Allow a redirect from HTTPS to HTTP only for content that is requested by digest, and so can be verified.
       if (next.protocol === "http:" && start.protocol === "https:" && !path.includes("sha256:"))
         throw loginPageError(who);
       url = next;

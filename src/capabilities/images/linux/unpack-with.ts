@@ -18,7 +18,7 @@ export async function* streamCommandOutput(
   input: AsyncIterable<Uint8Array> | Iterable<Uint8Array> = [],
 ): AsyncGenerator<Buffer, void, undefined> {
   const { child, ended } = startProcess(command, { env: commandEnvironment(), stderrMax: 1_000, keepsStderrEnd: true });
-  // Input that ends early makes the program fail.
+  // Errors of the input are ignored here: the program then gets incomplete input and fails itself.
   pipeline(input, child.stdin).catch(() => {});
   try {
     yield* child.stdout;

@@ -24,7 +24,7 @@ export function renderVisitorRules(trustedProxies: readonly string[]): readonly 
   ];
 }
 
-/** The visitor is the last address in the chain that is not a trusted proxy. Earlier entries may be forged. */
+/** Renders rules that take the client's address from X-Forwarded-For: the last one that is no trusted proxy. */
 function renderTrustedProxyRules(networks: readonly string[]): readonly string[] {
   const proto = "req.hdr(x-forwarded-proto,1)";
   return [
@@ -47,8 +47,8 @@ export function renderAddressRules({
   password,
   signIn,
 }: AccessSettings): readonly string[] {
-  const denied = addressCondition("denied", deniedSources);
-  const allowed = addressCondition("allowed", allowedSources ?? []);
+  const denied = buildAddressAcls("denied", deniedSources);
+  const allowed = buildAddressAcls("allowed", allowedSources ?? []);
   const hasOtherWay = isOneEnough && (password ?? signIn) !== undefined;
   return [
     ...denied.acls,
@@ -62,8 +62,8 @@ export function renderAddressRules({
   ];
 }
 
-/** Keeps IPv6 networks in a separate ACL, because HAProxy would match every IPv4 address against `::/0`. */
-function addressCondition(
+/** Builds ACLs for the networks. IPv6 gets its own ACL, or HAProxy would match every IPv4 address with `::/0`. */
+function buildAddressAcls(
   name: string,
   networks: readonly string[],
 ): { readonly acls: readonly string[]; readonly condition: string } {

@@ -74,9 +74,9 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
 }
 
 /**
- * Checks the address on every request, because the name may resolve differently at any time. Requests must never reach
- * this board's local-only services, or a metadata server. Anybody can make a name resolve to another namespace's pod, so
- * a name reaches only its Service's addresses in the fleet's ranges. Only administrators may write an address as the host.
+ * Renders rules that resolve and check an external server's address for every request, because DNS may change. Loopback
+ * and metadata addresses are refused. Inside the fleet, a name may reach only its own Service's addresses, since
+ * anybody can point a name at another namespace's pod. Only administrators may give an IP address as the host.
  */
 function renderExternalRouting(
   { host, serviceAddresses }: PoolExternalServer,
@@ -86,7 +86,7 @@ function renderExternalRouting(
     `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
   const isName = parseAddress(host) === undefined;
   const outsideOnly = `${respond503("resolves to an address inside the fleet: name the Service that has it")} if { var(txn.external) -m ip ${fleetRanges.join(" ")} }`;
-  // Each address has its own line, because HAProxy limits the words of a line.
+  // Each address gets its own line, because HAProxy limits the number of words per line.
   const fleetRules = [
     ...serviceAddresses.map((address) => `acl of_service var(txn.external) -m ip ${address}`),
     serviceAddresses.length === 0 ? outsideOnly : `${outsideOnly} !of_service`,

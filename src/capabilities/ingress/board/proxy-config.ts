@@ -41,8 +41,8 @@ export function certificateFile(secret: string | undefined): string {
 const fileNameLengthMax = 200;
 
 /**
- * Returns the contents by file name. `certified` lists the Secrets with a usable certificate. Other hosts get the
- * board's own certificate, which causes a browser warning.
+ * Renders all of the proxy's files, and returns their contents by file name. `certified` lists the Secrets with a
+ * usable certificate. Other hosts get the board's own certificate, which causes a browser warning.
  */
 export function renderProxy(
   plan: ProxyPlan,
@@ -71,7 +71,7 @@ function formatMapLines(entries: ReadonlyMap<string, string>): readonly string[]
   return Array.from(entries, ([key, pool]) => `${key} ${pool}\n`);
 }
 
-/** An abstract socket name, because the proxy's user cannot enter the proxy's directory. */
+/** Returns the sign-in socket's address. It is abstract, because HAProxy's user cannot enter the directory. */
 function signInSocket({ socket }: ProxySettings): string {
   return `abns@bramble-${hashName(socket)}`;
 }

@@ -39,7 +39,7 @@ export interface ProxyPool {
   readonly reach: Omit<ClassSettings, "otherNames">;
   /** A key of `ProxyPlan.passwords`. */
   readonly passwordList?: string;
-  /** The pool that answers `auth-url`. */
+  /** The name of the pool with the authentication service that the annotation `auth-url` names. */
   readonly signInPool?: string;
   readonly redirects: boolean;
   readonly rewrite: Rewrite | undefined;
@@ -53,7 +53,7 @@ export interface ProxyPool {
 }
 
 export interface PoolExternalServer extends ExternalServer {
-  /** The addresses of the Service at which the name ends, which the API has checked. The rest of the fleet is closed. */
+  /** The addresses of the Service that the name finally resolves to. Other addresses in the fleet are refused. */
   readonly serviceAddresses: readonly string[];
 }
 
@@ -64,7 +64,7 @@ export interface PoolCookie {
 }
 
 export interface Rewrite {
-  /** The new path, encoded, with captures of the old one between its parts. */
+  /** The new path: encoded literal text, and references to captured parts of the old path. */
   readonly parts: readonly (string | { readonly capture: Capture | number })[];
   /** Set if the path is a regular expression. Captures are then group numbers. */
   readonly pattern?: string;
@@ -97,7 +97,7 @@ export interface ProxySources {
 /** A Secret's `data`, with values in base64. */
 export type SecretData = Readonly<Record<string, string>>;
 
-/** The name prefix of the pools that the proxy itself calls. No namespace can have such a name. */
+/** The name prefix of the pools of sign-in services. It cannot clash, because no namespace has a `_`. */
 export const signInPrefix = "sign_in.";
 
 const plainPool = {
@@ -115,8 +115,8 @@ const plainPool = {
 const leftOutPool: ProxyPool = { ...plainPool, name: "left-out", isClosed: true };
 
 /**
- * `ingresses`: those that this board serves, the oldest first. `leftOut`: names of Ingresses that keep only their hosts
- * and paths. Their requests get the status 503.
+ * Plans the proxy's routes, pools and certificates. `ingresses` must be sorted oldest first. The Ingresses in `leftOut`
+ * keep only their hosts and paths, and their requests get the status 503.
  */
 export function planProxy(
   ingresses: readonly Ingress[],
@@ -235,14 +235,14 @@ function planExternalServer(server: ExternalServer, services: ProxySources["serv
   const { namespace, name = "" } = serviceOfHost(last) ?? {};
   const isOfPod = !last.startsWith(`${name}.${namespace}.svc.`);
   const serviceAddresses = Array.from(services.values())
-    .filter((each) => each.namespace === namespace && namesOf(each).includes(name))
+    .filter((each) => each.namespace === namespace && listNameAndAliases(each).includes(name))
     .flatMap(({ clusterIP, endpoints }) =>
       clusterIP === undefined || isOfPod ? endpoints.map(({ address }) => address) : clusterIP,
     );
   return { ...server, serviceAddresses: serviceAddresses.sort() };
 }
 
-function namesOf(service: BoardService): readonly string[] {
+function listNameAndAliases(service: BoardService): readonly string[] {
   return [service.name, ...annotationItems(service, aliasesAnnotation).map((alias) => alias.toLowerCase())];
 }
 

@@ -73,7 +73,7 @@ interface Values {
 /** Returns the parsed settings, or why the value cannot be enforced. */
 type Reader = (value: string, namespace: string) => Partial<Values> | string;
 
-const allowlist: Reader = (value) => {
+const readAllowlist: Reader = (value) => {
   const allowed = readAddressList(value);
   if (typeof allowed === "string") return allowed;
   return allowed.length === 0 ? "it is empty" : { allowed };
@@ -84,8 +84,8 @@ const usualSnippet =
   /^(\s*proxy_set_header\s+X-(Forwarded-(Host|Method|Proto|Uri|For)|Original-\w+)\s+[$\w:/]+\s*;)*$/i;
 
 const readers: Readonly<Record<string, Reader>> = {
-  "whitelist-source-range": allowlist,
-  "allowlist-source-range": allowlist,
+  "whitelist-source-range": readAllowlist,
+  "allowlist-source-range": readAllowlist,
   "denylist-source-range": (value) => {
     const denied = readAddressList(value);
     return typeof denied === "string" ? denied : { denied };

@@ -9,11 +9,11 @@ export interface ServiceName {
 /** Returns the `externalName` of the Service `<namespace>/<name>`, if it has one. */
 export type ExternalNames = (key: string) => string | undefined;
 
-/** The name server gives up after fewer steps. */
+/** The longest chain of ExternalNames that is followed. The board's DNS server stops even earlier. */
 const stepsMax = 16;
 const serviceZone = `.svc.${clusterDomain}`;
 
-/** Returns the host, and each name that it leads to in turn. */
+/** Returns the chain of DNS names that begins at `host` and follows ExternalName Services. */
 export function followExternalNames(host: string, externalNames: ExternalNames): readonly string[] {
   const names: string[] = [];
   let next: string | undefined = host;

@@ -39,7 +39,7 @@ const proxyAccess = anyWordPattern(
   "allow|deny|block|access|restrict[a-z]*|satisfy|polic(y|ies)|plugins?|filters?|predicates?|cidrs?|security-groups?",
   "internal|private|tls-options?|entry-?points?|(permanent|temporal|request)-redirect|lua|config",
 );
-/** These names contain a word about access, but restrict nothing. */
+/** Matches annotation names that look like access restrictions, but restrict nothing. */
 const exceptions = anyWordPattern(
   "cors|limit-(white|allow)list|access-log|retry-policy|(tls|ssl)-(negotiation-)?policy|allow-http",
   "allow-(public-unauthenticated-access|websockets|spdy)",
@@ -101,7 +101,7 @@ function restrictsNothing(name: string, value: string): boolean {
   if (exceptions.test(name)) return true;
   if (/entry-?points$/.test(name) && publicEntryPoints.test(text)) return true;
   if (name === "scheme" && text === "internet-facing") return true;
-  // An empty or false value restricts nothing, except for an allow setting, where it admits nobody.
+  // An empty or false value restricts nothing, except in an allowlist, where it blocks everybody.
   return /^(false|off|none|)$/.test(text) && !/allow|white|public/.test(name);
 }
 
@@ -110,6 +110,6 @@ function splitAnnotationKey(key: string): { readonly owner: string; readonly nam
   const [prefix = "", name = prefix] = key.split("/");
   const toKebabCase = (text: string) => text.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   const parted = name.replace(/([a-z]{2})([A-Z][a-z])/g, "$1-$2");
-  // Capital letters may separate words, or be arbitrary.
+  // Split at capital letters only if the unsplit name has no word about access: capitals may be arbitrary.
   return { owner: toKebabCase(prefix), name: access.test(toKebabCase(name)) ? toKebabCase(name) : toKebabCase(parted) };
 }

@@ -13,18 +13,18 @@ import { findSignInService } from "./sign-in-service.ts";
 /** Returns the Service `<namespace>/<name>`. */
 export type Services = (key: string) => Service | undefined;
 
-/** The Services that the Ingress's backends lead to by an ExternalName. Paths that another Ingress holds count, too. */
-export function foreignBackends(ingress: Ingress, services: Services): readonly ForeignUse[] {
+/** Lists unshared Services of other namespaces that backends reach by ExternalName, even on overridden paths. */
+export function findForeignBackends(ingress: Ingress, services: Services): readonly ForeignUse[] {
   const { namespace = "" } = ingress.metadata;
   const backends = new Set(computeIngressRoutes([ingress]).routes.map(({ service }) => service.name));
   return Array.from(backends).flatMap((name) =>
-    servicesBehind({ namespace, name }, services).flatMap((reached) =>
-      unlessShared(ingress, `the ExternalName of the backend ${name}`, reached, services),
+    followAliases({ namespace, name }, services).flatMap((reached) =>
+      reportUnshared(ingress, `the ExternalName of the backend ${name}`, reached, services),
     ),
   );
 }
 
-/** The Services that the Ingress's `auth-url` leads to. `routes` are those of all Ingresses. */
+/** Lists unshared Services of other namespaces that `auth-url` reaches. `routes` are those of all Ingresses. */
 export function foreignSignInServices(
   ingress: Ingress,
   routes: readonly IngressRoute[],
@@ -38,7 +38,7 @@ export function foreignSignInServices(
     const message = `auth-url has the address ${host}, which may belong to another namespace or to a board: use a name`;
     return [{ ingress, reason: "ServiceNotShared", target: `auth-url ${host}`, message, trustedIn: "" }];
   }
-  // A Service that is named in full counts before it exists.
+  // A name with `.svc` is treated as a Service even if that Service does not exist yet.
   const hasService = (key: string) => /\.svc(\.|$)/.test(host) || services(key) !== undefined;
   const reachedFrom = (route: IngressRoute): readonly ServiceName[] => {
     const asked = findSignInService(url, route, routes, hasService);
@@ -47,18 +47,21 @@ export function foreignSignInServices(
       "external" in asked
         ? serviceOfHost(asked.external.host)
         : { namespace: asked.namespace, name: asked.service.name };
-    return first === undefined ? [] : [first, ...servicesBehind(first, services)];
+    return first === undefined ? [] : [first, ...followAliases(first, services)];
   };
-  // Only an address with `$host` differs between the routes.
+  // Check each host once: the URL differs between routes only if it contains `$host`.
   const distinct = new Map(own.map((route) => [url.host ?? route.host, route]));
   return Array.from(distinct.values())
     .flatMap(reachedFrom)
     .flatMap((reached) =>
-      unlessShared(ingress, "auth-url", reached, services).map((use) => ({ ...use, trustedIn: reached.namespace })),
+      reportUnshared(ingress, "auth-url", reached, services).map((use) => ({
+        ...use,
+        trustedIn: reached.namespace,
+      })),
     );
 }
 
-function servicesBehind({ namespace, name }: ServiceName, services: Services): readonly ServiceName[] {
+function followAliases({ namespace, name }: ServiceName, services: Services): readonly ServiceName[] {
   const externalNames = (key: string) => externalNameOf(services(key));
   const host = externalNames(`${namespace}/${name}`);
   return host === undefined
@@ -70,7 +73,12 @@ export function externalNameOf(service: Service | undefined): string | undefined
   return service?.spec.type === "ExternalName" ? service.spec.externalName : undefined;
 }
 
-function unlessShared(ingress: Ingress, way: string, reached: ServiceName, services: Services): readonly ForeignUse[] {
+function reportUnshared(
+  ingress: Ingress,
+  way: string,
+  reached: ServiceName,
+  services: Services,
+): readonly ForeignUse[] {
   const { namespace = "" } = ingress.metadata;
   const key = `${reached.namespace}/${reached.name}`;
   if (reached.namespace === namespace || isSharedWith(services(key), namespace)) return [];

@@ -29,11 +29,11 @@ export class HostOwners {
   /** The hosts that the Ingress names although they belong to another namespace. */
   foreignHosts(ingress: Ingress): readonly ForeignUse[] {
     return Array.from(new Set(ingressHosts(ingress))).flatMap((host): ForeignUse | [] => {
-      const owner = this.#foreignOwner(host, ingress);
+      const owner = this.#findForeignOwner(host, ingress);
       if (owner === undefined) return [];
-      const message = `the host ${host} belongs to the older Ingress ${ingressKey(owner)}: choose another host, or ${askToShare(ingress)}`;
+      const message = `the host ${host} belongs to the older Ingress ${ingressKey(owner)}: choose another host, or ${formatSharingAdvice(ingress)}`;
       const use: ForeignUse = { ingress, reason: "HostNotShared", target: host, message, hostOwner: owner };
-      // Charts often name one wildcard certificate in many namespaces. That alone takes no requests.
+      // Helm charts often list one wildcard certificate in many namespaces. Without a rule, that takes no requests.
       const isCertificateOnly = host.startsWith("*.") && !hasRuleFor(ingress, host);
       if (!isCertificateOnly) return use;
       return { ...use, target: `certificate of ${host}`, trustedIn: owner.metadata.namespace ?? "" };
@@ -48,28 +48,28 @@ export class HostOwners {
     const covered = Array.from(this.#byHost.keys()).filter(
       (host) => host !== anyHost && !hosts.has(host) && (hasAllHosts || hasRuleFor(ingress, wildcardOf(host))),
     );
-    // It prefers a host to a wildcard, and a long path to a short one.
+    // These hosts take requests from a wildcard rule, because the proxy prefers an exact host to a wildcard.
     const belowWildcards = Array.from(hosts).filter(
       (host) => !hasRuleFor(ingress, wildcardOf(host)) && this.#isTakenFromWildcard(host, ingress),
     );
     return [
-      ...belowWildcards.flatMap((host) => this.#overlap(ingress, host, wildcardOf(host))),
-      ...(hasRuleWithoutHost(ingress) ? this.#overlap(ingress, "paths", anyHost) : []),
-      ...this.#withUnroutedPaths(covered).flatMap((host) => this.#overlap(ingress, "unrouted paths", host)),
+      ...belowWildcards.flatMap((host) => this.#findOverlap(ingress, host, wildcardOf(host))),
+      ...(hasRuleWithoutHost(ingress) ? this.#findOverlap(ingress, "paths", anyHost) : []),
+      ...this.#withUnroutedPaths(covered).flatMap((host) => this.#findOverlap(ingress, "unrouted paths", host)),
     ];
   }
 
-  /** Whether a wildcard rule has the host's requests so far. If another Ingress names the host, its owner decides. */
+  /** Whether a wildcard rule serves the host so far, because no Ingress other than `user` names the host. */
   #isTakenFromWildcard(host: string, user: Ingress): boolean {
     const wildcard = wildcardOf(host);
     const isNew = (this.#byHost.get(host) ?? []).every((each) => each === user);
     return isNew && (this.#byHost.get(wildcard) ?? []).some((each) => hasRuleFor(each, wildcard));
   }
 
-  #overlap(ingress: Ingress, part: string, host: string): readonly ForeignUse[] {
-    const owner = this.#foreignOwner(host, ingress);
+  #findOverlap(ingress: Ingress, part: string, host: string): readonly ForeignUse[] {
+    const owner = this.#findForeignOwner(host, ingress);
     if (owner === undefined) return [];
-    const message = `it would get requests for ${host === anyHost ? "any host" : host}, which the Ingress ${ingressKey(owner)} serves: give each rule a host of your own and use no default backend, or ${askToShare(ingress)}`;
+    const message = `it would get requests for ${host === anyHost ? "any host" : host}, which the Ingress ${ingressKey(owner)} serves: give each rule a host of your own and use no default backend, or ${formatSharingAdvice(ingress)}`;
     const trustedIn = owner.metadata.namespace ?? "";
     return [{ ingress, reason: "HostNotShared", target: `${part} of ${host}`, message, trustedIn }];
   }
@@ -80,8 +80,8 @@ export class HostOwners {
     return hosts.filter((host) => !this.#completeHosts?.has(host));
   }
 
-  /** The host's oldest Ingress, unless its namespace is that of `user` or shares the host with it. */
-  #foreignOwner(host: string, user: Ingress): Ingress | undefined {
+  /** Returns the Ingress that owns the host; undefined if its namespace is `user`'s or shares the host with it. */
+  #findForeignOwner(host: string, user: Ingress): Ingress | undefined {
     const { namespace = "" } = user.metadata;
     const naming = this.#byHost.get(host) ?? [];
     const [owner] = naming;
@@ -111,6 +111,6 @@ function wildcardOf(host: string): string {
   return host.replace(/^[^.]+\./, "*.");
 }
 
-function askToShare({ metadata }: Ingress): string {
+function formatSharingAdvice({ metadata }: Ingress): string {
   return `ask its owner to annotate that Ingress with ${sharedWithAnnotation}=${metadata.namespace}`;
 }

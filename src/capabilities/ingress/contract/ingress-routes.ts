@@ -36,7 +36,7 @@ export interface IngressRoutes {
 /** Returns the annotation keys that may restrict access to this Service in the Ingress's namespace. */
 export type ServiceGuards = (ingress: Ingress, service: string) => readonly string[];
 
-/** `ingresses` must be sorted oldest first. A host and path belong to the first Ingress that names them. */
+/** Computes routes and problems. `ingresses` must be sorted oldest first: the first to name a host and path wins. */
 export function computeIngressRoutes(
   ingresses: readonly Ingress[],
   serviceGuards: ServiceGuards = () => [],
@@ -108,7 +108,7 @@ function routesOfIngress(
     }
     if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
     const [first] = http?.paths ?? [];
-    // The redirect needs a route, even if no path matches `/`.
+    // Add a route for `/` if none exists, because the `app-root` redirect needs one.
     if (settings.appRoot !== undefined && first !== undefined && !routes.some((each) => isRootRoute(each, host)))
       add(host, readRoutePath({ ...first, path: "/", pathType: "Exact" }, false), first.backend);
   }

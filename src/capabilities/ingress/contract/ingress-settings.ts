@@ -69,7 +69,7 @@ export interface ReadSettings {
   readonly ignored: readonly string[];
   /** Annotations that may restrict access but cannot be enforced. If there are any, all requests are refused. */
   readonly unprotected: readonly string[];
-  /** The reasons, for those `unprotected` annotations that another value would make enforceable. */
+  /** For each `unprotected` annotation whose value is the problem: why that value cannot be enforced. */
   readonly faults: ReadonlyMap<string, string>;
 }
 
@@ -93,7 +93,7 @@ export const defaultIngressSettings: IngressSettings = {
   certificateIssuer: undefined,
 };
 
-/** The settings, or a description of the valid values. `limit` replaces a value that is too large. */
+/** The parsed settings, or a text that describes valid values. `limit` is set if a large value was capped. */
 type Read = (Partial<IngressSettings> & { readonly limit?: string }) | string;
 type Reader = (value: string) => Read;
 

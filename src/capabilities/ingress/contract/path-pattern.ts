@@ -15,7 +15,7 @@ const tokens = new RegExp(
 
 /** Returns the pattern encoded for the proxy; undefined unless it is a regular expression in portable syntax. */
 export function readPathPattern(text: string): string | undefined {
-  // Patterns ignore case anyway.
+  // Remove a leading `^` and `(?i)`, because the proxy anchors patterns and ignores case anyway.
   const source = text.replace(/^\^?(\(\?i\))?\^?/, "");
   if ((source.match(tokens) ?? []).join("") !== source) return undefined;
   try {

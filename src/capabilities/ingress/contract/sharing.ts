@@ -1,4 +1,4 @@
-/** The consent of a namespace that Ingresses of other namespaces use its hosts and Services. */
+/** How a namespace allows the Ingresses of other namespaces to use its hosts and Services. */
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { IngressProblem } from "./ingress-routes.ts";
@@ -8,11 +8,11 @@ export const sharedWithAnnotation = "bramble.io/shared-with";
 
 /** An Ingress's use of a host or Service that its namespace does not own, and that is not shared with it. */
 export interface ForeignUse extends IngressProblem {
-  /** Identifies what is used, to tell a new use from one that the Ingress had before. */
+  /** Identifies the host or Service that is used, so that a new use can be distinguished from an existing one. */
   readonly target: string;
   /** The Ingress to which the used host belongs. */
   readonly hostOwner?: Ingress;
-  /** Users who may create Ingresses in this namespace need no consent. Empty for all namespaces. */
+  /** Users who may create Ingresses in this namespace are allowed the use anyway. Empty means all namespaces. */
   readonly trustedIn?: string;
 }
 

@@ -23,7 +23,7 @@ export const ingressApiPlugin: ApiPlugin = {
   firstObjects: initialIngressClass,
 };
 
-/** A fleet of an earlier release may already have a default class, which stays the default. */
+/** Builds the fleet's own IngressClass. It becomes the default unless the fleet already has a default class. */
 async function initialIngressClass(fleet: StartingFleet): Promise<readonly FirstObject[]> {
   const isDefault = defaultIngressClass(await fleet.list(ingressClassResource)) === undefined;
   const reach = { [alsoServesAnnotation]: usualOtherClasses.join(","), [ipv6Annotation]: "true" };

@@ -1,6 +1,6 @@
 /**
- * Refuses a write by which an Ingress begins to use a host or Service of another namespace without its consent. Uses that
- * exist stay, so that an upgrade closes no site; `status/plan.ts` reports them.
+ * Admission steps that stop an Ingress from starting to use a host or Service that another namespace has not shared.
+ * Existing uses are allowed, so that an upgrade closes no site; `status/plan.ts` reports them.
  */
 import { ApiError } from "../../../api/api-error.ts";
 import { isIngress, isIngressClass, isService } from "../../../api/kinds/kind-guards.ts";
@@ -13,13 +13,18 @@ import { type AdmissionContext, ofKind, type Submitted } from "../../../apiserve
 import { authorMay } from "../../../apiserver/admission/author-may.ts";
 import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { objectKey } from "../../../client/object-cache.ts";
-import { externalNameOf, foreignBackends, foreignSignInServices, type Services } from "../contract/foreign-services.ts";
+import {
+  externalNameOf,
+  findForeignBackends,
+  foreignSignInServices,
+  type Services,
+} from "../contract/foreign-services.ts";
 import { HostOwners, ingressHosts } from "../contract/host-owners.ts";
 import { compareOldestFirst, findIngressClass, isOwnClass } from "../contract/ingress-class.ts";
 import { computeIngressRoutes, ingressKey } from "../contract/ingress-routes.ts";
 import type { ForeignUse } from "../contract/sharing.ts";
 
-/** cert-manager sets it on the Ingress that answers an ACME challenge. */
+/** The label that cert-manager sets on the Ingress that answers an ACME challenge. */
 const solverLabel = "acme.cert-manager.io/http01-solver";
 
 export const refuseForeignUsesOfIngress = ofKind(isIngress, async (context, request, submitted) => {
@@ -27,26 +32,26 @@ export const refuseForeignUsesOfIngress = ofKind(isIngress, async (context, requ
   const { ingresses, services, isServed } = await readSites(context);
   if (!isServed(submitted)) return undefined;
   const others = ingresses.filter((each) => ingressKey(each) !== ingressKey(submitted));
-  const usesOf = (ingress: Ingress) => {
-    // The Ingress comes last, because its age gives it no right to a host that it adds.
+  const findUses = (ingress: Ingress) => {
+    // Treat the Ingress as the newest, because its age gives it no right to a host that it adds now.
     const all = [...others, ingress];
     const owners = new HostOwners(all);
     return [
       ...owners.foreignHosts(ingress),
       ...owners.overlaps(ingress),
-      ...foreignBackends(ingress, services),
+      ...findForeignBackends(ingress, services),
       ...foreignSignInServices(ingress, computeIngressRoutes(all).routes, services),
     ];
   };
   const { oldObject } = request;
-  const before = oldObject !== undefined && isIngress(oldObject) && isServed(oldObject) ? usesOf(oldObject) : [];
+  const before = oldObject !== undefined && isIngress(oldObject) && isServed(oldObject) ? findUses(oldObject) : [];
   const renewed = hostsToRenew(submitted, others);
-  const after = usesOf(submitted).filter(({ target }) => !renewed.has(target));
+  const after = findUses(submitted).filter(({ target }) => !renewed.has(target));
   await refuseNewUses(context, request, before, after);
   return undefined;
 });
 
-/** A Service can lead an Ingress elsewhere without any change of the Ingress. */
+/** Checks Services too, because a new ExternalName can point an unchanged Ingress at another namespace. */
 export const refuseForeignUsesOfService = ofKind(isService, async (context, request, submitted) => {
   const { oldObject } = request;
   const stored = oldObject !== undefined && isService(oldObject) ? oldObject : undefined;
@@ -54,18 +59,18 @@ export const refuseForeignUsesOfService = ofKind(isService, async (context, requ
   if (externalName === undefined || externalName === externalNameOf(stored)) return undefined;
   const { ingresses, services } = await readSites(context);
   const { routes } = computeIngressRoutes(ingresses);
-  const usesWith = (service: typeof stored) => {
+  const findUsesWith = (service: typeof stored) => {
     const changed: Services = (key) => (key === objectKey(submitted) ? service : services(key));
     return ingresses.flatMap((ingress) => [
-      ...foreignBackends(ingress, changed),
+      ...findForeignBackends(ingress, changed),
       ...foreignSignInServices(ingress, routes, changed),
     ]);
   };
-  await refuseNewUses(context, request, usesWith(stored), usesWith(submitted));
+  await refuseNewUses(context, request, findUsesWith(stored), findUsesWith(submitted));
   return undefined;
 });
 
-/** A namespace that serves a host already must be able to renew its certificate, for which cert-manager adds an Ingress. */
+/** The hosts that a cert-manager challenge Ingress may use: those that its namespace serves already. */
 function hostsToRenew({ metadata }: Ingress, others: readonly Ingress[]): ReadonlySet<string> {
   if (metadata.labels?.[solverLabel] === undefined) return new Set();
   return new Set(others.filter((each) => each.metadata.namespace === metadata.namespace).flatMap(ingressHosts));

@@ -58,7 +58,7 @@ export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): 
 function computeKeyThumbprint(accountKey: string): string | undefined {
   try {
     const { crv, kty, x, y } = createPublicKey(createPrivateKey(accountKey)).export({ format: "jwk" });
-    // RFC 7638, section 3: these members in this order.
+    // RFC 7638, section 3, requires exactly these JSON members, in this order.
     return kty === "EC"
       ? createHash("sha256").update(JSON.stringify({ crv, kty, x, y })).digest("base64url")
       : undefined;

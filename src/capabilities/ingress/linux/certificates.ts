@@ -12,7 +12,7 @@ export type ReadCertificate =
 
 const certificateBlocks = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** Re-encodes the chain and the key into one file, so that nothing else from the Secret is included. */
+/** Validates a Secret's certificate chain and key, and re-encodes them as one PEM text without any other content. */
 export function readCertificate(data: SecretData): ReadCertificate {
   const [certificate, key] = ["tls.crt", "tls.key"].map((name) => Buffer.from(data[name] ?? "", "base64").toString());
   if (!certificate || !key) return { kind: "unusable", reason: "it must have tls.crt and tls.key" };

@@ -55,9 +55,9 @@ export interface ProxyState {
   readonly ports: readonly number[];
   /** Why the board does not serve all Ingresses, or not all ports. */
   readonly problem: ProxyProblem | undefined;
-  /** HAProxy's version and its reason, by `<namespace>/<name>` of the Ingresses that are left out. */
+  /** HAProxy's error message and version for each Ingress that it refused, keyed by `<namespace>/<name>`. */
   readonly refusedIngresses: ReadonlyMap<string, string>;
-  /** HAProxy's reason by `<namespace>/<name>` of the Secrets whose hosts get the board's own certificate. */
+  /** HAProxy's error message for each certificate that it refused, keyed by the Secret's `<namespace>/<name>`. */
   readonly refusedCertificates: ReadonlyMap<string, string>;
 }
 
@@ -240,7 +240,7 @@ export class IngressProxy {
     return ipv6.taken === undefined ? undefined : portsInUseFault(new Map([[ipv6.taken, "for IPv6, another program"]]));
   }
 
-  /** The IPv6 address to listen on, or the taken port that prevents it. Neither on a board without IPv6. */
+  /** Returns the IPv6 address to listen on, or else the port that is in use. Returns neither without IPv6. */
   async #chooseIpv6Address(ports: readonly number[]): Promise<{ readonly address?: string; readonly taken?: number }> {
     const { ipv6Address: address = "::" } = this.#options;
     if (!(await isPortFree(0, address))) return {};
@@ -286,7 +286,7 @@ export class IngressProxy {
     return new Map(Array.from(refused, ([name, reason]) => [name, `${version}: ${reason}`]));
   }
 
-  /** The directory that the running proxy does not read. */
+  /** The configuration directory (`a` or `b`) that the running proxy does not use. */
   get #spareDirectory(): string {
     return this.#record?.files === "a" ? "b" : "a";
   }

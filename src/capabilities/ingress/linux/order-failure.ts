@@ -21,14 +21,14 @@ export function toOrderError(printed: string, directory: string, hosts: readonly
   return new OrderError(Array.from(new Set(problems.map(explainAcmeProblem))).join("; "), parseRetryTime(output));
 }
 
-/** Release 5 of lego prints its error as a quoted value. */
+/** Removes backslash escapes. lego 5 prints its error as a quoted string. */
 function unquote(text: string): string {
   return text.replaceAll(/\\(.)/g, (_, character) => (character === "n" ? "\n" : character));
 }
 
 /**
- * Finds the authority's own words, which lego passes on: `… urn:ietf:params:acme:error:dns :: no such name`. A problem is about
- * the host that its line names first, or else about any of them.
+ * Extracts the ACME errors from lego's output, such as `… urn:ietf:params:acme:error:dns :: no such name`. Each error
+ * is assigned to the first host that its line names, or else to all hosts.
  */
 function parseAcmeProblems(output: string, hosts: readonly string[]): readonly Problem[] {
   return output.split("\n").flatMap((line) => {

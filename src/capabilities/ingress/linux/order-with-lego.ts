@@ -21,7 +21,7 @@ interface Lego {
   run(args: readonly string[], input?: string): Promise<LegoResult>;
 }
 
-/** `runDirectory` gets private keys. Throws `OrderError` if no certificate is issued. */
+/** Orders a certificate with lego, or throws `OrderError`. Private keys are written to `runDirectory`. */
 export async function orderWithLego(
   runDirectory: string,
   order: CertificateOrder,
@@ -34,8 +34,8 @@ export async function orderWithLego(
     const trusted = join(place, "authority.pem");
     if (caBundle !== undefined) await writeFile(trusted, caBundle);
     await mkdir(join(place, "web"));
-    const lego = legoIn(place, caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted }, signal);
-    // Debian's builds call their version "dev". The command `accounts` came with release 5.
+    const lego = createLegoRunner(place, caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted }, signal);
+    // Detect lego 5 by its command `accounts`, because Debian's builds report their version as "dev".
     const isRelease5 = /^\s+accounts\s/m.test((await lego.run(["--help"])).output);
     const { isDone, output } = await (isRelease5 ? runRelease5 : runRelease4)(lego, order);
     if (!isDone) throw toOrderError(output, directory, order.hosts);
@@ -48,7 +48,7 @@ export async function orderWithLego(
   }
 }
 
-function legoIn(place: string, settings: NodeJS.ProcessEnv, signal: AbortSignal): Lego {
+function createLegoRunner(place: string, settings: NodeJS.ProcessEnv, signal: AbortSignal): Lego {
   const env = { ...proxyEnvironment(), PATH: searchPath(), LC_ALL: "C", LEGO_LOG_FORMAT: "text", ...settings };
   return {
     place,
@@ -78,8 +78,8 @@ async function runRelease4({ place, run }: Lego, order: CertificateOrder): Promi
 }
 
 /**
- * Release 5 replaces a key that has no `account.json` beside it, and registers only keys that it made itself. So a new
- * account is registered with such a key, which is then exchanged for the fleet's.
+ * Runs the order with lego 5, which replaces a key without an `account.json`, and registers only keys that it
+ * generated. So a new account is registered with a generated key, which is then changed to the fleet's key.
  */
 async function runRelease5({ place, run }: Lego, order: CertificateOrder): Promise<LegoResult> {
   const { directory: server, email, externalAccount: customer } = order.issuer;

@@ -85,7 +85,7 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
   const before = await readStateBeforeLoad(directory);
   const signal = () => isRunning(proxy) && process.kill(proxy.pid, "SIGUSR2");
   signal();
-  // HAProxy ignores the signal while it finishes the previous load, and logs every reload that it begins.
+  // Repeat the signal if HAProxy has logged no reload: it ignores the signal during the previous reload.
   const cancel = clock.after(signalAgainMs, () => {
     void readLog(directory, before).then((log) => log === "" && signal());
   });

@@ -11,9 +11,9 @@ const recordSchema = z.object({
   /** The ports on which the proxy listens. */
   ports: z.array(z.int()),
   hasIpv6: z.boolean().optional(),
-  /** The digest of its configuration without the servers. */
+  /** The digest of the proxy's configuration, without the backend servers. */
   digest: z.string(),
-  /** The name of the directory with its files. */
+  /** The name of the directory with the proxy's current files. */
   files: z.string(),
   /** The servers by pool; null marks a free slot. */
   slots: z.record(z.string(), z.array(serverSchema.nullable())),

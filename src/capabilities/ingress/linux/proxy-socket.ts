@@ -32,7 +32,7 @@ function parseActiveServers(listing: string): ReadonlyMap<string, string> {
   const serving = new Map<string, string>();
   for (const row of rows) {
     const field = (name: string) => row[columns.indexOf(name)];
-    // The server of an ExternalName gets its address with each request.
+    // Skip the address 0.0.0.0: it marks an ExternalName server, whose address is resolved per request.
     if ((Number(field("srv_admin_state")) & inMaintenance) === 0 && field("srv_addr") !== "0.0.0.0")
       serving.set(`${field("be_name")}/${field("srv_name")}`, `${field("srv_addr")}:${field("srv_port")}`);
   }

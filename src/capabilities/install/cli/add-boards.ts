@@ -28,7 +28,7 @@ import {
 } from "./plan.ts";
 import { type BoardResults, printResults } from "./print-results.ts";
 import { proposeVoters, type VoterFlags } from "./propose-voters.ts";
-import { type Fleet, reachFleet } from "./reach-fleet.ts";
+import { connectToFleet, type Fleet } from "./reach-fleet.ts";
 
 export interface BoardArgument {
   readonly destination: string;
@@ -52,7 +52,7 @@ interface NewBoard extends Board {
 
 const boardsAtOnce = 8;
 
-/** Throws `ExitCode` after its report, if anything failed. */
+/** Installs and adds the boards, and prints a report. Then throws `ExitCode` if anything failed. */
 export async function addBoards(
   given: readonly BoardArgument[],
   flags: AddFlags,
@@ -95,7 +95,7 @@ class Addition {
   readonly results: BoardResults = { ready: new Map(), failures: new Map() };
   readonly #setting: Setting;
   readonly #lines: BoardLines;
-  /** The user's answer counts for all boards. */
+  /** Whether the user allows reboots. The question is asked once for all boards. */
   #mayReboot: Promise<boolean> | undefined;
 
   constructor(setting: Setting) {
@@ -105,7 +105,7 @@ class Addition {
 
   async run(given: readonly Omit<Board, "facts">[]): Promise<void> {
     const { flags, known, context } = this.#setting;
-    const boards = await this.#forEach(given, async (board) => {
+    const boards = await this.#forEachBoard(given, async (board) => {
       this.#lines.show(board.destination, "connecting");
       return { ...board, facts: await board.link.readFacts() };
     });
@@ -115,26 +115,28 @@ class Addition {
       ({ facts }) => identity !== undefined && facts.membership?.caSha256 === identity.caSha256,
     );
     // An interrupted run may have left a member whose service is not started.
-    const running = await this.#forEach(members, (board) => this.#finish(board, board.facts.membership?.node ?? ""));
-    const existing = identity && (await this.#reachFleet(identity, running));
+    const running = await this.#forEachBoard(members, (board) =>
+      this.#finishBoard(board, board.facts.membership?.node ?? ""),
+    );
+    const existing = identity && (await this.#connectToFleet(identity, running));
     const plans = planBoards(boards, { fleet: identity, takenNames: existing?.takenNames ?? [], engine: flags.engine });
-    for (const [board, plan] of plans) if (plan.kind === "refused") this.#fail(board, plan.reason);
+    for (const [board, plan] of plans) if (plan.kind === "refused") this.#recordFailure(board, plan.reason);
     const planned = [...plans].flatMap(([board, plan]) => (plan.kind === "install" ? [{ ...board, plan }] : []));
-    const installed = await this.#forEach(planned, (board) => this.#install(board));
-    const fleet = existing ?? (await this.#found(installed.shift()));
+    const installed = await this.#forEachBoard(planned, (board) => this.#install(board));
+    const fleet = existing ?? (await this.#foundFleet(installed.shift()));
     if (fleet === undefined) return;
     try {
-      await this.#forEach(installed, (board) => this.#join(board, fleet));
+      await this.#forEachBoard(installed, (board) => this.#join(board, fleet));
       this.#lines.clear();
       this.results.voters = await proposeVoters(fleet.control, flags, context.io);
     } finally {
-      // Last, so that the kubeconfig lists the new voters too.
+      // Save the kubeconfig last, so that it lists the new voters too.
       this.results.fleet = { name: fleet.name, kubeconfig: await fleet.keepKubeconfig() };
     }
   }
 
   /** Runs `step` for several boards at once. Returns its results for those that did not fail, in their order. */
-  async #forEach<Given extends BoardArgument, Result>(
+  async #forEachBoard<Given extends BoardArgument, Result>(
     boards: readonly Given[],
     step: (board: Given) => Promise<Result>,
   ): Promise<Result[]> {
@@ -144,25 +146,25 @@ class Addition {
         results.set(board, await step(board));
       } catch (error) {
         this.#setting.context.signal.throwIfAborted();
-        this.#fail(board, messageOf(error));
+        this.#recordFailure(board, messageOf(error));
       }
     });
     return boards.flatMap((board) => results.get(board) ?? []);
   }
 
-  #fail({ destination }: BoardArgument, reason: string): void {
+  #recordFailure({ destination }: BoardArgument, reason: string): void {
     this.results.failures.set(destination, reason);
     this.#lines.finish(destination, "failed");
   }
 
-  #reachFleet({ fleet: name, caSha256 }: FleetIdentity, members: readonly Board[]): Promise<Fleet> {
+  #connectToFleet({ fleet: name, caSha256 }: FleetIdentity, members: readonly Board[]): Promise<Fleet> {
     const { flags, actions, known, context } = this.#setting;
     const voter = members.find(({ facts }) => facts.membership?.isVoter)?.link;
     const routes = { name, voter, known: known.find((each) => each.caSha256 === caSha256) };
-    return reachFleet(routes, flags, actions, context.io);
+    return connectToFleet(routes, flags, actions, context.io);
   }
 
-  /** Everything before the fleet, so that a reboot disturbs no pod. */
+  /** Installs the release and reboots if needed. This comes before joining, so that the reboot disturbs no pod. */
   async #install(board: NewBoard): Promise<NewBoard> {
     const { link, destination, facts, plan } = board;
     this.#lines.show(destination, `checking the release for ${plan.architecture}`);
@@ -187,38 +189,38 @@ class Addition {
     return this.#mayReboot;
   }
 
-  /** If this fails, no other board tries: the first may have founded the fleet, and there would be two. */
-  async #found(founder: NewBoard | undefined): Promise<Fleet | undefined> {
+  /** Creates a new fleet on this board. After a failure no other board tries, because that could create two fleets. */
+  async #foundFleet(founder: NewBoard | undefined): Promise<Fleet | undefined> {
     if (founder === undefined) return undefined;
     const { flags, actions, context } = this.#setting;
     const { fleet: name = "bramble" } = flags;
-    const founded = await this.#forEach([founder], (board) =>
-      this.#enter(board, "founding the fleet", ["init", "--fleet", name]),
+    const founded = await this.#forEachBoard([founder], (board) =>
+      this.#enterFleet(board, "founding the fleet", ["init", "--fleet", name]),
     );
     if (founded.length === 0)
       throw new UsageError(
         `${founder.destination} could not found the fleet: mend it, or leave it out, and run this command again`,
       );
-    return reachFleet({ name, voter: founder.link, known: undefined }, flags, actions, context.io);
+    return connectToFleet({ name, voter: founder.link, known: undefined }, flags, actions, context.io);
   }
 
   async #join(board: NewBoard, { control }: Fleet): Promise<void> {
     const { server } = await readMembers(control);
     await withToken(control, async (token) => {
-      await this.#enter(board, "joining the fleet", ["join", server], token);
+      await this.#enterFleet(board, "joining the fleet", ["join", server], token);
     });
   }
 
-  async #enter(board: NewBoard, doing: string, fleetArgs: readonly string[], token = ""): Promise<Board> {
+  async #enterFleet(board: NewBoard, doing: string, fleetArgs: readonly string[], token = ""): Promise<Board> {
     const { link, plan, facts } = board;
     const address = await chooseAddress(link, facts);
     const args = [...fleetArgs, "--name", plan.node, ...(address === undefined ? [] : ["--address", address])];
     this.#lines.show(board.destination, doing);
     await enterFleet(link, args, token);
-    return this.#finish(board, plan.node);
+    return this.#finishBoard(board, plan.node);
   }
 
-  async #finish(board: Board, node: string): Promise<Board> {
+  async #finishBoard(board: Board, node: string): Promise<Board> {
     const { link, destination, facts } = board;
     this.#lines.show(destination, "waiting until it is Ready");
     await finishInstallation(link);

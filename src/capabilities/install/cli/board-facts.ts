@@ -1,4 +1,4 @@
-/** Finds out what a board is, with the programs that every Linux has. It changes nothing. */
+/** Collects facts about a board, using only standard Linux programs. It changes nothing on the board. */
 import { z } from "zod";
 import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -6,7 +6,7 @@ import { jsonAs } from "../../../lib/json-of.ts";
 import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
 import type { BoardFacts } from "./plan.ts";
 
-/** Prints one `key=value` a line. */
+/** A shell script that prints the board's facts, one `key=value` per line. */
 export const factsScript = String.raw`
 echo "kernel=$(uname -s)"
 echo "machine=$(uname -m)"

@@ -4,14 +4,14 @@ import { oneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 
 const redrawMs = 100;
-/** More lines than the terminal has could not be redrawn. */
+/** The maximum number of progress lines. Lines that scroll out of the terminal could not be redrawn. */
 const linesMax = 16;
 
 export class BoardLines {
   readonly #io: CliContext;
   readonly #texts = new Map<string, string>();
   readonly #terminal = new Semaphore(1);
-  /** Lines that wait while the user answers a question. */
+  /** Output that is held back while the user answers a question. */
   #held = "";
   #drawnLines = 0;
   #drawnMs = 0;
@@ -28,19 +28,19 @@ export class BoardLines {
     this.#draw(this.#io.terminalColumns === undefined ? `${text}\n` : "");
   }
 
-  /** Shows a detail that changes quickly, on a terminal only. */
+  /** Shows quickly changing progress for a board, at a limited rate and only on a terminal. */
   update(board: string, detail: string): void {
     if (this.#io.terminalColumns !== undefined && this.#io.nowMs() - this.#drawnMs >= redrawMs)
       this.show(board, detail);
   }
 
-  /** Replaces a board's line with one that stays. */
+  /** Removes the board's progress line, and prints its result as a permanent line. */
   finish(board: string, result: string): void {
     this.#texts.delete(board);
     this.#draw(`${oneLine(`${board}: ${result}`)}\n`);
   }
 
-  /** Gives the terminal to one question at a time. */
+  /** Runs `ask` with the progress lines hidden. Only one question at a time uses the terminal. */
   async withTerminal<T>(ask: () => Promise<T>): Promise<T> {
     try {
       return await this.#terminal.run(() => {

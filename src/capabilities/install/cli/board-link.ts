@@ -9,7 +9,7 @@ import { type BoardShell, LinkError, LoginPromptError, type ScriptResult } from 
 import type { LaptopActions } from "./laptop-actions.ts";
 import type { BoardFacts } from "./plan.ts";
 
-/** Shared by all boards of one command. */
+/** The state that the connections to all boards of one command share. */
 export interface LinkContext {
   readonly actions: Pick<LaptopActions, "openBoardShell" | "hasTerminal" | "askPassword">;
   readonly io: CliContext;
@@ -21,7 +21,7 @@ export interface LinkContext {
   typedPassword?: string;
 }
 
-/** Long enough for a small board to boot. */
+/** How long to wait for a disconnected board. It is long enough for a small board to boot. */
 const returnMsMax = 300_000;
 const reconnectEveryMs = 3_000;
 const lossesMax = 3;
@@ -43,7 +43,7 @@ export class BoardLink {
   /** Runs `step`, and repeats it if the link breaks. So every step must be safe to repeat. */
   async use<T>(step: (shell: BoardShell) => Promise<T>): Promise<T> {
     for (let losses = 1; ; losses += 1) {
-      const connecting = this.#connected();
+      const connecting = this.#getShell();
       const shell = await connecting;
       try {
         return await step(shell);
@@ -59,7 +59,7 @@ export class BoardLink {
 
   /** Returns the script's output. Throws `UsageError` if it fails. */
   async run(script: string, onLine?: (line: string) => void): Promise<string> {
-    return successfulOutput(await this.use((shell) => shell.run(script, onLine)));
+    return outputOrThrow(await this.use((shell) => shell.run(script, onLine)));
   }
 
   async readFacts(): Promise<BoardFacts> {
@@ -77,10 +77,10 @@ export class BoardLink {
       polling,
       (error) => error === isOldBoot || error instanceof LinkError,
       async () => {
-        const shell = await this.#connected();
+        const shell = await this.#getShell();
         try {
           if (parseBoardFacts((await shell.run(factsScript)).output).bootId !== bootId) return;
-          if (!isAsked) successfulOutput(await shell.run("systemctl reboot"));
+          if (!isAsked) outputOrThrow(await shell.run("systemctl reboot"));
           isAsked = true;
         } catch (error) {
           if (error instanceof LinkError) this.#shell = undefined;
@@ -95,12 +95,12 @@ export class BoardLink {
     (await this.#shell?.catch(() => undefined))?.close();
   }
 
-  #connected(): Promise<BoardShell> {
+  #getShell(): Promise<BoardShell> {
     this.#shell ??= this.#wasConnected ? this.#reconnect() : this.#connect();
     return this.#shell;
   }
 
-  /** A board that is booting refuses logins for a while, also after its sshd has started. */
+  /** Retries the login until a timeout. A booting board refuses logins for a while, even after sshd has started. */
   async #reconnect(): Promise<BoardShell> {
     const { io, signal } = this.#context;
     const polling = { everyMs: reconnectEveryMs, timeoutMs: returnMsMax, signal };
@@ -116,7 +116,7 @@ export class BoardLink {
     }
   }
 
-  /** Boards connect at the same time, without questions. Those whose login needs the user then take turns. */
+  /** Logs in without prompts first, in parallel with other boards. Logins that need the user run one at a time. */
   async #connect(): Promise<BoardShell> {
     const { actions, lines, signal } = this.#context;
     const open = (isInteractive: boolean) => {
@@ -164,8 +164,8 @@ function lostLinkError(cause: LinkError): UsageError {
   });
 }
 
-/** Throws `UsageError` with the last lines of a script that failed, from the start of its last step. */
-export function successfulOutput({ status, output }: ScriptResult): string {
+/** Returns a script's output. If the script failed, throws `UsageError` with the last lines of its last step. */
+export function outputOrThrow({ status, output }: ScriptResult): string {
   if (status === 0) return output;
   const lines = output.split("\n").filter((line) => line.trim() !== "");
   const lastStep = lines.slice(lines.findLastIndex((line) => line.startsWith("▸ ")) + 1);

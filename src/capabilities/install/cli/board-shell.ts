@@ -3,13 +3,13 @@ import { UsageError } from "../../../lib/errors.ts";
 import type { CheckedFile } from "./install-release.ts";
 
 export interface ShellRequest {
-  /** As ssh takes it, such as `pi@kitchen.local`. */
+  /** The board's address in ssh's syntax, such as `pi@kitchen.local`. */
   readonly destination: string;
   /** Whether ssh may ask at the terminal, for a password or about a new host key. */
   readonly isInteractive: boolean;
-  /** Called each time sudo asks. It throws to give up. */
+  /** Returns the password each time that sudo asks for one. Throws to cancel the login. */
   sudoPassword(isRepeated: boolean): Promise<string>;
-  /** Closes the shell. */
+  /** The shell is closed when this signal aborts. */
   readonly signal: AbortSignal;
 }
 
@@ -19,9 +19,9 @@ export interface ScriptResult {
   readonly output: string;
 }
 
-/** Scripts run one after the other. They travel on standard input, so no command line shows their text. */
+/** A root shell that runs one script at a time. Scripts are sent on standard input, so `ps` does not show them. */
 export interface BoardShell {
-  /** The board's own address of this connection; empty if it is unknown. */
+  /** The board's IP address in this SSH connection; empty if it is unknown. */
   readonly address: string;
   /** Runs a bash script as root. Throws `LinkError`. */
   run(script: string, onLine?: (line: string) => void): Promise<ScriptResult>;
@@ -36,7 +36,7 @@ export class LinkError extends UsageError {}
 /** The login may succeed if ssh can ask the user. */
 export class LoginPromptError extends UsageError {}
 
-/** Quotes words, so that a shell reads each as it is. */
-export function shellWords(...words: readonly string[]): string {
+/** Quotes words for a shell, so that it reads each of them literally. */
+export function quoteForShell(...words: readonly string[]): string {
   return words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
 }

@@ -7,11 +7,11 @@ import { engineNames } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import type { AddFlags, BoardArgument } from "./add-boards.ts";
-import { releaseOptions } from "./install-release.ts";
+import { addReleaseOptions } from "./install-release.ts";
 import type { LaptopActions } from "./laptop-actions.ts";
 
 export function addBoardsAddCommand(boards: Command, actions: CliActions & LaptopActions, io: CliContext): void {
-  const add = releaseOptions(
+  const add = addReleaseOptions(
     boards.command("add").description("install boards over SSH; they join the fleet, or found one"),
   )
     .argument("<board...>", "as ssh takes it, such as pi@kitchen.local; NAME=pi@host also names the board")
@@ -52,7 +52,7 @@ function parseBoardArguments(texts: readonly string[]): readonly BoardArgument[]
 
 function parseBoardArgument(text: string): BoardArgument {
   const [, name, destination = ""] = /^(?:([^=@]*)=)?(.*)$/s.exec(text) ?? [];
-  // Some versions of ssh put the user and the host into a shell's command line, for a ProxyCommand.
+  // Allow only safe characters: some versions of ssh insert the user and host into a ProxyCommand's shell line.
   if (!/^(ssh:\/\/)?(\w[\w.@+-]*@)?[\w[:][\w.:%[\]-]*$/.test(destination))
     throw new UsageError(
       `"${oneLine(text, 80)}" is not a board's address: give it as ssh takes it, as in pi@kitchen.local`,

@@ -21,10 +21,10 @@ export interface CardActions extends Pick<LaptopActions, "openInstallRelease" | 
   readCard(path: string): Promise<Card>;
   /** Throws if the partition is too small for these files. */
   requireCardSpace(path: string, release: readonly CheckedFile[]): Promise<void>;
-  /** Resolves when everything is on the card. */
+  /** Writes the files and the installer to the card, and resolves when they are flushed. */
   writeCard(path: string, files: readonly CardFile[], installer?: Installer): Promise<void>;
-  /** Makes this laptop's key for a fleet that is yet to be founded, or finds the one made before. */
+  /** Creates this laptop's key and certificate request for a future fleet, or returns the earlier request. */
   requestSignIn(fleet: string): Promise<LaptopRequest>;
-  /** Fetches the certificate for that key, and saves a kubeconfig. Throws `FleetUnreachableError` while nobody answers. */
+  /** Gets this laptop's certificate and saves a kubeconfig. Throws `FleetUnreachableError` if the server is down. */
   completeSignIn(server: string): Promise<SignedIn>;
 }

@@ -9,7 +9,7 @@ import { engineNames } from "../../../lib/engines.ts";
 import { FleetUnreachableError } from "../../../lib/errors.ts";
 import { parseJoinToken } from "../../../lib/join-token.ts";
 import type { CardActions } from "./card-actions.ts";
-import { releaseOptions } from "./install-release.ts";
+import { addReleaseOptions } from "./install-release.ts";
 import { type PrepareFlags, prepareCard } from "./prepare-card.ts";
 import { kubeconfigLine } from "./print-results.ts";
 
@@ -21,7 +21,7 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
     .command("prepare")
     .description("make a freshly written card install Bramble, and join or found a fleet")
     .argument("<boot-partition>", "the folder of the card's boot partition, such as /Volumes/bootfs");
-  administratorOptions(releaseOptions(prepare, { isRequired: false }))
+  administratorOptions(addReleaseOptions(prepare, { isRequired: false }))
     .addOption(
       new Option("--found <fleet>", "found a fleet of this name, which this laptop may then sign in to")
         .argParser(nameValue("--found"))

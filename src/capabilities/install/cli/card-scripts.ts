@@ -1,4 +1,4 @@
-/** The shell scripts with which a maker's system installs Bramble from its boot partition. */
+/** The shell scripts with which a stock system, such as Raspberry Pi OS, installs Bramble from its boot partition. */
 import { errorFileName } from "../../../cli/boot-file.ts";
 import type { EngineName } from "../../../lib/engines.ts";
 import { podmanBelowBytes } from "./plan.ts";
@@ -6,7 +6,7 @@ import { podmanBelowBytes } from "./plan.ts";
 /** The folder of the boot partition with the release and these scripts. The board deletes it when it is Ready. */
 export const installFolder = "bramble-install";
 export const hookName = "hook.sh";
-/** The service runs only while this file exists. */
+/** The file name of the install script. Its systemd service runs only while this file exists. */
 export const firstBootName = "first-boot.sh";
 /** Marks the files and lines that `bramble card prepare` may replace. */
 export const ownMark = "# Written by `bramble card prepare`.";
@@ -17,8 +17,8 @@ const folder = `${bootDir}/${installFolder}`;
 const service = "bramble-card.service";
 
 /**
- * Installs the service. The work is left to a service, because that starts again after a power cut, while cloud-init and
- * `firstrun.sh` run commands only once. This runs early, when the partition may not be mounted yet.
+ * A script that creates the systemd service that installs Bramble. A service runs again after a power cut, while
+ * cloud-init and `firstrun.sh` run commands only once. The boot partition may not be mounted yet at this point.
  */
 export const hookScript = `#!/bin/sh
 ${ownMark}
@@ -54,7 +54,7 @@ const tooOld = "This system is too old for a prepared card: write Raspberry Pi O
  */
 export const firstRunLine = `if [ -d ${folder} ]; then sh ${folder}/${hookName}; else echo '${tooOld}' >/boot/${errorFileName}; fi ${ownMark}`;
 
-/** Every step can be repeated. Without `engine`, boards under 1 GB get Podman. */
+/** Builds the install script, whose steps are all safe to repeat. Without `engine`, boards under 1 GB get Podman. */
 export function firstBootScript(engine: EngineName | undefined): string {
   return `#!/bin/bash
 ${ownMark}

@@ -3,7 +3,7 @@ import { isMap, isScalar, parseDocument } from "yaml";
 import { bootFileName, readBootFile } from "../../../cli/boot-file.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { LaptopRequest } from "../../../protocol/first-sign-in.ts";
-import { type Card, hasOwnImage, textOnCard } from "./plan-card.ts";
+import { type Card, hasOwnImage, readCardText } from "./plan-card.ts";
 
 export type Membership =
   | { readonly fleet: { readonly address: string; readonly token: string; readonly voter: boolean } }
@@ -14,12 +14,12 @@ export interface BoardSettings {
   readonly label?: Readonly<Record<string, string>>;
 }
 
-/** Returns the file's new text. Throws `UsageError` if the board would refuse it. */
+/** Returns the new text of the card's `bramble.yaml`. Throws `UsageError` if the board would refuse it. */
 export function editBootFile(card: Card, membership: Membership, { name, label = {} }: BoardSettings): string {
   const refuse = (mistakes: string) =>
     new UsageError(`${bootFileName} in ${card.path} has mistakes (${mistakes}): correct the file, or delete it`);
-  // Without types, values such as 007 are written again as they were typed.
-  const document = parseDocument(textOnCard(card, bootFileName), { schema: "failsafe" });
+  // The failsafe schema treats every value as text, so that values such as 007 are written back unchanged.
+  const document = parseDocument(readCardText(card, bootFileName), { schema: "failsafe" });
   const line = document.errors[0]?.linePos?.[0].line;
   if (line !== undefined) throw refuse(`line ${line} is not valid YAML`);
   if (isScalar(document.contents) && document.contents.value === "") document.contents = null;

@@ -12,10 +12,10 @@ import { parseJoinToken } from "../../../lib/join-token.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
 import { fleetVotersSchema } from "../../../protocol/operations-exchange.ts";
 import type { BoardLink } from "./board-link.ts";
-import { shellWords } from "./board-shell.ts";
+import { quoteForShell } from "./board-shell.ts";
 import type { FleetMembers } from "./plan.ts";
 
-/** Each request returns what the command of the same name prints. */
+/** Fleet operations. Each returns the text that the corresponding `bramble` command prints. */
 export interface FleetControl {
   getNodes(): Promise<string>;
   listVoters(): Promise<string>;
@@ -24,13 +24,13 @@ export interface FleetControl {
   deleteToken(id: string): Promise<string>;
 }
 
-/** A token is deleted after use; it expires in case the command is killed first. */
+/** The lifetime of a join token. Tokens are deleted after use, so this matters only if the command is killed. */
 const tokenMinutes = 30;
 const description = "bramble boards add";
 
-/** Needs no route to the API, so it also works behind a jump host. */
+/** Controls the fleet by running `bramble` on a voter over SSH. This also works behind a jump host. */
 export function controlByShell(voter: BoardLink): FleetControl {
-  const bramble = (...args: string[]) => voter.run(`bramble ${shellWords(...args)}`);
+  const bramble = (...args: string[]) => voter.run(`bramble ${quoteForShell(...args)}`);
   return {
     getNodes: () => bramble("get", "nodes", "--output", "json"),
     listVoters: () => bramble("voters", "list", "--output", "json"),
@@ -41,7 +41,7 @@ export function controlByShell(voter: BoardLink): FleetControl {
 }
 
 export function controlByApi(fleet: FleetConnection, io: CliContext): FleetControl {
-  const printedBy = async (command: (quiet: CliContext) => Promise<void>) => {
+  const captureOutput = async (command: (quiet: CliContext) => Promise<void>) => {
     const parts: string[] = [];
     await command({ ...io, out: (text) => parts.push(text), err: () => {} });
     return parts.join("");
@@ -50,10 +50,10 @@ export function controlByApi(fleet: FleetConnection, io: CliContext): FleetContr
   return {
     getNodes: async () =>
       JSON.stringify(successBody(await fleet.api.request({ method: "GET", path: "/api/v1/nodes" }))),
-    listVoters: () => printedBy((quiet) => showVoters(fleet, "json", quiet)),
-    addVoter: (node) => printedBy((quiet) => addVoter(fleet, node, "text", quiet)),
-    createToken: () => printedBy((quiet) => createToken(fleet, token, quiet)),
-    deleteToken: (id) => printedBy((quiet) => deleteToken(fleet, id, quiet)),
+    listVoters: () => captureOutput((quiet) => showVoters(fleet, "json", quiet)),
+    addVoter: (node) => captureOutput((quiet) => addVoter(fleet, node, "text", quiet)),
+    createToken: () => captureOutput((quiet) => createToken(fleet, token, quiet)),
+    deleteToken: (id) => captureOutput((quiet) => deleteToken(fleet, id, quiet)),
   };
 }
 
@@ -66,7 +66,7 @@ interface ReadMembers extends FleetMembers {
   readonly voterHosts: ReadonlyMap<string, string>;
 }
 
-/** Throws `UsageError`. */
+/** Reads the fleet's voters and boards. Throws `UsageError` if the answer is unreadable or there is no leader. */
 export async function readMembers(control: FleetControl): Promise<ReadMembers> {
   const listed = jsonAs(fleetVotersSchema, await control.listVoters());
   const nodes = jsonAs(nodeListSchema, await control.getNodes());

@@ -2,17 +2,17 @@
 import { type Command, Option } from "commander";
 import { UsageError } from "../../../lib/errors.ts";
 
-/** As Debian and Kubernetes name them. */
+/** A board's processor architecture, by its name in Debian and Kubernetes. */
 export type BoardArchitecture = "amd64" | "arm64";
 
 export interface ReleaseFlags {
-  /** A directory or a URL. */
+  /** The release's directory or URL. */
   readonly release: string;
   /** The SHA-256 hash that the release's `SHA256SUMS` must have. */
   readonly sums?: string;
 }
 
-/** A file of the release on this machine, which matches the release's lists. */
+/** A release file on this machine whose size and checksum have been verified. */
 export interface CheckedFile {
   readonly name: string;
   readonly path: string;
@@ -20,7 +20,7 @@ export interface CheckedFile {
   readonly sha256: string;
 }
 
-/** Disposing of it deletes the downloaded files. */
+/** A release to install on boards. Disposing of it deletes the downloaded files. */
 export interface InstallRelease extends AsyncDisposable {
   readonly version: string;
   /**
@@ -33,18 +33,18 @@ export interface InstallRelease extends AsyncDisposable {
   ): Promise<readonly CheckedFile[]>;
 }
 
-/** Adds the options of `ReleaseFlags`. */
-export function releaseOptions(command: Command, { isRequired = true } = {}): Command {
+/** Adds the options `--release` and `--sums` to the command. */
+export function addReleaseOptions(command: Command, { isRequired = true } = {}): Command {
   return command
     .addOption(
       new Option("--release <dir|url>", "the release to install: its directory, or its URL")
         .env("BRAMBLE_RELEASE")
         .makeOptionMandatory(isRequired),
     )
-    .option("--sums <sha256>", "the hash that the release's SHA256SUMS must have; needed with http://", sha256Value);
+    .option("--sums <sha256>", "the hash that the release's SHA256SUMS must have; needed with http://", parseSha256);
 }
 
-function sha256Value(text: string): string {
+function parseSha256(text: string): string {
   const hash = text.trim().toLowerCase();
   if (/^[0-9a-f]{64}$/.test(hash)) return hash;
   throw new UsageError("--sums needs 64 hex digits: give the hash that `sha256sum SHA256SUMS` prints");

@@ -7,8 +7,8 @@ import { UsageError } from "../../../lib/errors.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
 import type { BoardLines } from "./board-lines.ts";
-import { type BoardLink, successfulOutput } from "./board-link.ts";
-import { shellWords } from "./board-shell.ts";
+import { type BoardLink, outputOrThrow } from "./board-link.ts";
+import { quoteForShell } from "./board-shell.ts";
 import type { CheckedFile } from "./install-release.ts";
 import type { BoardFacts } from "./plan.ts";
 
@@ -19,11 +19,11 @@ const locked = `flock --close ${directory}`;
 /** Sends the files that the board does not have yet, and checks them there. */
 export function sendRelease(link: BoardLink, files: readonly CheckedFile[], lines: BoardLines): Promise<void> {
   return link.use(async (shell) => {
-    successfulOutput(await shell.run(`install -d -m 700 ${directory}`));
+    outputOrThrow(await shell.run(`install -d -m 700 ${directory}`));
     for (const file of files) {
       const path = `${directory}/${file.name}`;
       const isThere = async () =>
-        (await shell.run(`echo ${shellWords(`${file.sha256}  ${path}`)} | sha256sum --check --status`)).status === 0;
+        (await shell.run(`echo ${quoteForShell(`${file.sha256}  ${path}`)} | sha256sum --check --status`)).status === 0;
       if (await isThere()) continue;
       lines.show(link.destination, "sending the release");
       const { status, output } = await shell.send(file, path, (bytes) =>
@@ -40,22 +40,22 @@ export function sendRelease(link: BoardLink, files: readonly CheckedFile[], line
 }
 
 /**
- * Runs `install.sh`, up to the fleet. It runs to its end if the link breaks, because `tee -p` goes on without a reader.
- * The lock makes the next step wait for that.
+ * Runs `install.sh` without joining a fleet. If the SSH connection breaks, it still finishes, because `tee -p`
+ * continues without a reader. A lock makes the next step wait until then.
  */
 export async function runInstaller(link: BoardLink, engine: EngineName | undefined, lines: BoardLines): Promise<void> {
   const args = ["--no-fleet", "--fix", ...(engine === undefined ? [] : ["--engine", engine])];
-  const installer = `${locked} bash ${directory}/install.sh ${shellWords(...args)}`;
+  const installer = `${locked} bash ${directory}/install.sh ${quoteForShell(...args)}`;
   await link.run(`set -o pipefail; ${installer} 2>&1 | tee -p -a ${directory}/log`, (line) => {
     const [, step] = /^▸ (.+)/.exec(line) ?? [];
     if (step !== undefined) lines.show(link.destination, `installing: ${step}`);
   });
 }
 
-/** Runs `bramble init` or `bramble join`, unless the board has a fleet by now. The token is only in its environment. */
+/** Runs `bramble init` or `bramble join`, unless the board is in a fleet. Passes the token in the environment. */
 export async function enterFleet(link: BoardLink, args: readonly string[], token = ""): Promise<void> {
   const once = `[ -e ${defaultDataDir}/identity.json ] || exec bramble "$@"`;
-  await link.run(`BRAMBLE_TOKEN=${shellWords(token)} ${locked} sh -c ${shellWords(once, "sh", ...args)}`);
+  await link.run(`BRAMBLE_TOKEN=${quoteForShell(token)} ${locked} sh -c ${quoteForShell(once, "sh", ...args)}`);
 }
 
 /** Starts the service if it does not run, waits until the board is Ready, and deletes the release's files. */
@@ -74,7 +74,7 @@ const reportSchema = z.object({
 });
 export type DoctorFinding = z.infer<typeof reportSchema>["findings"][number];
 
-/** The doctor's errors and warnings. Its exit code is their number. */
+/** Runs `bramble doctor` and returns its errors and warnings. Ignores its exit code, which is their number. */
 export async function readFindings(link: BoardLink): Promise<readonly DoctorFinding[]> {
   const { output } = await link.use((shell) => shell.run("bramble doctor --output json 2>/dev/null"));
   const report = jsonAs(reportSchema, output);
@@ -82,7 +82,7 @@ export async function readFindings(link: BoardLink): Promise<readonly DoctorFind
   return [{ check: "doctor", severity: "warning", what: "the doctor gave no report", fix: "sudo bramble doctor" }];
 }
 
-/** Whether the doctor has turned the memory cgroup on for the next boot. */
+/** Whether `bramble doctor` has enabled the memory cgroup, which takes effect only after a reboot. */
 export function needsReboot(findings: readonly DoctorFinding[]): boolean {
   return findings.some(({ check, fix }) => check === "cgroup-memory" && fix === "reboot");
 }

@@ -5,7 +5,7 @@ import type { InstallRelease, ReleaseFlags } from "./install-release.ts";
 import type { KnownFleet } from "./plan.ts";
 
 export interface VoterKubeconfig {
-  /** As `bramble kubeconfig` printed it. It may not list the newest voters yet. */
+  /** The output of `bramble kubeconfig`. It may not list the newest voters yet. */
   readonly text: string;
   /** The address of each voter, by its name. */
   readonly voterHosts: ReadonlyMap<string, string>;
@@ -17,7 +17,7 @@ export interface LaptopActions {
   openBoardShell(request: ShellRequest): Promise<BoardShell>;
   /** Whether the user can answer questions. */
   hasTerminal(): boolean;
-  /** Asks at the terminal, without showing the answer. */
+  /** Prompts for a password on the terminal, without echo. */
   askPassword(question: string): Promise<string>;
   /** Reads the first line of a file. */
   readPassword(path: string): Promise<string>;

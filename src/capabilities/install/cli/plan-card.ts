@@ -8,9 +8,9 @@ import { firstRunLine, hookName, installFolder, ownMark, vendorData } from "./ca
 export interface Card {
   /** The folder at which the partition is mounted. */
   readonly path: string;
-  /** The names in that folder. */
+  /** The names of the files and folders at the top of the partition. */
   readonly names: readonly string[];
-  /** The content of those `settingsNames` that exist, and of `bramble.yaml`. */
+  /** The contents of the partition's settings files (`settingsNames` and `bramble.yaml`), by name. */
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -20,29 +20,29 @@ export interface CardFile {
 }
 
 export interface CardPlan {
-  /** To be written in this order. */
+  /** The files to write, in this order. */
   readonly files: readonly CardFile[];
   /** Changes and problems that the user should know of. */
   readonly notes: readonly string[];
 }
 
 const cloudInitNames = ["user-data", "meta-data", "network-config"];
-/** Ubuntu 25.10 and later have the second one. */
+/** The files with the kernel command line. Ubuntu 25.10 and later use the second one. */
 const commandLineNames = ["cmdline.txt", "current/cmdline.txt"];
 const hookPath = `${installFolder}/${hookName}`;
 export const settingsNames = [...cloudInitNames, ...commandLineNames, "vendor-data", "firstrun.sh", hookPath];
 
-/** Bramble's own images have the program already, and need only `bramble.yaml`. */
+/** Whether the card has one of Bramble's own system images. These include the program, and need only `bramble.yaml`. */
 export function hasOwnImage({ names }: Card): boolean {
   return names.includes("bramble.example.yaml");
 }
 
-/** Plans the changes to a maker's system. Throws `UsageError` if that system would not install Bramble. */
+/** Plans the changes to a card with a stock system. Throws `UsageError` if that system would not install Bramble. */
 export function planCard(card: Card): CardPlan {
   const hasCloudInit = card.files.has("user-data") && card.files.has("meta-data");
   const hasFirstRun = card.files.has("firstrun.sh") && commandLineNames.some((name) => startsFirstRun(card, name));
-  // `firstrun.sh` deletes itself. After a failed first start, the board has the service already.
-  const wasPrepared = textOnCard(card, hookPath).includes(ownMark);
+  // A card that was prepared before is usable without `firstrun.sh`, which installed the service and deleted itself.
+  const wasPrepared = readCardText(card, hookPath).includes(ownMark);
   if (!hasCloudInit && !hasFirstRun && !wasPrepared) throw new UsageError(explainUnusable(card));
   // FAT ignores the case of names.
   if (!wasPrepared && card.names.some((name) => name.toLowerCase() === installFolder))
@@ -58,7 +58,7 @@ export function planCard(card: Card): CardPlan {
 }
 
 /** The text of a file with Unix line ends; empty if the file is missing. Throws `UsageError`. */
-export function textOnCard({ path, files }: Card, name: string): string {
+export function readCardText({ path, files }: Card, name: string): string {
   try {
     return textOfBytes(files.get(name) ?? new Uint8Array()).replaceAll(/\r\n?/g, "\n");
   } catch (cause) {
@@ -70,7 +70,7 @@ export function textOnCard({ path, files }: Card, name: string): string {
 const unchanged: CardPlan = { files: [], notes: [] };
 
 function startsFirstRun(card: Card, name: string): boolean {
-  return /\bsystemd\.run=\S*firstrun\.sh/.test(textOnCard(card, name));
+  return /\bsystemd\.run=\S*firstrun\.sh/.test(readCardText(card, name));
 }
 
 function explainUnusable({ path, names }: Card): string {
@@ -79,11 +79,11 @@ function explainUnusable({ path, names }: Card): string {
   return `${path} has neither cloud-init's user-data and meta-data nor Imager's firstrun.sh, so the board would install nothing: write the card again with a user in Imager's settings, or start the board and use \`bramble boards add\``;
 }
 
-/** cloud-init ignores a file with a byte-order mark or in UTF-16, and a script with CRLF does not start. */
+/** Converts a cloud-init file to plain UTF-8 if needed: a byte-order mark, UTF-16 or CRLF in a script would break it. */
 function planEncoding(card: Card, name: string): CardPlan {
   const bytes = card.files.get(name);
   if (bytes === undefined || isGzip(bytes)) return unchanged;
-  const text = textOnCard(card, name);
+  const text = readCardText(card, name);
   const saved = Buffer.from(bytes).toString();
   const isReadable = saved === text || (!text.startsWith("#!") && saved.replaceAll("\r\n", "\n") === text);
   if (isReadable) return unchanged;
@@ -108,7 +108,7 @@ function unusedName({ names }: Card, wanted: string): string {
 }
 
 function planVendorData(card: Card): CardPlan {
-  const present = textOnCard(card, "vendor-data");
+  const present = readCardText(card, "vendor-data");
   if (present.trim() !== "" && !present.includes(ownMark))
     throw new UsageError(
       `${card.path} has a vendor-data of its own, and Bramble needs that file: move its content to user-data, and delete it`,
@@ -118,7 +118,7 @@ function planVendorData(card: Card): CardPlan {
 
 /** Returns warnings. Throws `UsageError` if the user's settings keep cloud-init from running `vendor-data`. */
 function checkUserData(card: Card): readonly string[] {
-  const text = isGzip(card.files.get("user-data") ?? new Uint8Array()) ? "" : textOnCard(card, "user-data");
+  const text = isGzip(card.files.get("user-data") ?? new Uint8Array()) ? "" : readCardText(card, "user-data");
   if (!/^\s*#cloud-config\s/.test(text)) return [];
   const settings = parseDocument(text, { version: "1.1", uniqueKeys: false });
   const line = settings.errors[0]?.linePos?.[0].line;
@@ -131,9 +131,9 @@ function checkUserData(card: Card): readonly string[] {
   return [];
 }
 
-/** The line goes first, because the script ends with `exit`. */
+/** Inserts Bramble's line at the top of `firstrun.sh`, because that script ends with `exit`. */
 function planFirstRun(card: Card): CardPlan {
-  const lines = textOnCard(card, "firstrun.sh")
+  const lines = readCardText(card, "firstrun.sh")
     .split("\n")
     .filter((line) => !line.endsWith(ownMark));
   if (!/^#!.*\b(ba|da)?sh\b/.test(lines[0] ?? ""))
@@ -141,10 +141,10 @@ function planFirstRun(card: Card): CardPlan {
   return { files: [{ name: "firstrun.sh", content: lines.toSpliced(1, 0, firstRunLine).join("\n") }], notes: [] };
 }
 
-/** Spares the board the restart that it would need for memory limits. */
+/** Enables the memory cgroup on the kernel command line, which saves the board a later reboot. */
 function planCommandLine(card: Card, name: string): CardPlan {
   if (!card.files.has(name)) return unchanged;
-  const text = textOnCard(card, name);
+  const text = readCardText(card, name);
   const content = withMemoryCgroup(text);
   if (content === text) return unchanged;
   return { files: [{ name, content }], notes: [`${name} now enables the memory cgroup, for the limits of pods`] };

@@ -3,7 +3,7 @@ import type { EngineName } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
 
-/** Two fleets may have the same name, so only the hash of the CA identifies one. */
+/** A fleet's name and the hash of its CA certificate. Only the hash is unique. */
 export interface FleetIdentity {
   readonly fleet: string;
   readonly caSha256: string;
@@ -29,7 +29,7 @@ export interface BoardFacts {
 
 export interface FoundBoard {
   readonly destination: string;
-  /** The name that the user gave it. */
+  /** The name that the user gave the board, if any. */
   readonly name: string | undefined;
   readonly facts: BoardFacts;
 }
@@ -37,13 +37,13 @@ export interface FoundBoard {
 /** A fleet for which this machine has a kubeconfig. */
 export interface KnownFleet extends FleetIdentity {
   readonly path: string;
-  /** The user chose it, with `--kubeconfig` or KUBECONFIG. */
+  /** Whether the user chose this kubeconfig, with `--kubeconfig` or KUBECONFIG. */
   readonly isChosen: boolean;
 }
 
 /**
- * The fleet that the boards join; undefined if they found a new one. Without a kubeconfig only the first usable board
- * counts, so that a board of another fleet never takes the others with it. Throws `UsageError` if the choice is ambiguous.
+ * Chooses the fleet that the boards join; undefined for a new one. Without a kubeconfig only the first usable board
+ * decides, so that a later board of another fleet has no effect. Throws `UsageError` if the choice is ambiguous.
  */
 export function chooseFleet(
   boards: readonly FoundBoard[],
@@ -66,7 +66,7 @@ export function chooseFleet(
   );
 }
 
-/** Whether the board has a fleet, or could found one. */
+/** Whether the board is in a fleet already, or could start a new one. */
 function isUsable(board: FoundBoard): boolean {
   const newFleet = { fleet: undefined, takenNames: [], engine: undefined };
   return board.facts.membership !== undefined || planBoard(board, newFleet, new Map()).kind === "install";
@@ -76,7 +76,7 @@ export interface InstallPlan {
   readonly kind: "install";
   readonly node: string;
   readonly architecture: "amd64" | "arm64";
-  /** Undefined leaves the choice to `install.sh`, which keeps a board's engine. */
+  /** The container engine to install. If undefined, `install.sh` chooses, and keeps an installed engine. */
   readonly engine: EngineName | undefined;
 }
 
@@ -86,7 +86,7 @@ export type BoardPlan =
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface Target {
-  /** Undefined for a new fleet. */
+  /** The fleet to join; undefined for a new fleet. */
   readonly fleet: FleetIdentity | undefined;
   /** The names of the fleet's boards and voters. */
   readonly takenNames: readonly string[];
@@ -116,24 +116,25 @@ function planBoard(board: FoundBoard, target: Target, owners: ReadonlyMap<string
   const { membership, hostName } = facts;
   if (membership !== undefined) {
     if (membership.caSha256 === target.fleet?.caSha256) return { kind: "member", node: membership.node };
-    return refuse(
+    return refusedPlan(
       `it belongs to another fleet, as ${membership.node} of ${membership.fleet}: to move it, run \`sudo bramble leave --yes\` on it, which deletes its pods and data`,
     );
   }
   const unfit = findUnfitSystem(facts);
-  if (unfit !== undefined) return refuse(unfit);
+  if (unfit !== undefined) return refusedPlan(unfit);
   const architecture = architectures.get(facts.machine);
   if (architecture === undefined)
-    return refuse(`there is no release for its processor (${facts.machine}): use an arm64 or x86-64 board`);
+    return refusedPlan(`there is no release for its processor (${facts.machine}): use an arm64 or x86-64 board`);
   const node = board.name ?? hostName.toLowerCase().replace(/\..*/, "");
   const rename = `give it a name of its own, as in NAME=${destination}`;
-  if (!nodeNamePattern.test(node)) return refuse(`its host name "${hostName}" cannot be a board's name: ${rename}`);
+  if (!nodeNamePattern.test(node))
+    return refusedPlan(`its host name "${hostName}" cannot be a board's name: ${rename}`);
   const owner = owners.get(node);
   if (owner !== undefined) {
     const replace = target.takenNames.includes(node)
       ? `; if it replaces that board, run \`bramble boards remove ${node}\` first`
       : "";
-    return refuse(`${owner} has the name ${node} already: ${rename}${replace}`);
+    return refusedPlan(`${owner} has the name ${node} already: ${rename}${replace}`);
   }
   const engine = target.engine ?? (facts.memoryBytes < podmanBelowBytes ? "podman" : undefined);
   return { kind: "install", node, architecture, engine };
@@ -149,7 +150,7 @@ function findUnfitSystem({ kernel, machine, bits, hasSystemd, otherDataDir }: Bo
   return undefined;
 }
 
-function refuse(reason: string): BoardPlan {
+function refusedPlan(reason: string): BoardPlan {
   return { kind: "refused", reason };
 }
 
@@ -167,8 +168,8 @@ export interface FleetMembers {
 }
 
 /**
- * The boards to make voters, so that the fleet has `count`: invited ones first, then those with the most memory. Undefined
- * if too few are Ready, because two voters are worse than one.
+ * Chooses the boards that become voters, to reach `count`: invited ones first, then those with the most memory. Returns
+ * undefined if too few are Ready, because two voters are worse than one.
  */
 export function planVoters({ boards, voters, invited }: FleetMembers, count: number): readonly string[] | undefined {
   const missing = Math.max(0, count - voters.length);

@@ -10,14 +10,14 @@ import type { CardActions } from "./card-actions.ts";
 import { firstBootScript } from "./card-scripts.ts";
 import { type BoardSettings, editBootFile, type Membership } from "./edit-boot-file.ts";
 import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } from "./install-release.ts";
-import { type Card, hasOwnImage, planCard, textOnCard } from "./plan-card.ts";
+import { type Card, hasOwnImage, planCard, readCardText } from "./plan-card.ts";
 
 export interface PrepareFlags extends AdministratorFiles, BoardSettings, Partial<ReleaseFlags> {
   readonly found?: string;
   readonly join?: string;
   readonly token?: JoinToken;
   readonly voter: boolean;
-  /** In milliseconds. */
+  /** The lifetime of the join token, in milliseconds. */
   readonly ttl: number;
   readonly engine?: EngineName;
   readonly arch: BoardArchitecture;
@@ -27,25 +27,25 @@ type Actions = CardActions & Pick<CliActions, "connect">;
 
 interface Admission {
   readonly membership: Membership;
-  /** What the user does next. */
+  /** Instructions for the user's next step. */
   readonly advice: string;
 }
 
-/** Changes neither the card nor the fleet until all checks have passed. Throws `UsageError`. */
+/** Prepares a card, or throws `UsageError`. Changes neither the card nor the fleet until all checks have passed. */
 export async function prepareCard(path: string, flags: PrepareFlags, actions: Actions, io: CliContext): Promise<void> {
   const card = await actions.readCard(path);
-  if (textOnCard(card, bootFileName).includes(removalNote))
+  if (readCardText(card, bootFileName).includes(removalNote))
     throw new UsageError(
       `the board of ${path} has joined a fleet already, and would stay in it: write the card again, which deletes its pods and data; if you copied ${bootFileName} from another card, delete it`,
     );
   const plan = hasOwnImage(card) ? { files: [], notes: [] } : planCard(card);
-  // Finds the mistakes in the user's part of the file.
+  // A trial edit, which throws early if the user's settings in `bramble.yaml` are invalid.
   editBootFile(card, { newFleet: { name: "bramble" } }, flags);
   await using release = await openRelease(card, flags, actions, io);
   const files = release && (await checkRelease(release, flags.arch, io));
   await actions.requireCardSpace(path, files ?? []);
 
-  const { membership, advice } = await admit(flags, actions, io);
+  const { membership, advice } = await arrangeAdmission(flags, actions, io);
   const bootFile = { name: bootFileName, content: editBootFile(card, membership, flags) };
   const installer = files && { release: files, firstBootScript: firstBootScript(flags.engine) };
   await actions.writeCard(path, [bootFile, ...plan.files], installer);
@@ -55,7 +55,7 @@ If the board does not appear, read ${errorFileName} on its card.
 `);
 }
 
-/** Undefined for Bramble's own images. */
+/** Opens the release to copy to the card. Returns undefined for Bramble's own images, which need none. */
 async function openRelease(
   card: Card,
   { release, sums, engine }: PrepareFlags,
@@ -85,7 +85,7 @@ async function checkRelease(
   }
 }
 
-async function admit(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
+async function arrangeAdmission(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
   const { found, join, token, voter } = flags;
   if (found !== undefined)
     return {

@@ -2,10 +2,10 @@
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import { ExitCode } from "../../../cli/objects/exit-code.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { shellWords } from "./board-shell.ts";
+import { quoteForShell } from "./board-shell.ts";
 import type { DoctorFinding } from "./install-steps.ts";
 
-/** The maps' keys are destinations. */
+/** The results of `boards add`. The maps are keyed by each board's SSH address. */
 export interface BoardResults {
   readonly ready: Map<
     string,
@@ -18,7 +18,7 @@ export interface BoardResults {
   voters?: readonly string[];
 }
 
-/** Throws `ExitCode` if anything failed. */
+/** Prints the result for each board and for the fleet. Throws `ExitCode` if anything failed. */
 export function printResults(destinations: readonly string[], results: BoardResults, io: CliContext): void {
   const { ready, failures, fleetFailure, fleet, voters } = results;
   io.err("\n");
@@ -45,5 +45,5 @@ export function printResults(destinations: readonly string[], results: BoardResu
 /** The command that makes a shell use this kubeconfig. */
 export function kubeconfigLine(path: string): string {
   if (process.platform === "win32") return `$env:KUBECONFIG = '${path.replaceAll("'", "''")}'`;
-  return `export KUBECONFIG=${/^[\w./@:-]+$/.test(path) ? path : shellWords(path)}`;
+  return `export KUBECONFIG=${/^[\w./@:-]+$/.test(path) ? path : quoteForShell(path)}`;
 }

@@ -12,7 +12,7 @@ export interface VoterFlags {
 
 const proposedCount = 3;
 
-/** Returns the fleet's voters afterwards. Throws `UsageError` if the number that the user asked for cannot be reached. */
+/** Adds voters if the user agrees, and returns all voters. Throws `UsageError` if `--voters` cannot be met. */
 export async function proposeVoters(
   control: FleetControl,
   flags: VoterFlags,

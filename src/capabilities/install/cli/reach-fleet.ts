@@ -9,7 +9,7 @@ import type { KnownFleet } from "./plan.ts";
 export interface Fleet {
   readonly name: string;
   readonly control: FleetControl;
-  /** The names of its boards and voters when it was reached. */
+  /** The names of the fleet's boards and voters at the time of connecting. */
   readonly takenNames: readonly string[];
   /** Returns the path of the fleet's kubeconfig on this machine, and saves one if there is none. */
   keepKubeconfig(): Promise<string>;
@@ -22,8 +22,8 @@ export interface FleetRoutes {
   readonly known: KnownFleet | undefined;
 }
 
-/** Throws `UsageError` if the fleet does not answer. */
-export async function reachFleet(
+/** Connects to the fleet through a voter's shell or a kubeconfig. Throws `UsageError` if it does not answer. */
+export async function connectToFleet(
   routes: FleetRoutes,
   files: AdministratorFiles,
   actions: CliActions & LaptopActions,

@@ -12,7 +12,7 @@ import { firstBootName, hookName, hookScript, installFolder } from "../cli/card-
 import type { CheckedFile } from "../cli/install-release.ts";
 import { type Card, type CardFile, settingsNames } from "../cli/plan-card.ts";
 
-/** Room for the scripts and settings, and for the board's error file. */
+/** Space reserved for the scripts and settings, and for the board's error file. */
 const spareBytes = 1_000_000;
 
 export async function readCard(path: string): Promise<Card> {
@@ -32,7 +32,7 @@ export async function readCard(path: string): Promise<Card> {
   }
 }
 
-/** The install folder of an earlier run counts as free, because it is replaced. */
+/** Throws if the release does not fit on the card. An old install folder counts as free, because it is replaced. */
 export async function requireCardSpace(path: string, release: readonly CheckedFile[]): Promise<void> {
   const folder = resolve(path, installFolder);
   if (release.some((file) => resolve(file.path).startsWith(folder + sep)))
@@ -48,7 +48,7 @@ export async function requireCardSpace(path: string, release: readonly CheckedFi
   );
 }
 
-/** The first-boot script is written last, so a card that was pulled out too early boots as its maker intended. */
+/** Writes the files to the card. The install script comes last, so a card that is removed early boots normally. */
 export async function writeCard(path: string, files: readonly CardFile[], installer?: Installer): Promise<void> {
   const folder = join(path, installFolder);
   try {
@@ -68,7 +68,7 @@ async function copyRelease(release: readonly CheckedFile[], folder: string): Pro
   await rm(join(folder, firstBootName), { force: true });
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder);
-  // The hook comes first, because the next run recognizes the folder by it.
+  // Write the hook script first, because a later run recognizes Bramble's folder by that file.
   await writeDurably(join(folder, hookName), hookScript);
   // `copyFile` would also copy the mode, which FAT refuses.
   for (const { name, path } of release)

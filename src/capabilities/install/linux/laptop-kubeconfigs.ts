@@ -21,7 +21,7 @@ export function savedKubeconfigPath(fleet: string): string {
   return join(kubeDirectory(), `bramble-${fleet}.yaml`);
 }
 
-/** With `--kubeconfig`, only that file counts; if it is missing, it is where the new fleet's is saved. Throws `UsageError`. */
+/** Lists the fleets with a kubeconfig on this machine, or throws `UsageError`. `--kubeconfig` may name a new file. */
 export async function findKnownFleets(files: AdministratorFiles): Promise<readonly KnownFleet[]> {
   const { kubeconfig, kubeconfigList, dataDir, context } = files;
   if (kubeconfig !== undefined && !existsSync(kubeconfig)) {
@@ -38,7 +38,7 @@ export async function findKnownFleets(files: AdministratorFiles): Promise<readon
   }
   const names = (await readdir(kubeDirectory()).catch(ignoreMissingPath)) ?? [];
   const saved = names.filter((name) => /^bramble-.+\.yaml$/.test(name)).map((name) => join(kubeDirectory(), name));
-  // Only Linux can be a voter. On Windows, any user could create that path.
+  // Look for a voter's own kubeconfig only on Linux. On Windows, any user could create that path.
   const ofVoter = process.platform === "linux" ? [new FleetDirectory(dataDir).adminKubeconfigPath] : [];
   const usual = [join(kubeDirectory(), "config"), ...ofVoter];
   // The usual files may be missing, or belong to other clusters, whose kubeconfigs bramble cannot read.
@@ -50,14 +50,14 @@ export async function findKnownFleets(files: AdministratorFiles): Promise<readon
   return found.flatMap((fleet) => fleet ?? []);
 }
 
-/** Undefined for a cluster of another kind. */
+/** Reads which fleet a kubeconfig is for; undefined if its cluster is not a Bramble fleet. */
 async function readFleet(files: AdministratorFiles, path: string, isChosen: boolean): Promise<KnownFleet | undefined> {
   const { caPem } = await kubeconfigUser(files);
   const fleet = fleetNameFromCa(caPem);
   return fleet === undefined ? undefined : { fleet, caSha256: certificateSha256(caPem), path, isChosen };
 }
 
-/** Returns the file's path. Throws `UsageError`. */
+/** Saves the kubeconfig as a new file and returns its path. Throws `UsageError` if that fails. */
 export async function saveKubeconfig(kubeconfig: VoterKubeconfig, given: string | undefined): Promise<string> {
   const { fleet, text } = rewriteKubeconfig(kubeconfig);
   const path = resolve(given ?? savedKubeconfigPath(fleet));
@@ -74,7 +74,7 @@ export async function saveKubeconfig(kubeconfig: VoterKubeconfig, given: string 
   }
 }
 
-/** Keeps only names, addresses and keys: other fields of a board's text could make kubectl run a program here. */
+/** Rebuilds the kubeconfig from names, addresses and keys only. Other fields could make kubectl run a program. */
 function rewriteKubeconfig({ text, voterHosts }: VoterKubeconfig): { fleet: string; text: string } {
   const source = "the voter's kubeconfig";
   const { fleet, server, caPem, certificatePem, keyPem } = readKubeconfig(text, source);

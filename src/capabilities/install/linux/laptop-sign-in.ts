@@ -26,7 +26,7 @@ import { savedKubeconfigPath } from "./laptop-kubeconfigs.ts";
 const pendingSchema = z.object({ keyPem: z.string(), laptop: laptopRequestSchema });
 const otherWay = "run `sudo bramble kubeconfig` on the board instead";
 
-/** Preparing a card again keeps the key, so that the earlier card stays usable. */
+/** Creates and saves the laptop's key and certificate request. Reuses an earlier one, so that its card stays usable. */
 export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
   requireNoKubeconfig(fleet);
   const pending = await readPending(fleet);
@@ -43,9 +43,9 @@ export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
   return laptop;
 }
 
-/** Sends no secret. The server is trusted only after it has proved that it was founded from this laptop's card. */
+/** Gets the certificate and saves a kubeconfig, if the server proves that this laptop made its card. Sends no secret. */
 export async function completeSignIn(named: string): Promise<SignedIn> {
-  const { server, caPem } = await reach(named);
+  const { server, caPem } = await fetchServerCa(named);
   const { fleet, certificatePem, proof } = await fetchAnswer(server, caPem, named);
   const kubeconfig = savedKubeconfigPath(fleet);
   const pending = await readPending(fleet);
@@ -67,8 +67,8 @@ export async function completeSignIn(named: string): Promise<SignedIn> {
   return { fleet, kubeconfig };
 }
 
-/** Resolves the name, because kubectl compares the server with its certificate, which has the board's address. */
-async function reach(named: string): Promise<{ readonly server: string; readonly caPem: string }> {
+/** Fetches the server's CA. Also resolves its name, because the server's certificate lists its IP address. */
+async function fetchServerCa(named: string): Promise<{ readonly server: string; readonly caPem: string }> {
   const [host = "", port] = named.split(":");
   try {
     const server = `${(await lookup(host, { family: 4 })).address}:${port}`;

@@ -25,7 +25,7 @@ import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } fro
 const checksumsName = "SHA256SUMS";
 const withoutPackage = ["bramble-starter", "bramble.service", "bramble-pods.service", "config.yaml"];
 
-/** Reads only the release's lists. Throws `UsageError`. */
+/** Opens a release, reading only its file lists for now. Throws `UsageError`. */
 export async function openInstallRelease(
   { release, sums }: ReleaseFlags,
   signal: AbortSignal,
@@ -60,7 +60,7 @@ export async function openInstallRelease(
   };
 }
 
-/** `release.json` has the version and the sizes. Only files that `SHA256SUMS` confirms count, because `sums` covers that. */
+/** Reads `release.json` and checks its hashes against `SHA256SUMS`, which in turn must match `sums`, if given. */
 async function readLists(source: ReleaseSource, sums: string | undefined, signal: AbortSignal): Promise<ReleaseList> {
   const read = async (name: string) => {
     const bytes = await readSmallFile(source, name, signedTextBytesMax, signal);

@@ -3,7 +3,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
 
-/** For an ssh that ended before the login was complete. */
+/** Builds the error for an ssh process that ended before the login was complete. */
 export function loginFailure(destination: string, stderr: string): UsageError {
   const reason = lastLine(stderr);
   if (/HOST IDENTIFICATION HAS CHANGED|REVOKED HOST KEY|Host key for .* has changed/.test(stderr)) {
@@ -29,7 +29,7 @@ export function loginFailure(destination: string, stderr: string): UsageError {
   );
 }
 
-/** For an ssh that ended later. */
+/** Builds the error for an ssh process that ended after the login. */
 export function linkFailure(stderr: string): LinkError {
   return new LinkError(lastLine(stderr));
 }

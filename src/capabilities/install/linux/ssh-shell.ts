@@ -10,17 +10,17 @@ import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { randomHex } from "../../../platform/host/secure-random.ts";
-import { type BoardShell, type ScriptResult, type ShellRequest, shellWords } from "../cli/board-shell.ts";
+import { type BoardShell, quoteForShell, type ScriptResult, type ShellRequest } from "../cli/board-shell.ts";
 import type { CheckedFile } from "../cli/install-release.ts";
 import { linkFailure, loginFailure } from "./ssh-failure.ts";
 
 const stderrMax = 16_384;
-/** The Nodes of a few hundred boards fit several times. */
+/** The limit for a script's output. It is several times the size of the Node list of a few hundred boards. */
 const outputMax = 64 * 1_024 * 1_024;
 /** The status with which ssh reports its own failures. */
 const sshFailureStatus = 255;
 
-/** Throws `UsageError`, `LinkError` or `LoginPromptError`. */
+/** Logs in with ssh and becomes root. Throws `UsageError`, `LinkError` or `LoginPromptError`. */
 export async function openSshShell(request: ShellRequest): Promise<BoardShell> {
   const { destination, isInteractive, signal } = request;
   // As scp does, leave out the settings that are meant for a login at a terminal. None of these concerns host keys.
@@ -38,12 +38,12 @@ export async function openSshShell(request: ShellRequest): Promise<BoardShell> {
   }
 }
 
-/** Without these, ssh waits for a silent board for minutes or hours. The user's own values stay. */
+/** Returns timeout options that the user's ssh configuration lacks. Without them, ssh may wait for hours. */
 async function missingTimeouts(destination: string): Promise<readonly string[]> {
   const { stdout } = await promisify(execFile)("ssh", ["-G", "--", destination]).catch((cause: unknown) => {
     if (hasErrorCode(cause, "ENOENT"))
       throw new UsageError("this machine has no ssh: install OpenSSH's client", { cause });
-    // The connection fails in the same way, and is explained then.
+    // Ignore the error: the real connection will fail in the same way, and reports it then.
     return { stdout: "" };
   });
   return [
@@ -73,11 +73,11 @@ class SshShell implements BoardShell {
     ssh.stderr.setEncoding("utf8").on("data", (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-stderrMax);
     });
-    // A write fails when ssh has ended, which the reader of its output reports.
+    // Ignore write errors. They mean that ssh has ended, which is reported when its output is read.
     ssh.stdin.on("error", () => {});
   }
 
-  /** The password is sent only after sudo's prompt, so that no shell can take it for a command. */
+  /** Becomes root with sudo. Sends the password only after sudo's prompt, so that no shell runs it as a command. */
   async becomeRoot({ destination, sudoPassword }: ShellRequest): Promise<void> {
     const mark = this.#mark;
     const rootShell = `bash -c 'echo "$0" root; cd /; export PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin; exec bash --norc' ${mark}`;
@@ -98,16 +98,16 @@ class SshShell implements BoardShell {
 
   run(script: string, onLine?: (line: string) => void): Promise<ScriptResult> {
     return this.#turn.run(() => {
-      this.#ssh.stdin.write(`( eval ${shellWords(script)} ) </dev/null; echo ${this.#mark} $?\n`);
+      this.#ssh.stdin.write(`( eval ${quoteForShell(script)} ) </dev/null; echo ${this.#mark} $?\n`);
       return this.#readResult(onLine);
     });
   }
 
-  /** The shell must never read the file's bytes as commands: a full disk discards the rest, and any other failure ends it. */
+  /** Writes a file to the board. On failure, discards the rest or ends the shell, so no bytes run as commands. */
   send({ path: source, size }: CheckedFile, path: string, onProgress: (bytes: number) => void): Promise<ScriptResult> {
     return this.#turn.run(async () => {
       const { stdin } = this.#ssh;
-      const store = `cat >${shellWords(path)} || { cat >/dev/null; false; }`;
+      const store = `cat >${quoteForShell(path)} || { cat >/dev/null; false; }`;
       stdin.write(`{ head -c ${size} || kill -KILL $$; } | { ${store}; }; echo ${this.#mark} $?\n`);
       let sentBytes = 0;
       try {
@@ -135,7 +135,7 @@ class SshShell implements BoardShell {
     throw linkFailure(this.#stderr);
   }
 
-  /** Reads up to the next mark. `answer` is the rest of its line; undefined if the connection has ended. */
+  /** Reads output up to the next end marker. `answer` is the rest of that line; undefined if the connection ended. */
   async #readAnswer(onLine?: (line: string) => void): Promise<{ answer: string | undefined; output: string }> {
     let output = "";
     for (let line = await this.#lines.next(); !line.done; line = await this.#lines.next()) {

@@ -55,7 +55,7 @@ export function podZone(domain: string): string {
 function podRecords(name: string, domain: string): readonly ZoneRecord[] | undefined {
   const zone = podZone(domain);
   const labels = name === zone ? [] : name.slice(0, -zone.length - 1).split(".");
-  // These two names have no records, but names below them exist.
+  // `pod.<domain>` and `<namespace>.pod.<domain>` exist, but have no records of their own.
   if (labels.length < 2) return [];
   const octets = labels[0]?.split("-") ?? [];
   const isAddress =

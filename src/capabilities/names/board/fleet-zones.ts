@@ -72,8 +72,8 @@ export class FleetZones {
 const bitsPerLabel = 8;
 
 /**
- * `10.42.0.0/16` gives `42.10.in-addr.arpa.`. A prefix that ends within a label gives one zone for each value of that
- * label.
+ * Returns the reverse DNS zones of IP prefixes: `10.42.0.0/16` gives `42.10.in-addr.arpa.`. A prefix that ends inside
+ * an octet gives one zone for each value of that octet.
  */
 export function reverseZones(prefixes: readonly string[]): readonly string[] {
   const zones = prefixes.flatMap((prefix) => {

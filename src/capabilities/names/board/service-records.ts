@@ -34,7 +34,7 @@ function recordsWithoutAliases(service: BoardService, domain: string): readonly 
   return [
     `${name} A ${clusterIP}`,
     ...ports.flatMap((port) => buildSrvRecord(port, name, name)),
-    `${reverseName(clusterIP)} PTR ${name}`,
+    `${toReverseDnsName(clusterIP)} PTR ${name}`,
     ...namedEndpointRecords(service, name),
   ];
 }
@@ -47,7 +47,7 @@ function namedEndpointRecords({ endpoints }: BoardService, name: string): readon
   return endpoints.flatMap(({ ready, hostname, address }) => {
     if (!ready || hostname === undefined) return [];
     const own = `${hostname}.${name}`;
-    return [`${own} A ${address}`, `${reverseName(address)} PTR ${own}`];
+    return [`${own} A ${address}`, `${toReverseDnsName(address)} PTR ${own}`];
   });
 }
 
@@ -62,7 +62,7 @@ function headlessRecords({ endpoints }: BoardService, name: string): readonly Zo
         `${name} A ${address}`,
         `${own} A ${address}`,
         ...ports.flatMap((port) => buildSrvRecord(port, name, own)),
-        `${reverseName(address)} PTR ${own}`,
+        `${toReverseDnsName(address)} PTR ${own}`,
       ];
     });
 }
@@ -82,7 +82,7 @@ function endpointLabel({ hostname, address }: BoardServiceEndpoint): string {
   return hostname ?? address.replaceAll(".", "-");
 }
 
-function reverseName(address: string): string {
+function toReverseDnsName(address: string): string {
   return `${address.split(".").reverse().join(".")}.in-addr.arpa.`;
 }
 

@@ -15,7 +15,7 @@ interface Change {
 const changesMax = 100;
 const refreshSeconds = 86_400;
 const retrySeconds = 60;
-/** The name server keeps answering from the transferred zone, however long this process is down. */
+/** The zone's SOA expiry time. It is the maximum, so that unbound keeps answering while this process is down. */
 const expireSeconds = 2 ** 31 - 1;
 /** How long programs may cache that a name does not exist. */
 const missingTtlSeconds = 5;
@@ -24,7 +24,7 @@ export class Zone {
   /** The zone's name with its final dot, such as `cluster.local.` */
   readonly name: string;
   readonly #nameServer: string;
-  /** The number of Services with the same record: two Services may have the same endpoint. */
+  /** How many Services have each record. Two Services may have the same endpoint. */
   readonly #counts = new Map<ZoneRecord, number>();
   #changes: Change[] = [];
   #serial = 1;

@@ -45,7 +45,7 @@ interface IdentifiedServer extends WantedServer {
 
 export interface NameServerOptions extends PartContext {
   readonly recordPath: string;
-  /** From this call on, queries and zone changes should go to that server. */
+  /** Called with a new server once it answers. Queries and zone changes must go to that server from then on. */
   readonly onAnswering: (server: NameServerAddress) => void;
   /** Reports whether pods may rely on the name server. */
   readonly onTrust: (isTrusted: boolean) => void;
@@ -106,7 +106,7 @@ export class NameServer {
     this.#probes += 1;
     if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
     const askedMs = clock.monotonicMs();
-    // The server answers this name itself, however many queries wait for a resolver.
+    // Query `localhost`, which unbound answers itself even while its resolvers are slow.
     if ((await askNameServer(current, "localhost", "A", probeAnswerMs)) !== undefined) this.#silence.end();
     else if (this.#silence.miss([current.pid], askedMs, clock.monotonicMs())) return "the name server was frozen";
     return undefined;

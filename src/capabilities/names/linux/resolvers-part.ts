@@ -15,7 +15,7 @@ const checkMs = 3 * pulseMs;
 const answerMsMax = 3_500;
 /** The time from an answer to the next probe. */
 const askAgainMs = 30_000;
-/** The resolvers are no longer probed when no query has waited for them for this time. */
+/** Probing of the resolvers stops this long after the last query that was waiting for them. */
 const neededMs = 60_000;
 
 export interface ResolversOptions {
@@ -37,7 +37,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     if (names.isWaiting()) neededUntilMs = nowMs + neededMs;
     const { forwarders } = names;
     hadSome ||= forwarders.length > 0;
-    // A site may have no resolver at all.
+    // Having no resolver is a fault only if the board had one before, because some sites have none.
     if (forwarders.length === 0) return hadSome ? [lost] : [];
     if (nowMs >= neededUntilMs || nowMs < nextMs) return [];
     if (!(await Promise.all(forwarders.map(isResolverAnswering))).includes(true))
@@ -51,7 +51,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     failure: resolverSilentFault(["of the board"]),
     async reconcile() {
       const now = readBoardResolvers(root);
-      // An empty file is about to be rewritten, and has no servers to pass on.
+      // Ignore an empty resolv.conf: it is about to be rewritten.
       if (now.own !== "" && !sameJson(now, last)) {
         onChange(now);
         last = now;

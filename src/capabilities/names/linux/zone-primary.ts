@@ -32,7 +32,7 @@ export interface ZonePrimaryOptions {
 }
 
 const loopback = "127.0.0.1";
-/** A message holds 64 KiB, and a record takes at most 550 bytes. */
+/** Records per DNS message. A message holds 64 KiB, and a record takes at most 550 bytes. */
 const recordsPerMessage = 100;
 const questionBytesMax = 2_048;
 const streamIdleMs = 10_000;

@@ -19,7 +19,7 @@ export interface RoundOptions {
   readonly sourceAt: (key: string) => ManifestSource | undefined;
   /** By path: each object's configuration and version after the last apply. Unchanged objects are not sent again. */
   readonly settled: Map<string, string>;
-  /** Whether the revision has been applied before, so that a change is a repair. */
+  /** Whether this revision has been applied before. Any change then repairs a manual edit. */
   readonly isRepair: boolean;
   readonly record: (event: EventDetails) => void;
   /** Yields to the event loop, so that the leader can do other work. */

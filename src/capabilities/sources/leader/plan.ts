@@ -28,7 +28,7 @@ function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
   return accepted.length >= 7 && revision.startsWith(accepted);
 }
 
-/** Removes a used approval, since every empty folder has the same revision. Undefined if there is none to remove. */
+/** Returns the metadata without a used approval, or undefined. An approval must not apply to a later empty folder. */
 export function withoutApproval(source: ManifestSource, revision: string): ManifestSource["metadata"] | undefined {
   const { [acceptAnnotation]: _, ...annotations } = source.metadata.annotations ?? {};
   return isAccepted(source, revision) ? { ...source.metadata, annotations } : undefined;
@@ -52,7 +52,7 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
       "Rewritten",
       `${shown} is not applied, because its recent history lacks the applied ${revisionName(source, status.revision ?? "")}, as after a forced push. Restore the branch, or accept the commit: ${accept}`,
     );
-  // After a change of leader, the same folder is read on another board.
+  // A new leader reads the folder on its own board, whose copy may be older.
   const isOtherCopy = origin !== status.origin && status.origin?.endsWith(`:${spec.folder}`) === true;
   if (isOtherCopy && changedMs !== undefined && changedMs < (parseTime(status.appliedTime ?? "") ?? 0))
     return new SourceError(
@@ -100,7 +100,7 @@ function withSecretData(manifest: PlainObject): PlainObject {
   return { ...rest, data: { ...data, ...Object.fromEntries(encoded) } };
 }
 
-/** Why the fleet undid the template of `configuration`; undefined if it did not, or if that was another template. */
+/** Why the fleet rolled back the pod template of `configuration`; undefined if that template was not rolled back. */
 export function rollbackReason(configuration: PlainObject, live: PlainObject | undefined): string | undefined {
   const template = configuration.metadata.annotations?.[templateAnnotation];
   const { [templateAnnotation]: applied, [undoneAnnotation]: why } = live?.metadata.annotations ?? {};

@@ -42,7 +42,7 @@ export interface Snapshot {
   readonly objects: readonly PlacedObject[];
   /** The snapshot's Compose projects, whose objects are among `objects`. */
   readonly projects?: readonly SourceProject[];
-  /** Whether `after` was not found among the commit's ancestors. */
+  /** Whether the history was rewritten: the last applied commit is not among this commit's ancestors. */
   readonly isRewritten?: boolean;
   /** For a folder: the wall-clock time of its last change. */
   readonly changedMs?: number;

@@ -27,7 +27,7 @@ interface Namespace {
   readonly name: string;
   /** The namespace's claims and workloads. */
   readonly live: readonly PlainObject[];
-  /** Whether the source with this key is this one, or is gone. */
+  /** Whether the ManifestSource with this key is the current one, or has been deleted. */
   isOwnSource(key: string): boolean;
 }
 

@@ -15,9 +15,9 @@ import type { SourceItem } from "./source-content.ts";
 
 /** The source's root as the converter sees it. No real path of a board is below it. */
 const root = "/.source";
-/** Maximum number of tries. Each try stops at the first unread file. */
+/** How often a conversion may be rerun. Each run stops at the first file that is not loaded yet. */
 const roundsMax = 100;
-/** The notes of one project that are passed on. A source shows only the first few. */
+/** The maximum number of notes kept per project. A ManifestSource shows only the first few. */
 const notesMax = 200;
 
 /** Yields the projects with their objects, and returns the files that are plain manifests. */
@@ -61,7 +61,7 @@ interface Entry extends Resolved {
   readonly size: number;
 }
 
-/** The converter reads synchronously, so it is rerun with the files that it missed until none is missing. */
+/** Loads files on demand for the synchronous converter, by rerunning it until no requested file is missing. */
 class LazyFiles {
   /** The files whose content a conversion has read. */
   readonly used = new Set<string>();
@@ -112,7 +112,7 @@ class LazyFiles {
     throw tooLargeError(`the files that a Compose file names are ${nestedTooDeep(roundsMax)}`);
   }
 
-  /** The entry of a file that has been read, such as an included one. This saves a try. */
+  /** Returns the entry of a file that is loaded already, which saves one rerun of the conversion. */
   #knownFile(absolute: string): Entry | undefined {
     const path = posix.relative(root, absolute);
     const size = this.#contents.get(path)?.length;
@@ -138,5 +138,5 @@ class LazyFiles {
   }
 }
 
-/** Files up to this size are read in advance, which saves a try. */
+/** Files up to this size are read before they are requested, which saves one rerun of the conversion. */
 const smallBytes = 8_192;

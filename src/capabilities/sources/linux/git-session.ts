@@ -27,7 +27,7 @@ const entryTypes: Readonly<Record<string, EntryType>> = {
   "12": "link",
   "16": "submodule",
 };
-/** The records of a listing that are read before the leader does other work. */
+/** After this many records of git's output, the parsing pauses so that the leader can do other work. */
 const recordsInARow = 1_000;
 const localRef = "refs/source";
 
@@ -120,7 +120,7 @@ export class GitSession {
 
   /** Whether `ancestor` is in the recent history of the fetched `commit`. */
   async descends(commit: string, ancestor: string): Promise<boolean> {
-    // A commit names its parents, also where they have not been fetched.
+    // Check the direct parents first: a commit lists them even if they have not been fetched.
     const [header = ""] = (await this.#runForText(["cat-file", "commit", commit])).split("\n\n", 1);
     if (commit === ancestor || header.split("\n").includes(`parent ${ancestor}`)) return true;
     for (const depth of depths) {
@@ -143,7 +143,7 @@ export class GitSession {
   /** Fetches without file contents. A server that does not support this filter sends all files of the commit. */
   async #runGitFetch(args: readonly string[], input?: string): Promise<void> {
     const options = ["--quiet", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--filter=blob:none"];
-    // Otherwise the server would conclude from our commits that we have their files.
+    // Turn negotiation off when fetching files, or the server would assume that we have all files of our commits.
     const negotiation = input === undefined ? [] : ["-c", "fetch.negotiationAlgorithm=noop"];
     await this.#runGit([...negotiation, "fetch", ...options, ...args], input, fetchTimeoutMs);
     if ((await this.#packedBytes()) > 2 * limits.downloadBytes) throw this.#tooLargeError();
@@ -220,7 +220,7 @@ async function prepareGitDirectory(
     await chmod(dirname(directory), 0o711);
     await chownToGitUser(directory);
     for (const [path, text] of files) {
-      // The directory belongs to git's user, so a link may be in the file's place.
+      // Remove the path first: the directory belongs to git's user, who could have put a symlink there.
       await rm(path, { force: true });
       await writeFile(path, text, { mode: 0o600, flag: "wx" });
       await chownToGitUser(path);
@@ -239,7 +239,7 @@ function formatIdLines(files: readonly Blob[]): string {
   return files.map(({ id }) => `${id}\n`).join("");
 }
 
-/** Reads a listing in parts, because a repository may have a hundred thousand files. */
+/** Calls `take` for each match, with pauses for the event loop, because a repository may have 100,000 files. */
 async function forEachMatch(text: string, pattern: RegExp, take: (match: RegExpExecArray) => void): Promise<void> {
   let count = 0;
   for (const match of text.matchAll(pattern)) {

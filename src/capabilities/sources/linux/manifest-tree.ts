@@ -20,7 +20,7 @@ export interface FileTree {
   read(files: readonly string[]): Promise<ManifestFile[]>;
 }
 
-/** One call of a tree's method, as data. */
+/** A method call on a `FileTree` as plain data, so that it can be sent to another process. */
 export type TreeCall =
   | { readonly method: "typeOf" | "namesIn" | "targetOf"; readonly path: string }
   | { readonly method: "sizesOf" | "read"; readonly paths: readonly string[] };
@@ -29,8 +29,8 @@ export function callTree(tree: FileTree, call: TreeCall): Promise<unknown> {
   return "path" in call ? tree[call.method](call.path) : tree[call.method](call.paths);
 }
 
-/** A tree whose calls go to `answer`, which must return what `callTree` does. */
-export function treeOfCalls(name: string, answer: (call: TreeCall) => Promise<unknown>): FileTree {
+/** Creates a proxy `FileTree` that passes each call to `answer`, which must return the same as `callTree`. */
+export function createTreeProxy(name: string, answer: (call: TreeCall) => Promise<unknown>): FileTree {
   const ask = <Result>(call: TreeCall) => answer(call) as Promise<Result>;
   return {
     name,
@@ -46,7 +46,7 @@ export const limits = {
   fileBytes: 1_000_000,
   manifestBytes: 4_000_000,
   objects: 500,
-  /** One object has the limits of a request to the API. They count after aliases and variables are expanded. */
+  /** Each object has the same limits as an API request, measured after YAML aliases and variables are expanded. */
   objectValues: 32_000,
   objectBytes: 3 * 2 ** 20,
   allObjectsBytes: 16_000_000,

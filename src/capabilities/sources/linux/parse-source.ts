@@ -7,7 +7,7 @@ import { SourceError } from "../leader/ports.ts";
 import { findManifestPaths, limits, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
 
-/** Yields only items within the limits, so that their reader's work is bounded. Throws `SourceError`. */
+/** Yields a source's objects. Throws `SourceError` when a size limit is exceeded, to bound the leader's work. */
 export async function* parseSource(request: ParseRequest): AsyncGenerator<SourceItem> {
   let objects = 0;
   let bytes = 0;
@@ -15,7 +15,7 @@ export async function* parseSource(request: ParseRequest): AsyncGenerator<Source
     for await (const item of readItems(request)) {
       if (item.type !== "project") {
         if (++objects > limits.objects) throw tooLargeError(`there are more than ${limits.objects} objects`);
-        bytes += checkedBytesOf(item.found);
+        bytes += checkObjectSize(item.found);
         if (bytes > limits.allObjectsBytes) throw tooLargeError("the objects are larger than 16 MB");
       }
       yield item;
@@ -35,7 +35,7 @@ async function* readItems({ tree, folder, namespace }: ParseRequest): AsyncGener
 }
 
 /** Returns the length of an object's keys and texts. Throws `SourceError` if the object is too large. */
-function checkedBytesOf(found: ObjectInFile): number {
+function checkObjectSize(found: ObjectInFile): number {
   const pending: unknown[] = [found.object];
   let bytes = 0;
   for (const value of pending) {

@@ -7,9 +7,9 @@ import type { SourceItem } from "./source-content.ts";
 export const parserWord = "parse-source";
 
 export type ParserMessage =
-  /** The first message. Its answer is the `ParserTask`. */
+  /** The parser's first message. The leader answers with the `ParserTask`. */
   | { readonly type: "ready" }
-  /** Its answer is the result of the call. */
+  /** A request to read the file tree. The leader answers with the result. */
   | { readonly type: "call"; readonly call: TreeCall }
   | { readonly type: "item"; readonly item: SourceItem }
   | { readonly type: "done" }

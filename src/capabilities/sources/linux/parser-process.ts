@@ -19,16 +19,16 @@ export interface ParserLimits {
 }
 
 const usualLimits: ParserLimits = { processorSeconds: 120, heapMb: 256 };
-/** A small board has memory for one process. The next one waits at most this long, as for a slow repository. */
+/** How long a parser may delay the next one. They run one at a time, because a small board has memory for one. */
 const turnMs = 30_000;
 const turns = new Semaphore(1);
 
-/** `program` is the command line that starts `bramble`. */
+/** Creates a parser that runs in a child process. `program` is the command line that starts `bramble`. */
 export function parserProcess(program: Command, limits = usualLimits): SourceParser {
   return async function* ({ tree, folder, namespace }, signal) {
     const { child, ended, stop } = await startInTurn(() => startParser(program, limits, signal));
     const task: ParserTask = { treeName: tree.name, folder, namespace };
-    // If the process has ended, the answer is lost, and `ended` has the reason.
+    // Ignore send errors: they mean that the process has exited, and `ended` reports why.
     const reply = (answer?: unknown) => child.send({ answer }, () => {});
     try {
       for await (const [received] of child.pid === undefined ? [] : on(child, "message", { close: ["close"] })) {
@@ -41,7 +41,7 @@ export function parserProcess(program: Command, limits = usualLimits): SourcePar
       }
       const end = await ended;
       signal.throwIfAborted();
-      throw explainEnd(end, limits);
+      throw explainParserExit(end, limits);
     } finally {
       stop();
       await ended;
@@ -64,7 +64,7 @@ function startInTurn(start: () => Parser): Promise<Parser> {
 
 function startParser(program: Command, { processorSeconds, heapMb }: ParserLimits, signal: AbortSignal) {
   signal.throwIfAborted();
-  // The soft limit sends SIGXCPU, which shows the cause.
+  // The soft CPU limit is lower than the hard one, so that the signal SIGXCPU shows why the process ended.
   const cpu = `--cpu=${processorSeconds}:${processorSeconds + 5}`;
   return startProcess(["nice", "prlimit", cpu, "--core=0", ...program, parserWord], {
     env: { PATH: searchPath(), NODE_OPTIONS: `--max-old-space-size=${heapMb}` },
@@ -74,7 +74,7 @@ function startParser(program: Command, { processorSeconds, heapMb }: ParserLimit
   });
 }
 
-function explainEnd({ killedBy, status, error, stderr }: ProcessEnd, limits: ParserLimits): SourceError {
+function explainParserExit({ killedBy, status, error, stderr }: ProcessEnd, limits: ParserLimits): SourceError {
   if (killedBy === "SIGXCPU")
     return tooLargeError(`reading the files takes more than ${limits.processorSeconds} s of processor time`);
   if (stderr.includes("heap out of memory"))

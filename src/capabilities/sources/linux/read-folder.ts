@@ -9,15 +9,15 @@ import { serialize } from "node:v8";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
-import { callTree, checkFileSizes, type FileTree, type TreeCall, treeOfCalls } from "./manifest-tree.ts";
+import { callTree, checkFileSizes, createTreeProxy, type FileTree, type TreeCall } from "./manifest-tree.ts";
 import type { SourceContent } from "./source-content.ts";
 
 export interface FolderContent {
-  /** The objects, or the mistake in the files. */
+  /** The parsed objects, or the error that parsing the files gave. */
   readonly parsed: SourceContent | SourceError;
   /** A digest of the files' names and contents. */
   readonly digest: string;
-  /** The last change of a manifest or of a folder. */
+  /** The time of the last change to a manifest or a folder. */
   readonly changedMs: number;
   /** The parser's calls to the tree, each with a digest of its answer. */
   readonly calls: readonly (readonly [call: TreeCall, answer: string])[];
@@ -27,7 +27,7 @@ export interface FolderRequest {
   readonly folder: string;
   readonly board: string;
   readonly parse: (tree: FileTree) => Promise<SourceContent | SourceError>;
-  /** An earlier result. The folder is not parsed again if all of its calls get the same answers. */
+  /** The previous result. It is reused without parsing if the files that it read are unchanged. */
   readonly earlier: FolderContent | undefined;
 }
 
@@ -37,7 +37,7 @@ export async function readFolder({ folder, board, parse, earlier }: FolderReques
     const root = await realpath(folder);
     if (!(await lstat(root)).isDirectory()) throw new Error("it is not a folder");
     const open = () => openFolder(root, `the folder ${folder}`);
-    return (earlier && (await confirmContent(open(), earlier))) ?? (await parseFolder(open(), parse));
+    return (earlier && (await reuseIfUnchanged(open(), earlier))) ?? (await parseFolder(open(), parse));
   } catch (thrown) {
     if (thrown instanceof SourceError) throw thrown;
     throw new SourceError(
@@ -49,14 +49,14 @@ export async function readFolder({ folder, board, parse, earlier }: FolderReques
 
 interface OpenFolder {
   readonly tree: FileTree;
-  /** Has received the name and content of every file that was read. */
+  /** A running hash over the name and content of every file that was read. */
   readonly hash: Hash;
-  /** The last change of anything that was read. */
+  /** Returns the latest change time of all files and folders that were read. */
   changedMs(): number;
 }
 
-/** Returns the earlier content if it still holds. */
-async function confirmContent(folder: OpenFolder, earlier: FolderContent): Promise<FolderContent | undefined> {
+/** Returns the previous result if the files that it read are unchanged, and otherwise undefined. */
+async function reuseIfUnchanged(folder: OpenFolder, earlier: FolderContent): Promise<FolderContent | undefined> {
   for (const [call, answer] of earlier.calls)
     if ((await digestOfAnswer(callTree(folder.tree, call))) !== answer) return undefined;
   return { ...earlier, changedMs: folder.changedMs() };
@@ -68,7 +68,7 @@ async function parseFolder(
 ): Promise<FolderContent> {
   const calls: [TreeCall, string][] = [];
   const parsed = await parse(
-    treeOfCalls(tree.name, async (call) => {
+    createTreeProxy(tree.name, async (call) => {
       const answer = callTree(tree, call);
       calls.push([call, await digestOfAnswer(answer)]);
       return answer;
@@ -76,7 +76,7 @@ async function parseFolder(
   );
   if (parsed instanceof SourceError) hash.update(parsed.message);
   else {
-    // A project's objects also depend on which files exist.
+    // Hash the objects of Compose projects too, because they also depend on which files exist.
     for (const { object } of parsed.projects?.flatMap(({ objects }) => objects) ?? []) {
       hash.update(JSON.stringify(object));
       await otherWork();
@@ -85,7 +85,7 @@ async function parseFolder(
   return { parsed, digest: hash.digest("hex"), changedMs: changedMs(), calls };
 }
 
-/** A failure counts as an answer, too. */
+/** Hashes the result of a file tree call, or its error message if the call fails. */
 async function digestOfAnswer(answer: Promise<unknown>): Promise<string> {
   return createHash("sha256")
     .update(serialize(await answer.catch(messageOf)))

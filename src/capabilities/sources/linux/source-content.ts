@@ -16,7 +16,7 @@ export type SourceItem =
   | { readonly type: "project"; readonly project: Omit<SourceProject, "objects"> }
   | { readonly type: "converted" | "manifest"; readonly found: ObjectInFile };
 
-/** Throws `SourceError`, and the errors of the tree. */
+/** Parses a source's files into objects. Throws `SourceError`, and passes on errors from reading the files. */
 export type SourceParser = (request: ParseRequest, signal: AbortSignal) => AsyncIterable<SourceItem>;
 
 export type SourceContent = Pick<Snapshot, "objects" | "projects">;

@@ -86,7 +86,7 @@ export function sourceReader({ directory, uid, namespace, board, clock, parse }:
   };
 }
 
-/** Returns errors in the commit itself, and throws errors that a retry may fix. */
+/** Fetches and parses the newest commit. Returns permanent errors, and throws errors that a retry may fix. */
 async function readCommit(
   session: GitSession,
   { git, after }: RepositoryRequest,

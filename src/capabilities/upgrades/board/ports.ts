@@ -20,7 +20,7 @@ export interface Installed {
   readonly returned?: { readonly from: string; readonly cause: string; readonly note: string };
 }
 
-/** Two slots, one of which is running. Every method is idempotent, and safe against a power cut at any moment. */
+/** Storage for two versions, one of which is running. Every method is idempotent, and safe against a power cut. */
 export interface Slots {
   read(): Promise<Installed>;
   /** The bytes that `stage` needs for this file, and the bytes that are free. */

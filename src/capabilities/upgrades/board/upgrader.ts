@@ -155,7 +155,7 @@ export class Upgrader {
     return { state: "trying", act };
   }
 
-  /** A program needs space for its packed file, its unpacked file and its slot, which is usually on the same disk. */
+  /** Returns a message if the disk is too full. A program needs space for its download, unpacked file and slot. */
   async #findSpaceShortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
     const before = await slots.space(file);
     const blobBytes = isFetched || step !== "check" ? 0 : file.size / (target === "program" ? 2 : 1);

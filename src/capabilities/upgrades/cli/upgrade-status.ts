@@ -37,7 +37,7 @@ export function hasSettled({ metadata, status: { phase = "Checking", observedGen
   return observedGeneration === metadata.generation && !["Checking", "Running", "GoingBack"].includes(phase);
 }
 
-/** Throws `UsageError` if the upgrade is refused or stopped, or if a connected board cannot upgrade. */
+/** Prints an upgrade's progress. Throws `UsageError` if it is refused or stopped, or a board cannot upgrade. */
 export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Promise<void> {
   const print = createChangePrinter(session.io);
   const ended = await session.follow(upgradeResource, upgrade, (now) => {

@@ -53,7 +53,7 @@ export const upgradeReport = defineBoardReport(upgradeAnnotation, reportSchema);
 /** Returns the Node's upgrade report; an empty one if it is absent or unreadable. */
 export const upgradeReportOf = memoize((node: Node): UpgradeReport => upgradeReport.read(node).value ?? {});
 
-/** Whether the board may have restarted with a new version. It can do so before its answer `trying` is stored. */
+/** Whether the board may have restarted with a new version. It may restart before its state `trying` is saved. */
 export function mayBeOnTrial(node: Node): boolean {
   return upgradeReportOf(node).answers?.some(({ state }) => state === "staged" || state === "trying") ?? false;
 }

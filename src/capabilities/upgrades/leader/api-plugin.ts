@@ -14,7 +14,7 @@ export const upgradesApiPlugin: ApiPlugin = {
     },
   ],
   clusterRoles: [
-    // The first keys decide which programs the boards run as root, so only administrators may write `releasetrusts`.
+    // This role may not write `releasetrusts`, because their keys decide which programs the boards run as root.
     clusterRole("bramble:upgrader", [
       rule([...readVerbs, ...writeVerbs], "bramble.io", "upgrades"),
       rule(readVerbs, "bramble.io", "releasetrusts rolloutpolicies"),

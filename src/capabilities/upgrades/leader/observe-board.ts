@@ -16,9 +16,9 @@ export interface ObservedBoard extends UpgradeBoard {
 
 type Verdict = Pick<UpgradeBoard, "state" | "message">;
 
-/** Timeout for a switch: much longer than a failed trial and the restart after it. */
+/** Timeout for a board's restart with a new version: much longer than a failed trial and the rollback. */
 const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
-/** Timeout for a board that is back and still reports a trial: a slow board's owner may have extended trials. */
+/** Timeout for a reconnected board that is still testing the new version. Slow boards may have longer trials. */
 const trialMsMax = 2_400_000;
 
 /** Whether the leader must assume that the board is restarting. */
@@ -88,7 +88,7 @@ function nextBoardState(
 }
 
 function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
-  // The board was fit when its turn began, so this answer is from the new version, which will be rolled back.
+  // After a restart, `unfit` can only come from the new version, so the board is about to roll back.
   if (state === "unfit") return isSwitching(before);
   return (
     state === "trying" || (before.step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state))

@@ -20,7 +20,7 @@ export interface OpenStages {
   readonly stages: readonly UpgradeStage[];
   /** The names of the stages that have not begun. */
   readonly closed: ReadonlySet<string | undefined>;
-  /** Why the current stage has not passed, unless its boards simply still need the release. */
+  /** The reason why the current stage is waiting; absent while its boards are simply still upgrading. */
   readonly wait?: string;
   readonly approval?: string;
 }
@@ -42,7 +42,7 @@ export function unreadyUpgradedBoards({ stages, boards, skip }: StageFacts, flee
     .map(({ name }) => name);
 }
 
-/** Finds the started stages. One with a wait passes only if a board stays Ready for that time, or all are skipped. */
+/** Finds the started stages. A stage with a wait passes when a board stays Ready that long, or all are skipped. */
 export function findOpenStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const stages = [...facts.stages];
   const stageNamesFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));

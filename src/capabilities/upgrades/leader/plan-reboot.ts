@@ -63,7 +63,7 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
 
 const nodeBootId = (node: Node | undefined) => node?.status.nodeInfo.bootID;
 
-/** A one-time Reboot covers the boards that existed at its start; a recurring one, those that need a reboot now. */
+/** Lists the boards of a Reboot: those selected at its start, or for a recurring one, those that need a reboot now. */
 function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
   const { spec, status } = reboot;
   if (!spec.whenRequired && status.boards !== undefined) return status.boards;

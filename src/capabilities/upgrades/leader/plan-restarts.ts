@@ -16,8 +16,8 @@ export interface RestartsPlan extends Restarts {
 }
 
 /**
- * Returns the objects with their next statuses. An object gets the turn only if no other had it in the previous state
- * either, so the statuses may be written in any order, or only in part.
+ * Returns the Upgrades and Reboots with their next statuses. One may restart a board only if no other was doing so in
+ * the previous state either. So the statuses may be written in any order, or only in part.
  */
 export function planRestarts(
   before: Restarts,

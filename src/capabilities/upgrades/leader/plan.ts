@@ -30,7 +30,7 @@ export interface UpgradePlan {
 type Progress = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
 
 const checkMsMax = 30_000;
-/** A board that is lost after its switch blocks the others at once, and stops the upgrade after this time. */
+/** How long an upgraded board may be not Ready before the upgrade stops. Other boards wait during this time. */
 const lostMsMax = 300_000;
 
 export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeFacts): UpgradePlan {
@@ -158,7 +158,7 @@ function planRolloutPhase(
   };
 }
 
-/** Keeps more boards from starting. The stop persists under a new leader, whose timers start from zero. */
+/** Halts the upgrade because upgraded boards are not Ready. `Stopped` persists when a new leader resets the timers. */
 function planHaltForLostBoards(
   lost: readonly string[],
   { spec, status }: Pick<Upgrade, "spec" | "status">,

@@ -88,7 +88,7 @@ function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readon
   );
 }
 
-/** Other boards fetch only after one board has confirmed the release, unless the hours require fetching ahead. */
+/** Chooses the boards that download now: one until it has upgraded, then all. With fetch hours, all at once. */
 function boardsToStartFetching(
   { spec, boards, closedForFetching, closedForSwitching }: TurnFacts,
   due: readonly ObservedBoard[],
@@ -108,7 +108,7 @@ function isReadyToStage({ step, answer, state }: ObservedBoard, { back }: Upgrad
   return answer === (back ? "staged" : "fetched");
 }
 
-/** A voter restarts alone, and so does the first board that gets a file. */
+/** Whether the board may restart beside those in `taken`. Voters restart alone, as does a file's first board. */
 function mayRestartTogether(
   board: ObservedBoard,
   taken: readonly ObservedBoard[],

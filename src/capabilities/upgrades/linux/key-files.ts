@@ -8,7 +8,7 @@ import { generateKey, type PublicKey, parsePublicKey, parseSecretKey, type Secre
 
 const keyBytesMax = 4_096;
 
-/** Returns the key's id. Throws `UsageError`, having written nothing, if one of the files exists. */
+/** Generates a key pair into two new files, and returns its id. Throws `UsageError` first if a file exists. */
 export async function writeNewKey(secretPath: string, publicPath: string): Promise<string> {
   for (const path of [secretPath, publicPath]) await requireNewFile(path);
   const { publicKey, publicFile, secretFile } = generateKey();

@@ -109,7 +109,7 @@ async function readSizeAndHash(path: string): Promise<Pick<ReleaseFile, "size" |
   return { size: (await stat(path)).size, sha256: hash.digest("hex") };
 }
 
-/** Prevents signing a file that was damaged on its way to the signing machine. */
+/** Throws if a file differs from its listed hash, so that a file damaged in transit is not signed. */
 function requireUnchanged(listed: readonly ReleaseFile[], found: readonly ReleaseFile[]): void {
   const changed = found.find(({ name, sha256 }) => listed.some((each) => each.name === name && each.sha256 !== sha256));
   if (changed !== undefined)

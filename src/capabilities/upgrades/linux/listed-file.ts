@@ -5,7 +5,7 @@ import { TerminalError } from "../../../lib/errors.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
 
-/** Throws `TerminalError` on a mismatch. `onChunk` receives the bytes before they are verified. */
+/** Throws `TerminalError` unless the file's size and hash match. `onChunk` gets the bytes before that is known. */
 export async function requireListedFile(
   path: string,
   file: ReleaseFile,

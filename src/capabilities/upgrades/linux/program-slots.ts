@@ -58,7 +58,7 @@ export class ProgramSlots implements Slots {
     return { needed: size, free };
   }
 
-  /** Throws `TerminalError` if this file can never run on this board. */
+  /** Copies the executable in beside the running version. Throws `TerminalError` if it can never run on this board. */
   async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
     assert(isVersion(version) && version !== this.#options.running, "another version is staged");
     await this.#requireNoTrial();
@@ -90,7 +90,7 @@ export class ProgramSlots implements Slots {
     await this.#requireNoTrial();
     if (!(await this.#hasVersion(version))) throw new OperationalError(`version ${version} is not on this board`);
     await this.#linkRunning();
-    // An already installed package does not override this choice, even if it is newer.
+    // Record the installed package's version, so that this package does not override the choice, even if it is newer.
     if (existsSync(this.#path(version))) {
       await writeDurably(this.#path(version, "package"), await this.#readPackageVersion());
       await chmod(this.#path(version, "package"), 0o644);

@@ -11,7 +11,7 @@ import { otherSlot, type SlotName } from "./system-state.ts";
 /** System directories. A pod that mounts one of these, or a temporary directory below, stores no data there. */
 const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib"];
 const passingDirectories = ["/tmp", "/var/tmp", "/var/log", "/var/cache"];
-/** Only apt writes to these, and they make up nearly all of an overlay's size. */
+/** Directories that only apt writes to. They make up nearly all of an overlay's size. */
 const packageDirectories = [
   ...["bin", "sbin", "lib", "libexec", "include", "share/doc", "share/man", "share/locale"].map(
     (name) => `/usr/${name}`,

@@ -65,7 +65,7 @@ export async function stopRauc(): Promise<void> {
   await runLongCommand(["systemctl", "stop", "rauc.service"]);
 }
 
-/** A bundle ends with its signature, and the signature's length in 8 bytes. */
+/** Reads a RAUC bundle's signature, which is at the end of the file, followed by its length in 8 bytes. */
 async function readBundleSignature(path: string, size: number): Promise<Buffer> {
   await using bundle = await open(path);
   const tail = Buffer.alloc(Math.min(size, signatureBytesMax + 8));
@@ -74,7 +74,7 @@ async function readBundleSignature(path: string, size: number): Promise<Buffer> 
   return tail.subarray(-8 - length, -8);
 }
 
-/** The signature of a verity bundle contains its manifest. */
+/** Extracts the signing certificate and the manifest, which are both inside a verity bundle's signature. */
 async function extractCertificateAndManifest(
   signature: Buffer,
 ): Promise<{ readonly certificate: string; readonly manifest: string }> {

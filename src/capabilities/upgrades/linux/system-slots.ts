@@ -86,7 +86,7 @@ class SystemSlots implements Slots {
     return this.#overlays.obstacle(paths);
   }
 
-  /** Throws `TerminalError` if this file can never run on this board. */
+  /** Installs the system into the other slot. Throws `TerminalError` if it can never run on this board. */
   async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
     const { returned } = await this.#readOutsideTrial();
     const certificate = await checkBundle(path, file, { compatible: this.#system.compatible, version }, signal);
@@ -146,7 +146,7 @@ async function reboot(): Promise<void> {
   await runLongCommand(["systemctl", "reboot"]);
 }
 
-/** A damaged record is treated as missing; the other slot is then rewritten before it is used. */
+/** Reads the slot record. A damaged one counts as empty, so the other slot is rewritten before it is used. */
 async function readRecord(): Promise<SlotRecord> {
   return jsonAs(slotRecord, await readTrimmedFile(recordPath)) ?? {};
 }

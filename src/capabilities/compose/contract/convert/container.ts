@@ -27,14 +27,14 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     lifecycle: omitIfEmpty({
       postStart: convertHooks(service.all("post_start")),
       preStop: convertHooks(service.all("pre_stop")),
-      stopSignal: stopSignal && signalName(stopSignal),
+      stopSignal: stopSignal && toSignalName(stopSignal),
     }),
     stdin: service.get("stdin_open")?.flag() || undefined,
     tty: service.get("tty")?.flag() || undefined,
   };
 }
 
-function signalName(signal: string): string {
+function toSignalName(signal: string): string {
   const numbered: Readonly<Record<string, string>> = {
     1: "HUP",
     2: "INT",
@@ -93,7 +93,7 @@ function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversio
   return { env: omitIfEmpty(env), envFrom: [{ secretRef: { name } }] };
 }
 
-/** Uses `data`, not `stringData`, with which an apply would not remove deleted keys. */
+/** Encodes a Secret's `data`. With `stringData`, an apply would not remove deleted keys. */
 function encodeSecretData(texts: Readonly<Record<string, string>>): Fields {
   return Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, encodeBase64(new TextEncoder().encode(text))]),
@@ -108,7 +108,7 @@ function convertHealthcheck(check: Value | undefined): Fields | undefined {
   if (kind === undefined) return undefined;
   if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)
     throw check.need("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
-  // Needs no equivalent: a pod is not ready before its first successful probe anyway.
+  // `start_period` is ignored: a pod is not ready before its first successful probe anyway.
   check.get("start_period");
   const [interval, timeout] = ["interval", "timeout"]
     .map((key) => check.get(key))
@@ -153,7 +153,7 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
       memory: memoryMax > 0 ? formatByteQuantity(memoryMax) : undefined,
       ...Object.fromEntries(devices.map((name) => [deviceResourceName(name), 1])),
     }),
-    // Kubernetes would reserve the whole limit, which Compose does not.
+    // Without explicit requests, Kubernetes would reserve the whole limit. Compose does not do that.
     requests: omitIfEmpty({
       cpu: cpu + cpuMax > 0 ? `${cpu}m` : undefined,
       memory: memory + memoryMax > 0 ? formatByteQuantity(memory) : undefined,

@@ -13,7 +13,7 @@ export interface ConvertOptions {
   readonly namespace?: string | undefined;
   /** The board that has the file's absolute paths and devices. */
   readonly board?: string | undefined;
-  /** Whether that board has the project's folder too, which is then used in place. */
+  /** Whether the project's folder is on that board too, so that pods can mount it directly. */
   readonly isOnBoard?: boolean;
   /** Identifies the image of each service that was built, so that a new build replaces its pods. */
   readonly builds?: ReadonlyMap<string, string> | undefined;

@@ -28,11 +28,11 @@ export interface Converted {
   /** The generated objects, in dependency order. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
-  /** Selects the objects that an apply removes unless they are among `objects`. Services of other profiles stay. */
+  /** The label selector for pruning objects that are not in `objects`. It excludes services of inactive profiles. */
   readonly selector: string;
 }
 
-/** Throws `ComposeError`. A project can be converted only once, because reading marks its keys. */
+/** Converts a project to manifests, or throws `ComposeError`. Call it once per project: it marks keys as read. */
 export function convertProject(project: Project, options: ConvertOptions): Converted {
   const conversion = new Conversion(project, options);
   const { namespace, projectKey } = conversion;

@@ -11,7 +11,7 @@ export class DraftPod {
   readonly claims = new Set<string>();
   /** Host paths that hold data, each with the mount that names it. */
   readonly dataPaths = new Map<string, Value>();
-  /** The contents of its ConfigMaps and Secrets, whose change must replace the pod. */
+  /** The contents of the pod's ConfigMaps and Secrets. When they change, the pod must be replaced. */
   readonly contents: unknown[] = [];
   /** Whether a host-network service reaches other services at localhost, so that their pods must share a board. */
   meetsAtLocalhost = false;

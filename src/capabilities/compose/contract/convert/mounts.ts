@@ -272,7 +272,7 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
   return { name: pod.addVolume(baseName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
 }
 
-/** Adds a single note for all paths, because a project may have dozens. */
+/** Warns about host paths that services write to. One note covers all paths, because there may be dozens. */
 export function warnOfWrittenHostPaths(conversion: Conversion): void {
   const paths = [...conversion.writtenPaths.keys()];
   const [first] = conversion.writtenPaths.values();

@@ -56,8 +56,8 @@ export function readPorts(pod: DraftPod, conversion: Conversion): Port[] {
 }
 
 /**
- * Adds Services for the ports, and returns the container's ports. `isOnOwnBoard`: the ports are published only on the
- * pod's board, as with Docker, and not on all boards.
+ * Adds Services for the ports, and returns the container's ports. If `isOnOwnBoard` is true, the ports are published
+ * only on the pod's board, as with Docker, and not on all boards.
  */
 export function publishPorts(
   ports: readonly Port[],
@@ -97,7 +97,7 @@ export function publishPorts(
         `the port is published only if the pod's board has the address ${address}: choose that board with --board`,
       );
   }
-  // A user who applies the file on a board will try localhost, where a Service does not answer.
+  // A user who applies the file on a board will try localhost. Services do not work there, so add host ports.
   const local = conversion.options.isOnBoard && pod.replicas <= 1 ? (groups.get("LoadBalancer") ?? []) : [];
   return buildHostPorts(groups.get("host") ?? [], local, conversion);
 }
@@ -148,7 +148,7 @@ export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
       ...["container_name", "hostname"].flatMap((key) => service.get(key)?.text() ?? []),
       ...networks.flatMap(([, network]) => network.all("aliases").map((alias) => alias.text())),
       ...links.flatMap(([name, alias]) => (name === service.key && alias) || []),
-      // Docker's own container name. Added only if a file uses it, to keep manifests short.
+      // Docker's default container names. Added only if an environment variable uses them, to keep manifests short.
       ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) =>
         appearsInEnvironment(name, services),
       ),
@@ -188,7 +188,7 @@ function appearsInEnvironment(name: string, services: readonly Value[]): boolean
   );
 }
 
-export function podNetworkFields(pod: DraftPod, conversion: Conversion): Fields {
+export function buildNetworkFields(pod: DraftPod, conversion: Conversion): Fields {
   const { main } = pod;
   const mode = main.get("network_mode");
   if (mode !== undefined && !/^(|host|none|bridge|default)$/.test(mode.text()))

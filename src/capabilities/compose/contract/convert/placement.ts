@@ -20,7 +20,7 @@ interface Rule {
 
 export interface Placement {
   readonly rules: readonly Rule[];
-  /** Whether the pod's board is named, or runs a service that reaches the pod at localhost. */
+  /** Whether the pod is tied to one board: by the board's name, or because services reach each other at localhost. */
   readonly isFixed: boolean;
 }
 
@@ -35,8 +35,8 @@ function normalizeArchitecture(name: string): string {
 }
 
 /**
- * Every pod of a group lists all claims of the group, also those that it does not mount. So whichever pod is placed first,
- * it goes to the board with the group's data, and the others follow it.
+ * Decides which boards may run each pod. Pods that must share a board all list the claims of their whole group, even
+ * unmounted ones. So the first pod goes to the board with the group's data, and the others follow.
  */
 export function placePods(pods: readonly DraftPod[], conversion: Conversion): ReadonlyMap<DraftPod, Placement> {
   const placements = new Map<DraftPod, Placement>();
@@ -59,7 +59,7 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
       );
       addClaim(claim, "the board's paths", from ?? conversion.project.model, conversion);
       claims.add(claim);
-      // The claim is empty, and a host path is the same for all projects.
+      // Other projects may share this claim: it is empty, and serves only to keep pods on one board.
       conversion.shared.set(claim, { name: claim, isExternal: true });
       if (first !== undefined)
         conversion.note(

@@ -6,7 +6,7 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
-/** Groups whose ID is the same on every Debian system, and so on the boards whose devices they give access to. */
+/** Group IDs that are the same on every Debian system, and therefore on every board. */
 const fixedGroups: Readonly<Record<string, number>> = {
   root: 0,
   tty: 5,

@@ -8,7 +8,7 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import { bindMountLocation, dataPlaceAnnotation } from "./data-place.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { podNetworkFields } from "./network.ts";
+import { buildNetworkFields } from "./network.ts";
 import { podSecurityContext } from "./security.ts";
 
 const conditions: ReadonlyMap<string, string> = new Map([
@@ -118,7 +118,7 @@ function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: C
     const other = pods.find(({ services }) => services.some(({ key }) => key === name));
     const service = other?.services.find(({ key }) => key === name);
     const restart = dependency.get("restart");
-    // Skip a `restart` that a link implies: it has the link's line number.
+    // Do not warn about a `restart` that was implied by `links`. Such a value has the link's line number.
     if (restart?.flag() && restart.at.line !== dependency.at.line)
       conversion.note(
         restart,
@@ -188,10 +188,10 @@ function buildPodTemplate(
       volumes: omitIfEmpty([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
       restartPolicy,
       ...placement,
-      ...podNetworkFields(pod, conversion),
+      ...buildNetworkFields(pod, conversion),
       hostPID,
       hostIPC: usesHostNamespace("ipc"),
-      // The sandbox's process reaps children, as Docker's init does.
+      // With a shared PID namespace, the pause process reaps zombie processes, as Docker's `init` does.
       shareProcessNamespace: (all("init").filter((init) => init.flag()).length > 0 && !hostPID) || undefined,
       securityContext: podSecurityContext(pod, conversion),
       os: all("stop_signal").length > 0 ? { name: "linux" } : undefined,

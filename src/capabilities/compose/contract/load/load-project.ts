@@ -67,7 +67,7 @@ export function loadProject(request: ProjectRequest): Project {
     notes,
   );
   for (const service of order) completeService(service, merged, loading);
-  // Reset the read marks: loading has read keys too, but only the converter gives them an effect.
+  // The copy marks all keys as unread, so that only keys that the converter reads count as used.
   const model = merged.copy();
   const services = order.map(({ key }) => model.need("services").need(key));
   const inactive = names.filter((each) => !services.some(({ key }) => key === each));

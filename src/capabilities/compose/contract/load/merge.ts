@@ -1,7 +1,7 @@
 /** Merges an override into a base, both in their long form (Compose specification, "Merge and override"). */
 import { Value } from "../value.ts";
 
-/** Lists that are replaced. Others are appended to. */
+/** The keys whose lists an override replaces. For other keys, the override's items are appended. */
 const replaced = ["command", "entrypoint", "test"];
 
 /** If two items have the same values under these keys, the later one wins. */

@@ -18,7 +18,7 @@ const composeBytesMax = 250_000;
 const valuesMax = 200_000;
 /** Limit on included files. A file counts each time that it is included. */
 const includesMax = 1_000;
-/** Each reading of a text file counts as one value for this many bytes. */
+/** Reading a text file adds one to the project's count of values for every this many bytes. */
 const bytesPerValue = 256;
 
 export class FileReader {
@@ -100,7 +100,7 @@ export class FileReader {
     );
   }
 
-  /** Converts a YAML node to a `Value`. `open` lists the nodes that it is inside of, through aliases too. */
+  /** Converts a YAML node to a `Value`. `open` lists the node's ancestors, including those reached by aliases. */
   #convertNode(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
     this.count(1, at);
     if (open.length > nestingMax) throw new ComposeError(at, nestedTooDeep());

@@ -2,7 +2,7 @@
 import type { Notes } from "../notes.ts";
 import type { Value } from "../value.ts";
 
-/** Removes the other services from the model, and completes each `depends_on`. */
+/** Returns the active services in dependency order. Removes inactive ones from the model, and fills in `depends_on`. */
 export function chooseServices(model: Value, profiles: readonly string[], notes: Notes): Value[] {
   const all = new Map(model.get("services")?.map());
   if (all.size === 0) throw model.error("there is no service: add one under `services:`");

@@ -79,8 +79,8 @@ function possibleReplicaIds({ replicas }: Service, pod: Pod, podCount: number): 
 }
 
 /**
- * Gives the new `pod` the claims of a free replica; undefined while none is free. The pod may follow one that is still
- * terminating: the claims are `ReadWriteOncePod`, so the scheduler makes it wait.
+ * Gives the new `pod` the claims of a free replica number; returns undefined if none is free. The number of a
+ * terminating pod counts as free: the claims are `ReadWriteOncePod`, so the scheduler makes the new pod wait.
  */
 export function withImageVolumes(
   pod: Pod,

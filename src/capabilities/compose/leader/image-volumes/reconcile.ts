@@ -57,7 +57,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
       if (known === undefined) await createClaim(claim, workload, signal);
       else await patchClaim(known, claim.metadata, signal);
     }
-    // Release the pod before deleting it, or its Job would count it as failed.
+    // Remove the pod's Job finalizer first, or its Job would count the deleted pod as failed.
     await releasePods(client, pods, [pod], signal);
     await client.remove(podResource, pod, {}, signal);
     await waitForDeletion(pods, key, pod.metadata.uid, signal);

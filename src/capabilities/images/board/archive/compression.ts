@@ -16,7 +16,7 @@ export function detectCompression(head: Uint8Array): Compression | undefined {
 
 /** Pipes the chunks through a transform stream. Errors of the input reach the reader. */
 export function pipeThrough(chunks: AsyncIterable<Uint8Array>, transform: Transform): AsyncIterable<Buffer> {
-  // `pipeline` stops listening when the input has ended. A later error would end the process unless the reader has begun.
+  // `pipeline` removes its error listener when the input ends. An unhandled later error would crash the process.
   transform.on("error", () => {});
   return pipeline(Readable.from(chunks, { highWaterMark: 1 }), transform, () => {});
 }

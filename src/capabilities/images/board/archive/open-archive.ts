@@ -32,7 +32,7 @@ const entriesMax = 100_000;
 const overheadBytes = { whole: 8 * 2 ** 20, entry: 4_096 };
 const linksMax = 8;
 
-/** If the archive must be unpacked first, it is written to `unpackedPath`. Throws `UsageError`. */
+/** Indexes the files of an archive, or throws `UsageError`. A compressed or piped one is written to `unpackedPath`. */
 export async function openArchive(
   source: ArchiveSource,
   unpackedPath: string,

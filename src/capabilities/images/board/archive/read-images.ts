@@ -46,7 +46,7 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
   }
   try {
     const listed = index === undefined ? [] : await readImagesFromIndex(archive, index, undefined, { left: imagesMax });
-    // Only the index has other architectures, and only Docker's list always has the names.
+    // Only index.json lists other architectures, but only Docker's manifest.json always has the image names.
     const isEnough = listed.length > 0 && listed.every(({ names }) => names.length > 0);
     const images = isEnough || classic === undefined ? listed : await readImagesFromDockerManifest(archive, classic);
     const runnable = images.filter(({ platform }) => isForLinux(platform));

@@ -29,7 +29,7 @@ interface Match {
 const cutBytesMin = 2_048;
 /** If the layers share less than this fraction, a difference is not worth the board's work. */
 const sharedShareMin = 0.25;
-/** Size limit for the best compression level, which handles only a few MB per second. */
+/** Up to this many changed bytes, zstd's slow level 19 is used, which handles only a few MB per second. */
 const thoroughBytesMax = 32 * 2 ** 20;
 const literalBytesMax = 2 ** 20;
 

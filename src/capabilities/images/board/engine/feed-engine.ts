@@ -63,7 +63,7 @@ export async function streamImageToEngine(
   // Temporary images left by a failure are removed when the process next starts.
   const remove = (end: number) =>
     removals.set(end, removals.get(end) ?? engine.untag(temporaryName(end)).catch(() => {}));
-  /** Flushes and untags during the download, to shorten the final step. */
+  /** Flushes loaded layers and removes older temporary tags during the download, to shorten the final step. */
   const cleanUpAfterBatch = (at: number) => {
     if (at < ends.length - 1) engine.flush().catch(() => {});
     for (const end of ends.slice(0, at)) remove(end);
@@ -102,7 +102,7 @@ export async function streamImageToEngine(
   }
 }
 
-/** The number of layers after which each archive ends. */
+/** Splits the missing layers into archives. Returns the index after the last layer of each archive. */
 function planBatchEnds(layers: readonly Blob[], present: number): readonly number[] {
   const ends: number[] = [];
   let bytes = 0;

@@ -23,7 +23,7 @@ export interface TransferStats {
   reportInterruption(problem: string): void;
 }
 
-/** A longer uplink outage ends the attempt. The pod then shows the error and retries. */
+/** The download fails if the uplink is down for longer than this. The pod then shows the error and retries. */
 const retryTimeoutMs = 90_000;
 /** A peer that holds a download's reservation this long without progress counts as stalled. */
 const reservationMsMax = 45_000;
@@ -39,7 +39,7 @@ export class BlobTransfer {
   readonly #startMs: number;
   /** Boards that sent wrong bytes or stalled. */
   readonly #excludedPeers = new Set<string>();
-  /** Boards that supplied bytes of the spool. All those bytes lie after offset `#ownBytes`. */
+  /** The boards that sent bytes of the partial file. All those bytes lie after offset `#ownBytes`. */
   readonly #suppliers = new Set<Peer>();
   #ownBytes = 0;
   /** Whether the partial file contains bytes from an earlier attempt. */

@@ -102,7 +102,7 @@ export class BuildTransfer implements TransferStats, Disposable {
     };
     this.#onMoved = startNext;
     startNext();
-    // The caller may stop waiting at the first that rejects.
+    // Prevent unhandled rejections: the caller may stop awaiting these promises after the first failure.
     for (const { promise } of arrivals) promise.catch(() => {});
     return arrivals.map(({ promise }) => promise);
   }

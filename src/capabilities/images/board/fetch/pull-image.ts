@@ -116,7 +116,7 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
   return { manifest, manifestBytes, config, configBytes };
 }
 
-/** Retries once if the engine refuses the image: a blob may be damaged, or the engine may have lost a layer. */
+/** Loads the image into the engine. Retries once if that is refused, as after a damaged blob or a lost layer. */
 async function loadIntoEngine(
   board: BoardBlobs,
   transfer: BuildTransfer,

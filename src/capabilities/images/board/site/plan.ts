@@ -3,9 +3,9 @@ import { fnv1a } from "../../../../lib/fnv.ts";
 import type { Offer, Peer } from "../ports.ts";
 
 export type Step =
-  /** `hasMore` is true if the peer has more bytes already, and false if it is about to fetch them. */
+  /** Download from a peer. `hasMore` is true if the peer has more bytes already, false if it is still fetching them. */
   | { readonly type: "take"; readonly peer: Peer; readonly hasMore: boolean }
-  /** Wait for a peer that is busy, or whose reservation (`claim`) ranks first. */
+  /** Wait for a peer that is busy, or that has reserved the download and takes priority (`claim`). */
   | { readonly type: "wait"; readonly peer: Peer; readonly why: "busy" | "claim" }
   /** This board downloads the blob from its origin, for the whole site. */
   | { readonly type: "fetch" };
@@ -15,14 +15,14 @@ export interface SiteView {
   readonly digest: string;
   /** How many bytes of the blob this board has. */
   readonly bytes: number;
-  /** Whether this board serves others. If not, any other board's reservation takes precedence. */
+  /** Whether this board shares blobs with other boards. If not, their reservations always take priority. */
   readonly shares: boolean;
   readonly offers: readonly (Offer & { readonly peer: Peer })[];
   /** Boards whose reservations arrived while this board was asking. */
   readonly rivals: readonly Peer[];
 }
 
-/** How far a fetching peer may lag and still be followed: bytes were in flight when the question was asked. */
+/** A downloading peer is used as a source even if it is this many bytes behind, because its answer may be old. */
 const behindBytesMax = 4 * 2 ** 20;
 
 /** Ranks boards for a blob. The order is the same on every board, and differs between blobs. */

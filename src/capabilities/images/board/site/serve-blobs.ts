@@ -4,7 +4,7 @@ import { RateLimiter } from "../pace.ts";
 import type { BlobQuestion, BlobService, Chunks, Offer, Peer } from "../ports.ts";
 import { computeAccessProof } from "../store/access.ts";
 
-/** With this many readers the board reports itself busy. New readers then use the existing ones as sources. */
+/** With this many readers the board reports that it is busy. New readers then download from the existing readers. */
 const readersEnough = 4;
 const readersMax = 32;
 /** Minimum time between verifications, because each one reads the whole blob. */

@@ -62,8 +62,8 @@ export class BlobStore {
   }
 
   /**
-   * Calls `fill` to download the blob, unless it is complete. `fill` must return only after `verifyAndFlush` has
-   * succeeded. Only one caller at a time gets the spool.
+   * Calls `fill` to download the blob into a partial file, unless the blob is complete. `fill` must return only after
+   * `verifyAndFlush` has succeeded. Calls for the same blob run one at a time.
    */
   async complete(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
     const path = this.pathOf(blob.digest);

@@ -33,8 +33,8 @@ export class Catalogue {
   }
 
   /**
-   * If the catalogue is lost, the board serves only the loaded images that it stores. It removes other blobs once a
-   * voter has confirmed those images.
+   * Reads the catalogue from disk. If it is lost, the board serves only the loaded images that it stores, and removes
+   * the other blobs once a voter has confirmed the list of those images.
    */
   async load(log: Logger): Promise<void> {
     try {

@@ -117,7 +117,7 @@ export class Spool {
     await this.#file.read(tail, 0, tail.length, start);
     for (let at = 0; at < tail.length; at += blockBytes) {
       const block = tail.subarray(at, at + blockBytes);
-      // A block that was flushed half full ends in zeros.
+      // A block that was only partly written before the power cut ends in zeros.
       const end = block.subarray(-64);
       if (end.equals(zeros.subarray(0, end.length))) return start + at;
     }

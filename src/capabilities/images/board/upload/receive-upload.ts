@@ -23,7 +23,7 @@ type Request<Type> = Extract<UploadRequest, { readonly type: Type }>;
 /** Space needed to unpack a layer, as a multiple of its compressed size. */
 const unpackedGrowth = 5;
 
-/** Resolves when the client ends the session. Throws an error meant for the client; received data is kept. */
+/** Serves one upload until the client ends it. Errors are worded for the client; received data is kept. */
 export async function receiveUpload(board: BoardBlobs, link: UploadLink, signal: AbortSignal): Promise<void> {
   await using session = new UploadSession(board, link, signal);
   await session.serve();

@@ -8,7 +8,7 @@ import { encodeJsonLine, type UploadLink } from "./upload-link.ts";
 
 export type ConnectUpload = () => Promise<UploadLink & Disposable>;
 
-/** Connects with the first request, and again after one that has failed. */
+/** Sends upload requests to a board. Connects for the first request, and reconnects after a failed one. */
 export class UploadClient implements Disposable {
   /** Bytes sent and received. */
   bytes = 0;

@@ -18,7 +18,7 @@ export function imagePinController(context: ControllerContext): Controller {
   const pins = informers.for(imagePinResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  /** Prefetch pins that were seen without a pod once. That is normal between a board's old pod and its next one. */
+  /** Prefetch pins that had no pod at the last check. That is normal for a moment while a pod is replaced. */
   const unused = new Set<string>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {

@@ -55,12 +55,12 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
     chosen.length > 0 &&
     ((digest !== spec.digest && holders.length === 0) ||
       chosen.every((board) => board.isReady && hasBuild(board, digest)));
-  // A board keeps the image until the boards that replace it have it.
+  // A board that is being replaced keeps the image until the new storing boards have downloaded it.
   const storing = builds.every(isFullyCopied)
     ? chosen
     : boards.filter((board) => chosen.includes(board) || isStoringBoard(board));
   const holders = boards.filter((board) => hasBuild(board));
-  // The receiving board reports the build only after it learns that it is a storing board.
+  // A new build is not lost just because no board reports it: the receiving board reports it only once chosen.
   const wasNeverHeld =
     isNew || (status.builds?.[0]?.holders?.length === 0 && status.conditions?.[0]?.reason === "Copying");
   const isArriving = wasNeverHeld && storing.some(({ name, isLost }) => name === spec.receivedBy && !isLost);

@@ -1,4 +1,4 @@
-/** The `ImageStore` port on a Docker engine, with either of its stores. */
+/** Implements `ImageStore` for Docker, with its classic image store or with containerd's. */
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { z } from "zod";

@@ -20,13 +20,13 @@ const requestAnnotation = "bramble.io/load-balancer-ip";
 const endpointsMax = 1000;
 
 export interface IngressAddressInputs {
-  /** Undefined if the class is gone, belongs to another controller, or has no Ingress. */
+  /** The IngressClass; undefined if it is deleted, belongs to another controller, or has no Ingress. */
   readonly ingressClass: IngressClass | undefined;
   /** Whether the fleet has addresses for Services. */
   readonly hasRange: boolean;
   /** The boards whose proxies serve the class. */
   readonly boards: readonly Node[];
-  /** The Service with the name `ingressServiceKey`. */
+  /** The existing Service for this IngressClass, if any. */
   readonly service: Service | undefined;
   /** The EndpointSlices that this controller has created for the Service. */
   readonly slices: readonly EndpointSlice[];
@@ -86,7 +86,7 @@ function newIngressService(className: string, asked: string | undefined): Servic
     spec: {
       type: "LoadBalancer",
       allocateLoadBalancerNodePorts: false,
-      // Only boards with a proxy answer, and the proxy sees the visitor's address.
+      // With `Local`, only boards with a proxy answer for the address, and the proxy sees the client's address.
       externalTrafficPolicy: "Local",
       internalTrafficPolicy: "Cluster",
       sessionAffinity: "None",

@@ -41,7 +41,7 @@ export function ingressAddressController(context: ControllerContext): Controller
     const ranges = parseRanges(configMaps.cache.get(rangeKey)?.data?.["addresses"] ?? "");
     const plan = planIngressAddress({
       ingressClass: isUsed ? found : undefined,
-      // An invalid range changes nothing.
+      // If the configured address range is invalid, neither create nor delete the Service.
       hasRange: typeof ranges === "string" ? service !== undefined : ranges.length > 0,
       boards: isUsed ? boardsServing(found, nodes.cache.values()) : [],
       service,

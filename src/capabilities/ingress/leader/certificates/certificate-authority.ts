@@ -44,7 +44,7 @@ export interface CertificateAuthority {
   order(order: CertificateOrder, signal: AbortSignal): Promise<IssuedCertificate>;
 }
 
-/** The message completes the sentence "there is no new certificate, because". */
+/** A failed certificate order. Its message completes the sentence "there is no new certificate, because". */
 export class OrderError extends Error {
   override readonly name = "OrderError";
   /** Before this time the authority refuses further orders. */

@@ -141,8 +141,8 @@ export function ingressCertificatesController(
   }
 
   /**
-   * If a user has created or changed the Secret during the order, the write is refused and their Secret stays. After
-   * any other refusal, such as a quota, the next order must wait, because authorities limit orders.
+   * Writes the certificate's Secret, unless a user has created or changed it during the order. Other failures, such as
+   * a quota, throw `OrderError`. That delays the next order, because authorities limit orders.
    */
   async function writeSecret(
     key: string,
@@ -198,7 +198,7 @@ export function ingressCertificatesController(
   async function saveFailedOrders(key: string, text: string | null, signal: AbortSignal): Promise<void> {
     const data = { [failedOrdersKey(key)]: text };
     if ((await client.find(configMapResource, failures, signal)) === undefined) {
-      // Two orders may fail at the same time.
+      // Another failed order may be creating the ConfigMap at the same time.
       await client.create(configMapResource, emptyFailures, signal).catch((error) => {
         if (!isAlreadyExists(error)) throw error;
       });
@@ -242,7 +242,7 @@ function isStaleSecretError(error: unknown): boolean {
   return isConflict(error) || isAlreadyExists(error) || isMissing(error);
 }
 
-/** Keeps the labels and annotations that others have added. */
+/** Returns `next` with the existing Secret's metadata, to keep labels and annotations that others have added. */
 function withExistingMetadata({ metadata }: Secret, next: Secret): Secret {
   const annotations = { ...metadata.annotations, ...next.metadata.annotations };
   return { ...next, metadata: { ...metadata, annotations } };

@@ -12,7 +12,7 @@ import { balancerAddresses } from "../../../../controllers/service-load-balancer
 import { parseAddress } from "../../../../lib/ipv4.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { serviceRestrictionKeys } from "../../contract/foreign-guards.ts";
-import { foreignBackends, foreignSignInServices } from "../../contract/foreign-services.ts";
+import { findForeignBackends, foreignSignInServices } from "../../contract/foreign-services.ts";
 import { HostOwners } from "../../contract/host-owners.ts";
 import {
   compareOldestFirst,
@@ -51,7 +51,7 @@ export interface IngressPlan {
   /** The Ingresses whose status changes. */
   readonly statuses: readonly { readonly ingress: Ingress; readonly status: Ingress["status"] }[];
   readonly problems: readonly IngressProblem[];
-  /** Uses of other namespaces that need no consent if their author is trusted there. The author is not known any more. */
+  /** Uses of other namespaces that are allowed for trusted authors. Only notices, because the author is unknown here. */
   readonly notices: readonly IngressProblem[];
 }
 
@@ -64,7 +64,7 @@ export function planIngresses(world: IngressInputs): IngressPlan {
   const statuses = own.flatMap(({ ingressClass, ingresses }) => {
     const serving = boardsServing(ingressClass, world.nodes);
     const service = world.service(ingressServiceKey(ingressClass.metadata.name));
-    // A user may have created a Service of that name.
+    // Check the Service's label, because a user may have created an unrelated Service with the same name.
     const isForIngresses = service !== undefined && classOfService(service) !== undefined;
     const own = isForIngresses && serving.length > 0 ? lanAddressOf(service) : undefined;
     const statusForBoards = (boards: readonly Node[]) => {
@@ -137,13 +137,13 @@ function findForeignUses(ingresses: readonly Ingress[], world: IngressInputs): r
   const services = (key: string) => world.service(key);
   return ingresses.flatMap((ingress) => [
     ...owners.foreignHosts(ingress),
-    ...foreignBackends(ingress, services),
+    ...findForeignBackends(ingress, services),
     ...foreignSignInServices(ingress, routes, services),
     ...owners.overlaps(ingress),
   ]);
 }
 
-/** The API refuses new uses. This one is from an earlier release, or its consent was withdrawn. */
+/** Reports an unshared host or Service that is still in use: from an earlier release, or no longer shared. */
 function reportUseWithoutConsent({ ingress, reason, message, hostOwner }: ForeignUse): readonly IngressProblem[] {
   return [
     { ingress, reason, message: `it is still served, but ${message}` },
@@ -151,7 +151,7 @@ function reportUseWithoutConsent({ ingress, reason, message, hostOwner }: Foreig
   ];
 }
 
-/** A rule without a host may overlap every host of the fleet, so an Ingress's notice names only its first uses. */
+/** Makes one notice per Ingress, with only its first few uses: a rule without a host may overlap every host. */
 function reportTrustedUses(uses: readonly ForeignUse[]): readonly IngressProblem[] {
   return Array.from(
     Map.groupBy(uses, ({ ingress }) => ingress),
