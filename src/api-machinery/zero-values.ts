@@ -5,13 +5,13 @@
 import { z } from "zod";
 import { definitionPrefix, isPlainObject } from "../api/meta/schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "../api/meta/schema-walk.ts";
-import { omittedAtZero } from "./protobuf/numbered-fields.ts";
+import { omitEmptyFields } from "./protobuf/numbered-fields.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
 interface FieldRule {
   readonly schema: Unwrapped;
-  /** The field's value where a client leaves it out. Undefined for a field whose zero has a meaning of its own. */
+  /** The value that an omitted field gets. Undefined if zero and omitted mean different things for this field. */
   readonly absent: { readonly value: unknown } | undefined;
   /** The default that earlier releases stored for an omitted field. */
   readonly formerDefault: unknown;
@@ -21,9 +21,9 @@ const formerDefaults: Readonly<Record<string, Fields>> = {
   [`${definitionPrefix.core}.PodSpec`]: { enableServiceLinks: true },
 };
 
-/** `object` must have been parsed by `schema`; it is not changed. `stored` is the object that it will replace. */
+/** Returns the parsed `object` without zero values, except those that `stored`, its previous version, already has. */
 export function withoutZeros<T>(schema: z.core.$ZodType, object: T, stored?: T): T {
-  // Only fields whose schema allows it are removed or replaced.
+  // The cast is safe: fields are only removed or replaced if their schema allows it.
   return dropZeros(unwrap(schema), object, stored) as T;
 }
 
@@ -31,7 +31,7 @@ function dropZeros(schema: Unwrapped, value: unknown, stored: unknown): unknown 
   if (Array.isArray(value)) return dropZerosInList(schema, value, Array.isArray(stored) ? stored : []);
   if (!isPlainObject(value) || schema.def.type !== "object") return value;
   const before = isPlainObject(stored) ? stored : undefined;
-  const rules = rulesOf(schema);
+  const rules = getFieldRules(schema);
   let result: Record<string, unknown> | undefined;
   const put = (name: string, member: unknown) => {
     result ??= { ...value };
@@ -54,7 +54,7 @@ function dropZeros(schema: Unwrapped, value: unknown, stored: unknown): unknown 
   return result ?? value;
 }
 
-/** Whether `kept` and `next` mean the same. */
+/** Whether the stored value `kept` differs from the new value `next` only by a zero value or an old default. */
 function isEquivalent({ absent, formerDefault }: FieldRule, kept: unknown, next: unknown): boolean {
   if (kept === next || kept === undefined) return false;
   if (kept === formerDefault) return next === undefined;
@@ -83,11 +83,11 @@ function isZero(value: unknown): boolean {
 
 const knownRules = new WeakMap<object, ReadonlyMap<string, FieldRule>>();
 
-function rulesOf(schema: Unwrapped): ReadonlyMap<string, FieldRule> {
+function getFieldRules(schema: Unwrapped): ReadonlyMap<string, FieldRule> {
   const known = knownRules.get(schema.def);
   if (known !== undefined) return known;
   const { definition = "" } = schema.meta;
-  const omitted = omittedAtZero(definition);
+  const omitted = omitEmptyFields(definition);
   const rules = new Map(
     Object.entries(fieldsOf(schema) ?? {}).map(([name, field]): [string, FieldRule] => {
       const inner = unwrap(field);

@@ -132,7 +132,7 @@ export class ApiError extends Error {
     );
   }
 
-  /** Refused by an admission webhook, which may give reasons of its own; `why` names the webhook. */
+  /** The error for a request that an admission webhook denied. `why` names the webhook, `given` is its response. */
   static denied(
     why: string,
     given: Partial<Pick<ApiStatus, "code" | "message" | "reason">> & { readonly details?: Details | null | undefined },
@@ -191,12 +191,12 @@ export class ApiError extends Error {
     return new ApiError("Conflict", message, withCauses(pluralDetails(resource, name), causes));
   }
 
-  /** An operation on the whole fleet that its present state does not allow. */
+  /** The error for an operation on the whole fleet that the fleet's current state does not allow. */
   static fleetConflict(message: string): ApiError {
     return new ApiError("Conflict", message);
   }
 
-  /** A server-side apply that would change what other managers of the object's fields have set. */
+  /** The error for a server-side apply that would change fields owned by other managers. */
   static applyConflict(message: string, causes: readonly Cause[]): ApiError {
     return new ApiError("Conflict", message, withCauses({}, causes));
   }
@@ -237,7 +237,7 @@ export class ApiError extends Error {
     return new ApiError("Invalid", `${kind} "${name}" is invalid: ${causesText(causes)}`, withCauses(details, causes));
   }
 
-  /** A request that is well-formed and cannot be carried out on the object as it is. */
+  /** The error for a well-formed request that cannot be applied to the current object. */
   static unprocessable(message: string, cause: Cause): ApiError {
     // kubectl prints only the causes, not the message.
     return new ApiError("Invalid", `${message}: ${causesText([cause])}`, withCauses({}, [cause]));
@@ -266,7 +266,7 @@ export class ApiError extends Error {
     );
   }
 
-  /** The time that the client allowed is over; whether the request took effect is unknown. */
+  /** The error for a request that exceeded the client's timeout. The request may still have taken effect. */
   static timeout(message: string): ApiError {
     return new ApiError("Timeout", `Timeout: ${message}`);
   }

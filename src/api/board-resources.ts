@@ -1,6 +1,6 @@
 /**
- * Whether boards report this extended resource themselves, and give it to their containers. Such resources are in
- * Bramble's subdomains; users advertise all others.
+ * Whether boards report and allocate this extended resource themselves. That is true for names in subdomains of
+ * `bramble.io`; users advertise all other extended resources.
  */
 export function isBoardResource(name: string): boolean {
   return name.includes(".bramble.io/");

@@ -26,7 +26,7 @@ interface Common<T extends ApiObject> {
   readonly version: string;
   readonly kind: string;
   readonly plural: string;
-  /** See `Resource`. */
+  /** For Bramble's own kinds: the part of Bramble that acts on their objects, for `docs/kinds.md`. */
   readonly usedBy?: string;
   readonly shortNames?: readonly string[];
   readonly categories?: readonly string[];
@@ -40,7 +40,7 @@ interface Common<T extends ApiObject> {
   readonly nameRule?: TextRule;
   /** Validation beyond types and metadata. */
   validate?(object: T): readonly Cause[];
-  /** See `Resource` for this member and the next. */
+  /** Validates objects from clients against rules that earlier releases lacked. */
   validateSubmitted?(object: T): readonly Cause[];
   readonly answersWithDeleted?: true;
   /** Warnings about valid fields without effect. */

@@ -16,7 +16,7 @@ export interface VersionDefinition<T extends ApiObject, Stored extends ApiObject
   readonly schema: Resource<T>["schema"];
   /** The Kubernetes 1.x minor versions in which this API version was deprecated and removed. */
   readonly deprecated?: { readonly since: number; readonly removed: number };
-  /** See `Resource`. */
+  /** Omits this version from OpenAPI, and lists it without verbs in discovery. For old manifests only. */
   readonly isHidden?: true;
   /** Converts to the storage version. A round trip in either direction must lose nothing. */
   toStored(object: T): Stored;

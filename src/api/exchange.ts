@@ -53,7 +53,7 @@ export interface Identity {
 
 /** Carries requests to an API server as one fixed identity. */
 export interface ApiTransport {
-  /** Throws only when no answer came; a refusal is a reply with a `Status` body. */
+  /** Sends a request. Throws only if no response arrives; an API error is returned with a `Status` body. */
   request(request: ApiRequest, signal?: AbortSignal): Promise<ApiReply>;
   /** Streams events until the connection ends. If the server gives a reason, the last event is `ERROR`. */
   watch(request: ApiRequest, signal: AbortSignal): AsyncIterable<ApiWatchEvent>;

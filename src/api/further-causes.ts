@@ -13,7 +13,7 @@ import type { AnyResource } from "./resource.ts";
 import { apiVersionOfResource } from "./resource.ts";
 import type { Cause } from "./validation/cause.ts";
 
-/** Each round reaches one level deeper into missing objects. */
+/** The maximum number of parse attempts. Each attempt fills in one more level of missing objects. */
 const roundsMax = 8;
 const faultsMax = 100;
 

@@ -18,7 +18,7 @@ export function withKindRules({ resources }: KindTable, rules: readonly KindRule
 }
 
 function addRules(resources: readonly AnyResource[], rules: KindRules): readonly AnyResource[] {
-  const stored = storedWithRules(
+  const stored = addRulesToStored(
     resources.find((each) => each.schema === rules.resource.schema),
     rules,
   );
@@ -28,7 +28,7 @@ function addRules(resources: readonly AnyResource[], rules: KindRules): readonly
     if (conversion?.stored.schema !== stored.schema) return resource;
     return {
       ...resource,
-      // Webhooks find the versions of a kind by the identity of the stored one.
+      // Use the new `stored` object: webhook matching compares it by reference to find a kind's versions.
       conversion: { ...conversion, stored },
       validateSubmitted: (object) =>
         insertRuleErrors(resource.validateSubmitted?.(object), rules, conversion.toStored(object)),
@@ -36,7 +36,7 @@ function addRules(resources: readonly AnyResource[], rules: KindRules): readonly
   });
 }
 
-function storedWithRules(own: AnyResource | undefined, rules: KindRules): AnyResource {
+function addRulesToStored(own: AnyResource | undefined, rules: KindRules): AnyResource {
   assert(own !== undefined, "rules are added to built-in kinds");
   const { warnings, readWarnings } = rules;
   return {

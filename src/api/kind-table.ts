@@ -2,7 +2,7 @@
 import { type AnyResource, apiVersionOfResource } from "./resource.ts";
 
 export interface GroupVersion {
-  /** Empty for the core group. */
+  /** The API group; empty for the core group. */
   readonly group: string;
   readonly version: string;
 }

@@ -40,7 +40,7 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
   return { ...parsed, malformed: parsed.malformed && parsed.causes.some(isDecoded) };
 }
 
-/** Parses any body by its schema: options, bindings, statuses. */
+/** Parses a request body with any schema, such as that of DeleteOptions or Binding. */
 export function parseBody<T>(schema: z.ZodType<T>, body: unknown): Parsed<T> {
   const clean = withoutNulls(body, schema);
   if (clean === undefined) return malformedResult(invalid("", "…", `is ${nestedTooDeep()}`));
@@ -81,7 +81,7 @@ export function parseOrRefuse<T extends ApiObject>(
   if (parsed.ok) return parsed.value;
   if (!parsed.malformed) {
     const causes = isPlainObject(body) ? complete?.(body, parsed.causes) : undefined;
-    throw ApiError.invalid(resource, nameOf(body), causes ?? parsed.causes);
+    throw ApiError.invalid(resource, readObjectName(body), causes ?? parsed.causes);
   }
   const { kind, version } = resource;
   throw ApiError.badRequest(
@@ -89,7 +89,7 @@ export function parseOrRefuse<T extends ApiObject>(
   );
 }
 
-function nameOf(body: unknown): string {
+function readObjectName(body: unknown): string {
   const metadata = isPlainObject(body) ? body["metadata"] : undefined;
   const name = isPlainObject(metadata) ? metadata["name"] : undefined;
   return typeof name === "string" ? name : "";

@@ -18,8 +18,8 @@ export interface Reference {
 }
 
 /**
- * ConfigMaps, Secrets and claims of the pod's namespace that its volumes, variables and image pulls name, once each. The
- * pulls include those of its announced next version.
+ * Lists, without duplicates, the ConfigMaps, Secrets and claims that a pod uses for volumes, variables and image pulls.
+ * Includes the pull Secrets of the pod's announced next version.
  */
 export function referencesOf(pod: Pod): readonly Reference[] {
   const found = new Map<string, Reference>();

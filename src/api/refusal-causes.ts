@@ -3,7 +3,7 @@ import { withReportedFields } from "./reported-fields.ts";
 import type { AnyResource } from "./resource.ts";
 import type { Cause, CauseReason } from "./validation/cause.ts";
 
-/** `object` is the submitted object, parsed or not. At least one of `causes` must be a real error, not tolerated. */
+/** Builds the full error list for a refused `object`, parsed or not. One of `causes` must be more than a warning. */
 export function refusalCauses(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
   const refused = causes.filter(({ isTolerated }) => isTolerated !== true);
   const tolerated = causes
@@ -32,7 +32,7 @@ function selectorFollowUpErrors({ kind }: AnyResource, causes: readonly Cause[])
   return [...following, followUpError(labels, "`selector` does not match template `labels`")];
 }
 
-/** Rules in CEL rely on the types, sizes and required fields of their schema. */
+/** The kinds of errors that prevent CEL validation, because CEL rules assume valid types, sizes and required fields. */
 const blockingReasons: ReadonlySet<CauseReason> = new Set([
   "FieldValueNotSupported",
   "FieldValueRequired",

@@ -10,7 +10,7 @@ export function isVersion(text: string): boolean {
   return versionPattern.test(text);
 }
 
-/** Negative if `one` is older than `other`, positive if it is newer. An invalid version counts as the oldest. */
+/** Compares versions: negative if `one` is older than `other`, positive if newer. Invalid versions count as oldest. */
 export function compareVersions(one: string, other: string): number {
   const ones = parseVersionNumbers(one);
   const others = parseVersionNumbers(other);

@@ -62,7 +62,7 @@ const versionParts = {
   selectableFields: "selectableFields",
 };
 
-/** If a part is the same in all versions of a definition, Kubernetes reports it as one field of the spec. */
+/** Path rules for parts that are equal in all versions of a CRD. Kubernetes reports those directly under `spec`. */
 function commonPartRules(definition: unknown): readonly Rule[] {
   const member = (value: unknown, name: string) => (isPlainObject(value) ? value[name] : undefined);
   const versions = member(member(definition, "spec"), "versions");

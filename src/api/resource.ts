@@ -37,7 +37,7 @@ export interface ScaleAccess<T extends ApiObject = ApiObject> {
 
 /** A kind of object that the API serves. Every function is pure and changes none of its arguments. */
 export interface Resource<T extends ApiObject = ApiObject> {
-  /** Empty for the core group. */
+  /** The API group; empty for the core group. */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
@@ -45,7 +45,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly plural: string;
   readonly singular: string;
   readonly shortNames: readonly string[];
-  /** `all` makes `kubectl get all` show the kind. */
+  /** Categories of kinds for kubectl. With `all`, `kubectl get all` shows the kind. */
   readonly categories: readonly string[];
   readonly namespaced: boolean;
   readonly schema: z.ZodType<T>;

@@ -85,7 +85,7 @@ import { volumeAttachmentResource } from "./kinds/storage/volume-attachment.ts";
 import { volumeAttributesClassResource } from "./kinds/storage/volume-attributes-class.ts";
 import type { AnyResource } from "./resource.ts";
 
-/** Groups in the order in which short names are looked up: core first. */
+/** The kinds in their current versions. Short names are looked up in this order, so the core group comes first. */
 const currentVersions: readonly AnyResource[] = [
   bindingResource,
   componentStatusResource,

@@ -34,7 +34,7 @@ export type Subresource = keyof typeof subresourceEntries;
 
 export function subresourceEntry(subresource: Subresource, ownKind: string): SubresourceEntry & { kind: string } {
   const entry: SubresourceEntry = subresourceEntries[subresource];
-  // NodeProxyOptions, PodProxyOptions, ServiceProxyOptions
+  // The proxy subresource has one kind per resource, such as PodProxyOptions.
   const kind = subresource === "proxy" ? `${ownKind}ProxyOptions` : (entry.kind ?? ownKind);
   return { ...entry, kind };
 }

@@ -1,4 +1,4 @@
-/** Names that concern volumes on boards' disks, for all rooms that read or write them. */
+/** The labels, annotations and other names for volumes on boards' disks. */
 
 /** On PersistentVolumes that Bramble created: the board that has the data. */
 export const boardLabel = "bramble.io/board";

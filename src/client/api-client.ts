@@ -35,7 +35,7 @@ export class ApiClient {
     return readObjectBody(resource, successBody(reply));
   }
 
-  /** Returns undefined if the object does not exist. */
+  /** Like `get`, but returns undefined if the object does not exist. */
   async find<T extends ApiObject>(
     resource: Resource<T>,
     ref: ObjectName,
@@ -142,7 +142,7 @@ export class ApiClient {
     successBody(await this.transport.request({ method: "DELETE", path: objectPath(resource, ref), body }, signal));
   }
 
-  /** Deletes this very object. Returns false if it is gone already, or if another object has its name now. */
+  /** Deletes the object only if its uid still matches. Returns false if it is already gone or was replaced. */
   async remove<T extends ApiObject>(
     resource: Resource<T>,
     { metadata }: T,

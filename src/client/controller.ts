@@ -155,8 +155,8 @@ export class Controller {
 }
 
 /**
- * The outcome of a write that the API refused because the caches were behind; undefined for any other error. If the
- * reconciled object itself is gone, or its namespace is being deleted, nothing is left to do.
+ * Maps an API error caused by a stale cache to a retry, or to `done` if the reconciled object is gone or its namespace
+ * is being deleted. Returns undefined for any other error.
  */
 function outcomeOfRefusal(error: unknown, key: string, resource: ControllerOptions["for"]): Outcome | undefined {
   const isGone = resource !== undefined && isMissing(error, resource, parseObjectKey(key).name);

@@ -1,4 +1,4 @@
-/** Declares a controller in one place: the kind that it reconciles, the kinds that it owns, and whatever else wakes it. */
+/** Defines a controller: the kind that it reconciles, the kinds that it owns, and other triggers of a reconcile. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import type { AnyResource, Resource } from "../api/resource.ts";
@@ -18,15 +18,15 @@ type Delay = number | (() => number);
 
 export interface ControllerDeclaration<T extends ApiObject>
   extends Pick<ControllerOptions, "name" | "reconcile" | "concurrency"> {
-  /** The kind that it reconciles. A change of an object wakes the controller with that object's key. */
+  /** The kind that the controller reconciles. A change of an object queues that object's key. */
   readonly for?: Resource<T>;
-  /** Kinds whose objects are controlled by those of `for`. A change wakes the controller with their owner's key. */
+  /** The kinds that objects of the kind `for` own. A change of an owned object queues its owner's key. */
   readonly owns?: readonly AnyResource[];
-  /** Whether `owner` adopts an object of these kinds that has no controller. Then a change of the orphan wakes it, too. */
+  /** Whether `owner` would adopt `orphan`, which has no controller. If so, a change of `orphan` queues the owner's key. */
   readonly adopts?: (owner: T, orphan: ApiObject) => boolean;
   /** Waits this long after a change of an owned object, so that one reconcile covers many changes. */
   readonly gatherMs?: Delay;
-  /** All other reasons to reconcile; see `watch`. */
+  /** Further triggers of a reconcile, usually built with `watch`. */
   readonly watches?: readonly Watch[];
 }
 
@@ -39,7 +39,7 @@ export function defineController<T extends ApiObject>(
   const controller = new Controller({ ...context, ...declaration });
   const all = [...watches];
   if (resource !== undefined) {
-    const ownersOf = ownerKeys(resource, informers.for(resource), declaration.adopts);
+    const ownersOf = ownerKeyFinder(resource, informers.for(resource), declaration.adopts);
     all.push(watch(informers.for(resource)));
     for (const owned of owns)
       all.push(watch(informers.for(owned), (change) => oldAndNewObjects(change).flatMap(ownersOf), gatherMs));
@@ -48,7 +48,7 @@ export function defineController<T extends ApiObject>(
   return controller;
 }
 
-/** Every change wakes the controller with the keys that `keysOf` returns: by default that of the changed object. */
+/** Builds a trigger that queues the keys from `keysOf` at each change; by default the changed object's key. */
 export function watch<T extends ApiObject>(
   informer: Informer<T>,
   keysOf: (change: Change<T>) => Iterable<string> = ({ key }) => [key],
@@ -74,7 +74,7 @@ export function controllerKey(object: ApiObject, kind: string): string | undefin
 }
 
 /** Returns a function that maps an owned object to the key of its controller, or of the owners that would adopt it. */
-function ownerKeys<T extends ApiObject>(
+function ownerKeyFinder<T extends ApiObject>(
   { kind }: Resource<T>,
   owners: Informer<T>,
   adopts: ((owner: T, orphan: ApiObject) => boolean) | undefined,

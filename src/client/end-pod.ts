@@ -11,7 +11,8 @@ import { isConflict, isNotFound } from "./refusal.ts";
 const attemptsMax = 3;
 
 /**
- * Deletes the pod after its status says why, so that a Job does not count it as failed. Returns false if it is gone already.
+ * Records `why` in the pod's status, so that a Job does not count a failure, then deletes the pod. Returns false if the
+ * pod is already gone.
  */
 export async function endPod(
   { client, clock }: Pick<ControllerContext, "client" | "clock">,

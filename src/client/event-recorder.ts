@@ -120,7 +120,7 @@ export class EventRecorder {
     };
   }
 
-  /** Clients sort events of the same second by name, so the names contain the order of the events. */
+  /** Returns an increasing suffix for an event's name, because clients sort events of the same second by name. */
   #nextNameSuffix(atMs: number): string {
     this.#lastNameMs = Math.max(this.#lastNameMs + 1, atMs);
     const chance = this.#context.random.below(0x100000);

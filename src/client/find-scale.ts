@@ -9,7 +9,7 @@ import { successBody } from "./reply.ts";
 import { objectPath, versionPath } from "./resource-path.ts";
 
 export interface ScaledObject {
-  /** `apps/v1`, or `v1` for the core group. */
+  /** The API version, such as `apps/v1`, or `v1` for the core group. */
   readonly apiVersion: string;
   readonly kind: string;
   readonly name: string;
@@ -48,7 +48,7 @@ export type FoundKind =
     }
   | { readonly type: "missing"; readonly why: string };
 
-/** Asks the API server for a kind that an object names. */
+/** Looks up a kind in the API server's discovery document. */
 export async function findKind(
   client: ApiClient,
   apiVersion: string,

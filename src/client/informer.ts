@@ -101,8 +101,7 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
         if (error instanceof AssertionError) throw error;
         log.debug("informer interrupted", { kind: this.#name, reason: messageOf(error) });
       }
-      // A watch without any change counts as a failure, so that a server that ends watches at once is not asked in a
-      // loop.
+      // Count a watch without any change as a failure, so that the back-off grows if the server ends watches at once.
       failures = before === this.#resourceVersion ? failures + 1 : 0;
       try {
         await delay(clock, backoffMs(reconnect, failures, random), signal);
@@ -148,7 +147,7 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
   #put(key: string, object: T): void {
     const known = this.#cache.get(key);
     if (known !== undefined && known.metadata.resourceVersion === object.metadata.resourceVersion) return;
-    // Deleted and created again between two lists: report the deletion of the first object, too.
+    // A new uid means that the object was deleted and recreated between two lists, so report the deletion too.
     if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(key);
     const old = this.#cache.set(key, object);
     this.#notifyHandlers(old === undefined ? { type: "added", key, object } : { type: "updated", key, old, object });

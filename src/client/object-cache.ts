@@ -1,13 +1,13 @@
 /** An informer's cache: the objects of one kind by key, and by the indexes that its users define. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 
-/** `<namespace>/<name>`, or the name alone where the kind has no namespaces. */
+/** Returns an object's cache key: `<namespace>/<name>`, or only the name for a cluster-scoped object. */
 export function objectKey(object: { readonly metadata: { name: string; namespace?: string | undefined } }): string {
   const { namespace, name } = object.metadata;
   return namespace === undefined ? name : `${namespace}/${name}`;
 }
 
-/** The parts of an `objectKey`. */
+/** Splits a cache key into namespace and name. */
 export function parseObjectKey(key: string): { readonly namespace?: string; readonly name: string } {
   const slash = key.indexOf("/");
   return slash < 0 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) };
@@ -30,11 +30,11 @@ const none: readonly never[] = [];
 export interface ObjectCache<T> {
   readonly size: number;
   get(key: string): T | undefined;
-  /** Can be iterated any number of times. */
+  /** Returns all objects. The result can be iterated any number of times. */
   values(): Iterable<T>;
   /** Returns all objects. The list stays identical until an object changes, so callers can cache derived values. */
   list(): readonly T[];
-  /** The index by `valuesOf`. Pass the same function each time to share the index. */
+  /** Returns an index of the objects by the values from `valuesOf`. Pass the same function to reuse the index. */
   indexBy(valuesOf: (object: T) => readonly string[]): Index<T>;
 }
 
@@ -70,7 +70,7 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
     if (index === undefined) {
       index = new Map();
       this.#indexes.set(valuesOf, index);
-      for (const [key, object] of this.#objects) insert(index, valuesOf(object), key, object);
+      for (const [key, object] of this.#objects) addToIndex(index, valuesOf(object), key, object);
     }
     const built = index;
     return {
@@ -87,7 +87,7 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
   set(key: string, object: T): T | undefined {
     const previous = this.delete(key);
     this.#objects.set(key, object);
-    for (const [valuesOf, index] of this.#indexes) insert(index, valuesOf(object), key, object);
+    for (const [valuesOf, index] of this.#indexes) addToIndex(index, valuesOf(object), key, object);
     return previous;
   }
 
@@ -109,7 +109,7 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
   }
 }
 
-function insert<T>(index: Map<string, Bucket<T>>, values: readonly string[], key: string, object: T): void {
+function addToIndex<T>(index: Map<string, Bucket<T>>, values: readonly string[], key: string, object: T): void {
   for (const value of values) {
     const bucket = index.get(value) ?? { objects: new Map<string, T>(), list: undefined };
     index.set(value, bucket);

@@ -2,7 +2,7 @@
 import { ApiError } from "../api/api-error.ts";
 import type { AnyResource } from "../api/resource.ts";
 
-/** The object was changed, or replaced by another one of its name. */
+/** Whether the error is a Conflict: the object was changed, or replaced by another of the same name. */
 export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "Conflict";
 }
@@ -28,7 +28,7 @@ export function isExpired(error: unknown): boolean {
   return error instanceof ApiError && (error.reason === "Expired" || error.reason === "Gone");
 }
 
-/** The namespace is being deleted, so nothing can be created in it. */
+/** Whether the request failed because its namespace is being deleted. */
 export function isNamespaceTerminating(error: unknown): boolean {
   return (
     error instanceof ApiError && error.details?.causes?.some(({ reason }) => reason === "NamespaceTerminating") === true

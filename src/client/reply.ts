@@ -23,7 +23,7 @@ export function successBody(reply: ApiReply): unknown {
   return reply.body;
 }
 
-/** An object of `resource`. Throws if the server has returned another kind. */
+/** Returns the response body as an object of `resource`. Throws if it has another kind. */
 export function readObjectBody<T extends ApiObject>(resource: Resource<T>, body: unknown): T {
   const { kind } = checkObjectShape(body);
   if (kind !== undefined && kind !== resource.kind)

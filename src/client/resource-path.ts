@@ -4,14 +4,14 @@ import type { Resource } from "../api/resource.ts";
 import type { Subresource } from "../api/subresources.ts";
 
 export interface ObjectName {
-  /** Absent for kinds without namespaces; in a list, absent for all namespaces. */
+  /** The namespace; absent for cluster-scoped kinds, and for a list of all namespaces. */
   readonly namespace?: string | undefined;
   readonly name: string;
 }
 
 type Located = Pick<Resource, "group" | "version" | "plural">;
 
-/** `/apis/apps/v1`, or `/api/v1` for the core group. */
+/** Returns the URL path of an API version: `/apis/apps/v1`, or `/api/v1` for the core group. */
 export function versionPath(apiVersion: string): string {
   const segments = apiVersion.split("/").map(encodeURIComponent);
   return `${segments.length === 1 ? "/api" : "/apis"}/${segments.join("/")}`;

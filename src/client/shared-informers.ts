@@ -69,7 +69,7 @@ export class SharedInformers {
     const informer = this.#metadataInformer(resource);
     assert(this.#signal !== undefined, "later kinds are followed only after `run`");
     const signal = AbortSignal.any([this.#signal, ending.signal]);
-    // A bug ends the process, as it does in any other informer.
+    // Do not catch errors: `run` rejects only on a bug, which must end the process.
     void informer.run(signal);
     return { informer, end: () => ending.abort() };
   }

@@ -24,7 +24,7 @@ interface Timer {
  */
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
-  /** In the order in which the keys became ready. */
+  /** The keys that are ready to reconcile, oldest first. */
   readonly #ready = new Set<string>();
   readonly #active = new Set<string>();
   readonly #again = new Set<string>();

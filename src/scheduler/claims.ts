@@ -7,7 +7,7 @@ import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { claimsOfPod, findClaimOwnerProblem } from "../api/pod-claims.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
-import { notServedText, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
+import { explainUnboundClaim, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../api/volume-names.ts";
 import type { NewVolume } from "./candidate.ts";
 
@@ -55,7 +55,7 @@ export function resolvePodClaims(pod: Pod, lookup: ClaimLookup): ClaimsDecision 
       const volume = lookup.volume(volumeName);
       if (volume === undefined) return { kind: "wait", message: `persistentvolume "${volumeName}" not found.` };
       if (volumeOfClaim(claim, () => volume) === undefined)
-        return { kind: "wait", message: `${notServedText(claim, volume)}.` };
+        return { kind: "wait", message: `${explainUnboundClaim(claim, volume)}.` };
       volumes.push(volume);
     } else if (storageClass?.volumeBindingMode === "WaitForFirstConsumer") {
       const origin = findSourceVolume(claim, lookup);

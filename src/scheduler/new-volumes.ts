@@ -1,12 +1,12 @@
 /** The volumes that a board would have to create for a pod's claims. */
 import type { Node } from "../api/kinds/node.ts";
-import { matchingVolume, storageBytes } from "../api/rules/volumes/matching-volume.ts";
+import { findBestVolume, storageBytes } from "../api/rules/volumes/matching-volume.ts";
 import type { NewVolume, UnboundClaims } from "./candidate.ts";
 
 /** Returns the unbound claims that need a new volume on this board, because no free volume matches. */
 export function volumesToCreate({ freeVolumes, newVolumes }: UnboundClaims, node: Node): readonly NewVolume[] {
   return newVolumes.filter(
-    ({ claim, storageClass }) => matchingVolume(claim, storageClass.metadata.name, freeVolumes, node) === undefined,
+    ({ claim, storageClass }) => findBestVolume(claim, storageClass.metadata.name, freeVolumes, node) === undefined,
   );
 }
 

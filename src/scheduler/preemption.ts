@@ -1,7 +1,7 @@
 /** Chooses the pods to end so that a more important pod can run. Pure; follows Kubernetes' default preemption. */
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodDisruptionBudget } from "../api/kinds/policy/pod-disruption-budget.ts";
-import { areRelated } from "../api/rules/scheduling/other-pods.ts";
+import { affectsScheduling } from "../api/rules/scheduling/other-pods.ts";
 import { matchesLabelSelector } from "../api/selectors/label-selector.ts";
 import type { Candidate, Placement } from "./candidate.ts";
 import { fitsOnBoard } from "./plan.ts";
@@ -34,7 +34,7 @@ export function planPreemption(
   // On other boards, only pods with anti-affinity rules can matter, and they are few.
   const related = fleet.map(({ node, pods }) => ({
     node,
-    pods: pods.filter((other) => areRelated(placement.pod, other, placement.namespaceLabels)),
+    pods: pods.filter((other) => affectsScheduling(placement.pod, other, placement.namespaceLabels)),
   }));
   const choices: Choice[] = [];
   for (const [index, candidate] of fleet.entries()) {

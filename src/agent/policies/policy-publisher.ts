@@ -6,7 +6,7 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { BoardPolicyChange, IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 import { podIsolation } from "../../api/rules/network-policy/pod-isolation.ts";
-import { namedPeers, type PolicyPeer, policyPeer } from "../../api/rules/network-policy/policy-peers.ts";
+import { collectAllPeers, describePeer, type PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { FleetChange } from "../../protocol/fleet-part.ts";
 import { policyPeerKind, policyPeerSchema } from "../../protocol/policy-peer.ts";
@@ -33,7 +33,7 @@ export class PolicyPublisher {
   readonly #ownPods = new Map<string, OwnPod>();
   #slice: Pick<SliceView, "pods" | "networkPolicies" | "namespace"> | undefined;
   /** The peers that the slice's policies name. */
-  #named = namedPeers([]);
+  #named = collectAllPeers([]);
   /** By uid: the addresses of pods that have been compared with the slice's policies. */
   readonly #compared = new Map<string, string>();
   #hasBegun = false;
@@ -72,7 +72,7 @@ export class PolicyPublisher {
 
   sliceChanged(slice: Pick<SliceView, "pods" | "networkPolicies" | "namespace">): void {
     this.#slice = slice;
-    this.#named = namedPeers(slice.networkPolicies);
+    this.#named = collectAllPeers(slice.networkPolicies);
     this.#compared.clear();
     this.podsChanged();
   }
@@ -114,7 +114,7 @@ export class PolicyPublisher {
       if (address === undefined || this.#compared.get(uid) === address) continue;
       this.#compared.set(uid, address);
       const isolation = podIsolation(pod, networkPolicies);
-      const peer = policyPeer(pod, namespace?.(pod.metadata.namespace ?? "")?.metadata.labels, this.#named);
+      const peer = describePeer(pod, namespace?.(pod.metadata.namespace ?? "")?.metadata.labels, this.#named);
       const next: OwnPod = {
         isolated: isolation && { address, ...isolation },
         peer: peer && { address, ...peer },

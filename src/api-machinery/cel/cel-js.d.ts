@@ -1,6 +1,6 @@
 /** The part of `@marcbachmann/cel-js` that is used here, with what `metered.ts` needs of its nodes. */
 declare module "@marcbachmann/cel-js" {
-  /** A node of a parsed expression. It keeps the function that evaluates it in `evaluate`, from the first time on. */
+  /** A node of a parsed expression. After its first evaluation, `evaluate` caches its evaluation function. */
   export interface ASTNode {
     readonly op: string;
     readonly args: unknown;

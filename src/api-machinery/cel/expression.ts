@@ -21,7 +21,7 @@ export interface Expression {
   within(values: Readonly<Record<string, unknown>>): unknown;
 }
 
-/** `object` is an `Object{…}`, `patch` a list of `JSONPatch{…}`. */
+/** The type that an expression must return. `object` is an `Object{…}`, `patch` a list of `JSONPatch{…}`. */
 export type ResultType = "bool" | "string" | "any" | "object" | "patch";
 
 /** The CEL types that each result type accepts; `dyn` fits all. */
@@ -37,7 +37,7 @@ const resultNames: Readonly<Partial<Record<ResultType, string>>> = { object: "Ob
 /** The same limit as in Kubernetes. */
 const lengthMax = 100_000;
 
-/** Throws `CompileError`. */
+/** Parses and type-checks a CEL expression. Throws `CompileError`. */
 export function compileExpression(text: string, variables: Variables, result: ResultType): Expression {
   if (text.length > lengthMax) throw new CompileError(`must be no more than ${lengthMax} characters`);
   let parsed: ParsedExpression;
@@ -87,8 +87,8 @@ export function expressionFault(text: string, variables: Variables, result: Resu
 const rewritesMax = 100;
 
 /**
- * The library's `has` takes fields of variables alone. `has(self.items[0].name)` is rewritten to
- * `(self.items[0]).?name.hasValue()`, which means the same.
+ * Parses an expression. The library's `has` accepts only fields of variables, so `has(self.items[0].name)` is rewritten
+ * to the equivalent `(self.items[0]).?name.hasValue()`.
  */
 function parseExpression(environment: Environment, text: string): ParsedExpression {
   let current = text;

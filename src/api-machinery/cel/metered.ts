@@ -1,10 +1,8 @@
 /**
- * Limits what the evaluation of an expression costs. Each node of the expression costs one unit whenever it is
- * evaluated, and more where its value is long and something reads all of it. Evaluation ends when the limit is reached,
- * whatever the expression does, so that it cannot hold up the process.
- *
- * The library has no limit of its own. All of its nodes have one prototype, and take their `evaluate` from there at the
- * first evaluation: that is where the counter comes in.
+ * Limits the cost of evaluating a CEL expression, so that no expression can block the process. Each evaluation of a
+ * node costs one unit, and more if its value is long and is read completely. Evaluation ends at the limit. The library
+ * has no limit of its own. All its nodes share one prototype and set their `evaluate` function on first use, so a
+ * setter on that prototype adds the counting.
  */
 import { type ASTNode, parse } from "@marcbachmann/cel-js";
 
@@ -19,7 +17,7 @@ type Evaluate = (this: ASTNode, ...context: unknown[]) => unknown;
 let left = 0;
 
 /** Counts `units` towards the limit. Throws `CostError` at the limit. */
-export function charge(units: number): void {
+export function chargeCost(units: number): void {
   left -= units;
   if (left < 0) throw new CostError("operation cancelled: actual cost limit exceeded");
 }
@@ -31,15 +29,15 @@ export interface Budget {
 
 /** Runs `evaluate` and subtracts its cost from `budget`, even if it fails. Throws `CostError` at the limit. */
 export function runWithBudget<T>(budget: Budget, evaluate: () => T): T {
-  countNodes();
+  installCostCounter();
   left = budget.left;
   try {
     const value = evaluate();
     // Check the limit again: an operator such as `||` may have swallowed the `CostError`.
-    charge(0);
+    chargeCost(0);
     return value;
   } catch (thrown) {
-    charge(0);
+    chargeCost(0);
     throw thrown;
   } finally {
     budget.left = left;
@@ -49,13 +47,13 @@ export function runWithBudget<T>(budget: Budget, evaluate: () => T): T {
 /** Operators and functions whose run time depends on the length of their operands. */
 const comparing = new Set(["==", "!=", "in"]);
 const joining = new Set(["+", "call", "rcall", "<", "<=", ">", ">="]);
-/** Nodes whose values are read as a whole. */
+/** The nodes that are operands of such operators and functions, and so cost more if their value is long. */
 const compared = new WeakSet<object>();
 const joined = new WeakSet<object>();
 
 let isCounting = false;
 
-function countNodes(): void {
+function installCostCounter(): void {
   if (isCounting) return;
   isCounting = true;
   const prototype: object = Object.getPrototypeOf(parse("1").ast);
@@ -75,11 +73,11 @@ function countNodes(): void {
 
 function withCostCounting(evaluate: Evaluate): Evaluate {
   return function (...context) {
-    charge(1);
+    chargeCost(1);
     const value = evaluate.apply(this, context);
-    if (compared.has(this)) charge(sizeOf(value, left));
+    if (compared.has(this)) chargeCost(readingCost(value, left));
     else if (joined.has(this))
-      charge(typeof value === "string" || Array.isArray(value) ? value.length / readAtOnce : 0);
+      chargeCost(typeof value === "string" || Array.isArray(value) ? value.length / readAtOnce : 0);
     return value;
   };
 }
@@ -94,12 +92,12 @@ function operandsOf({ op, args }: ASTNode): object[] {
 const readAtOnce = 10;
 
 /** Returns the cost of reading the whole value. Stops counting above `max`. */
-function sizeOf(value: unknown, max: number): number {
+function readingCost(value: unknown, max: number): number {
   if (typeof value === "string") return value.length / readAtOnce;
   if (typeof value !== "object" || value === null) return 0;
   let size = 1;
   for (const member of value instanceof Map ? value.values() : Object.values(value)) {
-    size += 1 + sizeOf(member, max - size);
+    size += 1 + readingCost(member, max - size);
     if (size > max) break;
   }
   return size;
@@ -107,5 +105,5 @@ function sizeOf(value: unknown, max: number): number {
 
 /** Charges the cost of reading the whole value. */
 export function chargeForReading(value: unknown): void {
-  charge(sizeOf(value, left));
+  chargeCost(readingCost(value, left));
 }

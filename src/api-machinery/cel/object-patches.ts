@@ -44,7 +44,7 @@ function findChangedAtomics(live: unknown, applied: unknown, type: FieldType, pa
   );
 }
 
-/** Applies a list of `JSONPatch{…}`. A test that fails leaves the object as it is. Throws an error as `applyTypedObject`. */
+/** Applies a list of `JSONPatch{…}`. If a `test` operation fails, returns the object unchanged; other errors throw. */
 export function applyTypedPatch(object: object, value: unknown): unknown {
   if (!Array.isArray(value)) throw new Error("must evaluate to list(JSONPatch)");
   const operations = value.map((operation: unknown) => {

@@ -24,7 +24,7 @@ export interface RuleFindings {
   readonly warnings: readonly string[];
 }
 
-/** `before` is the object that an update changes. */
+/** Checks an object against its schema's CEL rules. In an update, `before` is the old object. */
 export function checkRules(schema: StructuralSchema, object: ApiObject, before: ApiObject | undefined): RuleFindings {
   const check = new Check();
   check.value({ schema, value: object, before, path: "" });
@@ -52,7 +52,7 @@ class Check implements RuleFindings {
     if (Array.isArray(value)) {
       const { items } = schema;
       if (items === undefined) return;
-      const sameElement = elementsByKeys(schema, before);
+      const sameElement = oldElementFinder(schema, before);
       for (const [index, element] of value.entries())
         this.value({ schema: items, value: element, before: sameElement(element), path: `${path}[${index}]` });
       return;
@@ -95,7 +95,7 @@ class Check implements RuleFindings {
       if (failure === undefined) continue;
       const at = `${path}${failure.isAtField ? (rule.fieldPath ?? "") : ""}`.replace(/^\./u, "");
       const cause = buildCause(failure.isAtField ? rule.reason : undefined, at, type, failure.detail);
-      // At the limit, the rest of the object is not checked.
+      // An unchanged value only gets a warning, except at the cost limit, which leaves the rest unchecked.
       if (isUnchanged && !isTransition && this.#budget.left >= 0) this.warnings.push(causesText([cause]));
       else this.causes.push(cause);
       if (this.#budget.left < 0) return;
@@ -149,7 +149,7 @@ const known = {
   messageExpression: new WeakMap<ValidationRule, Expression | CompileError>(),
 };
 
-/** Throws `CompileError`. */
+/** Compiles the rule or its message expression, and caches the result. Throws `CompileError`. */
 function getCompiledRule(rule: ValidationRule, part: Part): Expression {
   let found = known[part].get(rule);
   if (found === undefined) {
@@ -169,7 +169,7 @@ function compile(rule: ValidationRule, part: Part): Expression | CompileError {
   }
 }
 
-/** Why a rule cannot be checked; undefined where it can. */
+/** Returns the rule's compile error, or undefined if it compiles. */
 function findCompileError(rule: ValidationRule): string | undefined {
   try {
     getCompiledRule(rule, "rule");
@@ -196,8 +196,8 @@ function buildCause(reason: string | undefined, path: string, type: string, deta
   }
 }
 
-/** Returns a lookup of the old element with the same keys. Only lists of type `map` have keys. */
-function elementsByKeys(schema: StructuralSchema, before: unknown): (element: unknown) => unknown {
+/** Returns a function that finds a list element's old version by its keys. Only lists of type `map` have keys. */
+function oldElementFinder(schema: StructuralSchema, before: unknown): (element: unknown) => unknown {
   const names = schema["x-kubernetes-list-map-keys"] ?? [];
   if (schema["x-kubernetes-list-type"] !== "map" || !Array.isArray(before)) return () => undefined;
   const keysOf = (element: unknown) =>

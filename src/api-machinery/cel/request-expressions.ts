@@ -32,7 +32,7 @@ export class RequestExpressions {
   readonly #findRight: (right: AskedRight) => Promise<RightAnswer>;
   readonly #budget: Budget;
 
-  /** `values` are JSON values; `null` for what the request does not have. */
+  /** `values` holds each variable's JSON value, or `null` if the request has none. */
   constructor(
     variables: Variables,
     values: Readonly<Record<string, unknown>>,
@@ -51,7 +51,7 @@ export class RequestExpressions {
     };
   }
 
-  /** Throws what the expression throws. */
+  /** Evaluates an expression, and repeats it after looking up any permissions that it checks. Rethrows its errors. */
   async evaluate(text: string, result: ResultType): Promise<unknown> {
     const expression = compileCached(text, this.#variables, result);
     for (;;) {

@@ -1,6 +1,6 @@
 /**
- * Checks expressions against the fields of the kinds that they are about, with the warnings of Kubernetes. Kinds whose
- * fields are not known in advance are left out, and so are values that expressions may compare with several types.
+ * Type-checks CEL expressions against a kind's schema, with Kubernetes' warnings. Skips kinds whose fields are not
+ * known in advance, and values that can have several types.
  */
 import type { ASTNode, Environment, ParsedExpression } from "@marcbachmann/cel-js";
 import { elementSchema, fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
@@ -12,7 +12,7 @@ export type TypeCheck = (text: string) => string | undefined;
 
 const typedVariables = ["object", "oldObject"];
 
-/** `variables` are those of the expression; `object` and `oldObject` get the type of the kind. */
+/** Creates a type checker for expressions in which `object` and `oldObject` have the kind's type. */
 export function typeCheckFor(resource: AnyResource, variables: Variables): TypeCheck {
   const others = Object.entries(variables).filter(([name]) => !typedVariables.includes(name));
   const environment = environmentWith(Object.fromEntries(others)).clone();
@@ -35,7 +35,7 @@ export function typeCheckFor(resource: AnyResource, variables: Variables): TypeC
   };
 }
 
-/** Rewords a type error as CEL does. Undefined if it may be no mistake: an object may be null. */
+/** Rewords a type error as CEL does. Undefined for other errors and for comparisons with null, which are valid. */
 function typeErrorText(summary: string): string | undefined {
   const field = /^No such key: (.+)$/u.exec(summary)?.[1];
   if (field !== undefined) return `undefined field '${field}'`;
@@ -70,7 +70,7 @@ class Types {
     this.#environment = environment;
   }
 
-  /** `name` is the path to the value: `Object.spec`. */
+  /** Returns the CEL type of a schema. `name` is the path to the value, such as `Object.spec`. */
   typeOf(schema: Unwrapped, name: string): string {
     const { def, meta } = schema;
     if (meta.openapi !== undefined) return meta.openapi["type"] === "integer" ? "int" : "dyn";

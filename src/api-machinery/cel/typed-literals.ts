@@ -1,6 +1,6 @@
 /**
- * Literals with a type, `Object.spec{replicas: 3}` and `JSONPatch{op: "remove", path: "/spec"}`, which the library does not
- * read: they are rewritten to calls, `typed("Object.spec", {"replicas": 3})`, which mean the same.
+ * The CEL library cannot parse typed literals such as `Object.spec{replicas: 3}`. This module rewrites them to
+ * equivalent calls: `typed("Object.spec", {"replicas": 3})`.
  */
 
 /** Matches string literals and comments, which are copied unchanged. The longest form comes first. */
@@ -38,7 +38,7 @@ export function rewriteTypedLiterals(text: string): string {
     const [, optional, quoted, plain] = take(fieldName) ?? [];
     const name = quoted ?? plain;
     if (name === undefined) return;
-    // A leading `?` marks an optional field, whose value `typed` unwraps.
+    // Keep the `?` of an optional field in its name, so that the CEL function `typed` can recognize the field.
     rewritten += JSON.stringify(`${optional === undefined ? "" : "?"}${unescapedName(name)}`);
   };
   while (at < text.length) {
@@ -81,7 +81,7 @@ const escapes: Readonly<Record<string, string>> = {
   __slash__: "/",
 };
 
-/** `x__dash__y` is the field `x-y`, and `__in__` the field `in`. */
+/** Reverses CEL's escaping of field names: `x__dash__y` becomes `x-y`, and `__in__` becomes `in`. */
 function unescapedName(name: string): string {
   const known = name.replaceAll(/__(?:underscores|dash|dot|slash)__/gu, (code) => escapes[code] ?? code);
   return known === name ? (/^__([a-z]+)__$/u.exec(name)?.[1] ?? name) : known;

@@ -36,7 +36,7 @@ function emptyDifferences(): Growing {
 function compareParts(before: unknown, after: unknown, type: FieldType, found: Growing): boolean {
   if (isPlainObject(before) && isPlainObject(after)) return compareObjects(before, after, type, found);
   if (type.type === "list" && Array.isArray(before) && Array.isArray(after) && sameKeys(before, after, type.keys)) {
-    compareInPlace(before, after, type, found);
+    compareByIndex(before, after, type, found);
     return before.length > 0;
   }
   const old = splitValue(before, type);
@@ -95,7 +95,7 @@ function sameKeys(before: readonly unknown[], after: readonly unknown[], keys: r
   });
 }
 
-function compareInPlace(
+function compareByIndex(
   before: readonly unknown[],
   after: readonly unknown[],
   { keys, element: type }: Extract<FieldType, { type: "list" }>,
@@ -114,8 +114,8 @@ function compareInPlace(
 /** Records how one child differs. `before` and `after` must not be the same reference. */
 function comparePart(element: string, before: unknown, after: unknown, type: FieldType, found: Growing): void {
   if (before === undefined && after === undefined) return;
-  if (before === undefined) found.changed.set(element, wholeNode(after, type));
-  else if (after === undefined) found.removed.set(element, wholeNode(before, type));
+  if (before === undefined) found.changed.set(element, nodeOfWholeValue(after, type));
+  else if (after === undefined) found.removed.set(element, nodeOfWholeValue(before, type));
   else {
     const isPlain = typeof before !== "object" && typeof after !== "object";
     const below = isPlain ? nothing : emptyDifferences();
@@ -133,14 +133,14 @@ function recordDifferences(element: string, isChanged: boolean, below: Growing, 
 }
 
 /** Returns the node for an added or removed value, which covers the value and all its children. */
-function wholeNode(value: unknown, type: FieldType): FieldNode {
-  return typeof value === "object" ? { owned: true, below: wholeFields(value, type) } : leafNode;
+function nodeOfWholeValue(value: unknown, type: FieldType): FieldNode {
+  return typeof value === "object" ? { owned: true, below: collectAllFields(value, type) } : leafNode;
 }
 
-function wholeFields(value: unknown, type: FieldType): FieldSet {
+function collectAllFields(value: unknown, type: FieldType): FieldSet {
   const parts = splitValue(value, type);
   if (parts === undefined || parts.size === 0) return emptyFieldSet;
   const fields = new Map<string, FieldNode>();
-  for (const [element, part] of parts) fields.set(element, wholeNode(part.value, part.type));
+  for (const [element, part] of parts) fields.set(element, nodeOfWholeValue(part.value, part.type));
   return fields;
 }

@@ -11,7 +11,7 @@ export interface Conflict {
   readonly fields: FieldSet;
 }
 
-/** `conflicts` must not be empty. */
+/** Builds the error for a server-side apply with conflicts. `conflicts` must not be empty. */
 export function conflictError(conflicts: readonly Conflict[]): ApiError {
   const paths = conflicts.flatMap(({ manager, fields }) =>
     [...pathsOf(fields)].map((path) => ({ text: managerText(manager), path: pathText(path) })),

@@ -5,7 +5,7 @@ import { configMapResource } from "../../api/kinds/config-map.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import { compareFields } from "./compare.ts";
-import { creatorFields } from "./creator-fields.ts";
+import { encodeCreatorFields } from "./creator-fields.ts";
 import { fieldSetText } from "./field-set-text.ts";
 import { type FieldType, fieldTypeOf } from "./field-type.ts";
 import { ownableFields, serverMetadata } from "./track-apply.ts";
@@ -70,7 +70,7 @@ describe("the fields of a new object, as text", () => {
     // Nobody owns the objects and lists themselves that every object of the kind has.
     const leaves = (text: string) => text.replaceAll("(.,", "(");
     for (const hasStatus of [true, false])
-      expect(leaves(creatorFields(object, type, hasStatus))).toBe(leaves(expected(object, type, hasStatus)));
+      expect(leaves(encodeCreatorFields(object, type, hasStatus))).toBe(leaves(expected(object, type, hasStatus)));
   });
 
   it("are all that any object has", () => {
@@ -85,7 +85,7 @@ describe("the fields of a new object, as text", () => {
       fc.property(parts, fc.boolean(), (object, hasStatus) => {
         const whole = { ...bare, ...object };
         for (const type of [{ type: "unknown" }, fieldTypeOf(podResource.schema)] as const)
-          expect(creatorFields(whole, type, hasStatus)).toBe(expected(whole, type, hasStatus));
+          expect(encodeCreatorFields(whole, type, hasStatus)).toBe(expected(whole, type, hasStatus));
       }),
     );
   });

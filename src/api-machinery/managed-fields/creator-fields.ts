@@ -13,7 +13,7 @@ const everPresent: ReadonlySet<string> = new Set(["metadata", "spec", "status"])
 const none: ReadonlySet<string> = new Set();
 
 /** Encodes the ownable fields (see `ownableFields`) of a new object. Empty if there are none. */
-export function creatorFields(object: object, type: FieldType, hasStatus: boolean): string {
+export function encodeCreatorFields(object: object, type: FieldType, hasStatus: boolean): string {
   const texts: string[] = [];
   for (const name of ownableFieldNames(object, hasStatus ? unownedBesideStatus : unownedAtTop)) {
     const value = (object as Readonly<Record<string, unknown>>)[name];
@@ -26,7 +26,7 @@ export function creatorFields(object: object, type: FieldType, hasStatus: boolea
   return joinTexts(texts);
 }
 
-/** Encodes the fields below `value`; empty if it is atomic or has none. `isEver`: an empty object has `value`, too. */
+/** Encodes the fields inside `value`; empty if atomic. `isEver`: `value` exists even in an empty object of the kind. */
 function encodeChildFields(value: unknown, type: FieldType, unowned = none, isEver = false): string {
   if (typeof value !== "object" || value === null) return "";
   if (isPlainObject(value)) {

@@ -35,24 +35,24 @@ function separator(before: string): string {
   return before === "" || before.endsWith(")") || before.at(-codeLength) === "~" ? "" : ",";
 }
 
-/** `below` is empty for a leaf. */
+/** Encodes one node. `below` is the text of its children, empty for a leaf. */
 export function nodeText(element: string, owned: boolean, below: string): string {
   return below === "" ? element : `${element}(${owned ? ".," : ""}${below})`;
 }
 
-/** Cached texts of elements that occur often, such as the fields of kinds. Other elements are unlimited in number. */
+/** Limits the cache of encoded path elements: field names repeat, but list keys are unlimited in number. */
 const textsMax = 4_096;
 const texts = new Map<string, string>();
 
 export function elementToText(element: string): string {
   const known = texts.get(element);
   if (known !== undefined) return known;
-  const text = makeText(element);
+  const text = encodeElement(element);
   if (texts.size < textsMax) texts.set(element, text);
   return text;
 }
 
-function makeText(element: string): string {
+function encodeElement(element: string): string {
   const name = element.slice(2);
   if (element.startsWith("f:")) {
     const code = codeOfField(name);
@@ -72,7 +72,7 @@ function textToElement(text: string): string {
     .replace(/%([0-9a-f]{2})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
 }
 
-/** Reads what `fieldSetText` wrote. */
+/** Parses the output of `fieldSetText`. */
 export function parseFieldSetText(text: string): FieldSet {
   return readLevel({ text, at: 0 }).set;
 }
@@ -117,26 +117,26 @@ function isDelimiter(character: string | undefined): boolean {
 
 /** Converts the text of `fieldSetText` into the JSON of FieldsV1: both have the same parts in the same order. */
 export function fieldsV1Json(text: string): string {
-  return `{${levelJson({ text, at: 0 })}}`;
+  return `{${readLevelAsJson({ text, at: 0 })}}`;
 }
 
-function levelJson(cursor: Cursor): string {
+function readLevelAsJson(cursor: Cursor): string {
   const { text } = cursor;
   let json = "";
   while (cursor.at < text.length && text[cursor.at] !== ")") {
     const element = readElement(cursor);
     const name = element === "." ? "." : textToElement(element);
-    const below = belowJson(cursor);
+    const below = readChildrenAsJson(cursor);
     json += `${json === "" ? "" : ","}${JSON.stringify(name)}:{${below}}`;
     if (text[cursor.at] === ",") cursor.at += 1;
   }
   return json;
 }
 
-function belowJson(cursor: Cursor): string {
+function readChildrenAsJson(cursor: Cursor): string {
   if (cursor.text[cursor.at] !== "(") return "";
   cursor.at += 1;
-  const json = levelJson(cursor);
+  const json = readLevelAsJson(cursor);
   cursor.at += 1;
   return json;
 }

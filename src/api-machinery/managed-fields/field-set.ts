@@ -3,7 +3,7 @@
  * `f:name` for a field, `k:{…}` for an element of a list by its keys, `v:…` for one by its value.
  */
 
-/** One level of a set: what is below each element, and whether the element's own path is in the set. */
+/** A tree of field paths. Each path element maps to its children, and to whether its own path is in the set. */
 export type FieldSet = ReadonlyMap<string, FieldNode>;
 
 export interface FieldNode {

@@ -9,7 +9,7 @@ import {
   type Unwrapped,
   unwrap,
 } from "../../api/meta/schema-walk.ts";
-import { omittedAtZero } from "../protobuf/numbered-fields.ts";
+import { omitEmptyFields } from "../protobuf/numbered-fields.ts";
 
 export type FieldType =
   /** A value that is owned and replaced as a whole. */
@@ -18,7 +18,7 @@ export type FieldType =
   | {
       readonly type: "struct";
       field(name: string): FieldType;
-      /** Whether an empty object of Kubernetes' type already has this field, so that no manager adds it. */
+      /** Whether the field exists even in an empty object, so that no manager owns the field itself. */
       isAlwaysPresent(name: string): boolean;
     }
   | { readonly type: "map"; readonly values: FieldType }
@@ -39,7 +39,7 @@ const atomic: FieldType = { type: "atomic" };
 const unknownType: FieldType = { type: "unknown" };
 const types = new WeakMap<object, FieldType>();
 
-/** The type that a kind's schema gives its objects; computed once. */
+/** Returns how server-side apply divides objects of this schema into fields. The result is cached. */
 export function fieldTypeOf(schema: z.core.$ZodType): FieldType {
   return typeOf(unwrap(schema));
 }
@@ -93,7 +93,7 @@ function structType(schema: Unwrapped): FieldType {
 function alwaysPresentFields(schema: Unwrapped): ReadonlySet<string> {
   const { definition = "" } = schema.meta;
   if (!definition.startsWith("io.k8s.")) return new Set();
-  const byValue = omittedAtZero(definition);
+  const byValue = omitEmptyFields(definition);
   const fields = Object.entries(fieldsOf(schema) ?? {});
   const isPresent = ([name, field]: (typeof fields)[number]) =>
     !isOptionalField(field) || (byValue.includes(name) && unwrap(field).def.type === "object");

@@ -1,6 +1,6 @@
 /**
- * Entries of `managedFields` as the server holds them: the fields are a short text, because only clients read them. An
- * entry makes its `fieldsV1` when it is read, and otherwise behaves like any object.
+ * The server's form of `managedFields` entries. The fields are kept as a short text, because only clients read them. A
+ * getter builds `fieldsV1` from that text on demand.
  */
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
@@ -51,8 +51,8 @@ const shownTextsMax = 256;
 /** Longer JSON is not cached, because other objects rarely share it. */
 const keptLengthMax = 4_096;
 
-/** The JSON of the `fieldsV1` that `text` stands for. */
-export function fieldsText(text: string): string {
+/** Converts a stored field set to the JSON text of `fieldsV1`, with a cache. */
+export function cachedFieldsJson(text: string): string {
   const known = shownTexts.get(text);
   if (known !== undefined) return known;
   const shown = fieldsV1Json(text);
@@ -68,7 +68,7 @@ export function fieldsText(text: string): string {
 function getFieldsV1(source: Source): Record<string, unknown> {
   const known = source.shown?.deref();
   if (known !== undefined) return known;
-  const made: Record<string, unknown> = JSON.parse(fieldsText(source.text));
+  const made: Record<string, unknown> = JSON.parse(cachedFieldsJson(source.text));
   source.shown = new WeakRef(made);
   return made;
 }

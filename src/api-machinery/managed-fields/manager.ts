@@ -9,7 +9,7 @@ export interface ManagerKey {
   readonly manager: string;
   readonly operation: Operation;
   readonly apiVersion: string;
-  /** Empty for the object itself. */
+  /** The subresource that was written, such as `status`; empty for the object itself. */
   readonly subresource: string;
 }
 
@@ -27,7 +27,7 @@ export function managerText({ manager, operation, apiVersion, subresource }: Man
   return operation === "Update" ? `${where} using ${apiVersion}` : where;
 }
 
-/** An applier is the same in every version: a manifest may move from `policy/v1beta1` to `policy/v1`. */
+/** Compares two managers. Apply ignores the API version: a manifest may move from `policy/v1beta1` to `policy/v1`. */
 export function isSameManager(one: ManagerKey, other: ManagerKey): boolean {
   return (
     one.manager === other.manager &&
@@ -37,7 +37,7 @@ export function isSameManager(one: ManagerKey, other: ManagerKey): boolean {
   );
 }
 
-/** Returns undefined if any entry is invalid. */
+/** Parses `managedFields` entries. Returns undefined if any entry is invalid. */
 export function readManagers(entries: readonly ManagedFieldsEntry[]): readonly Manager[] | undefined {
   const managers: Manager[] = [];
   for (const entry of entries) {
@@ -55,7 +55,7 @@ export function writeManagers(managers: readonly Manager[]): ManagedFieldsEntry[
   return [...managers].sort(compareManagers).map(writeManager);
 }
 
-/** The one manager of a new object, with its fields as text. */
+/** Builds the `managedFields` entry for the creator of a new object. `text` is its encoded field set. */
 export function writeCreator(key: ManagerKey, time: string, text: string): ManagedFieldsEntry {
   return entryOfText(entryHeader(key, time), text);
 }

@@ -5,7 +5,7 @@ import { jsonOf } from "../../lib/json-of.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { KeyField } from "./field-type.ts";
 
-/** Field names of kinds occur often, and are cached. Other names are unlimited in number. */
+/** Limits the cache of path elements: a kind's field names repeat, but map keys are unlimited in number. */
 const elementsMax = 4_096;
 const elements = new Map<string, string>();
 

@@ -75,7 +75,7 @@ function withoutStatus(fields: FieldSet): FieldSet {
   return new Map([...fields].filter(([element]) => element !== "f:status"));
 }
 
-/** Names of the object, and fields that only the server writes, have no owner. */
+/** Top-level fields that have no owner. Nor has the metadata that identifies the object or that the server writes. */
 export const serverNames = ["apiVersion", "kind"];
 export const serverMetadata = new Set([
   "name",

@@ -7,7 +7,7 @@ import { isSameManager, type Manager, type ManagerKey } from "./manager.ts";
 const updatersMax = 10;
 const ancientName = "ancient-changes";
 
-/** The writer owns the fields that it changed. Removed fields have no owner. */
+/** Returns the managers after an update: the writer owns the fields it changed, and removed fields have no owner. */
 export function trackUpdate(
   managers: readonly Manager[],
   writer: ManagerKey,

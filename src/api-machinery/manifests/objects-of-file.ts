@@ -14,7 +14,7 @@ export interface ManifestFile {
   readonly bytes: Uint8Array;
 }
 
-/** Parses lazily. Throws `UsageError` with a message that begins with the file and line. */
+/** Yields the objects of a manifest file. Throws `UsageError` with a message that begins with the file and line. */
 export function* objectsOfFile(file: ManifestFile): Generator<ObjectInFile> {
   const { path, bytes } = file;
   // A file is empty while a program rewrites it, and often after a power cut. That must not prune its objects.
@@ -34,7 +34,7 @@ export function* objectsOfFile(file: ManifestFile): Generator<ObjectInFile> {
 
 function objectsOfDocument({ path }: ManifestFile, document: YamlDocument): ObjectInFile[] {
   const { contents } = document.parsed;
-  const root = linesOf(document, contents, document.lineOf(contents));
+  const root = fieldLineNumbers(document, contents, document.lineOf(contents));
   const isList = isMap(contents) && isSeq(contents.get("items")) && String(contents.get("kind")).endsWith("List");
   const items = isList ? root[1]?.["items"]?.[1] : undefined;
   return manifestObjects(yamlValue(document), `${path}:${root[0]}`).map((object, index) => {
@@ -44,10 +44,10 @@ function objectsOfDocument({ path }: ManifestFile, document: YamlDocument): Obje
   });
 }
 
-/** The lines of a node that begins at `line`. A field has the line of its key. */
-function linesOf(document: YamlDocument, node: unknown, line: number): FieldLines {
+/** Returns the line numbers of a YAML node and its fields, for messages. A field has the line of its key. */
+function fieldLineNumbers(document: YamlDocument, node: unknown, line: number): FieldLines {
   const entry = (name: unknown, start: unknown, value: unknown) =>
-    [String(name), linesOf(document, value, isNode(start) ? document.lineOf(start) : line)] as const;
+    [String(name), fieldLineNumbers(document, value, isNode(start) ? document.lineOf(start) : line)] as const;
   if (isSeq(node)) return [line, Object.fromEntries(node.items.map((item, index) => entry(index, item, item)))];
   if (!isMap(node)) return [line];
   return [

@@ -21,7 +21,7 @@ export interface OpenApiDocument {
   readonly definitions: Readonly<Record<string, OpenApiSchema>>;
 }
 
-/** Built at every call: a megabyte or two of plain JSON, which the caller encodes once and drops. */
+/** Builds the document of 1 to 2 MB. It is not cached: the caller encodes it once and drops it. */
 export function buildOpenApiDocument(resources: readonly AnyResource[]): OpenApiDocument {
   const definitions: Definitions = new Map();
   const status = addDefinition(definitions, apiStatusSchema);
@@ -37,7 +37,7 @@ export function buildOpenApiDocument(resources: readonly AnyResource[]): OpenApi
   const ofKind = (kind: GroupVersionKind) => objects.get(keyOf(kind));
   const paths = resources.flatMap((resource) => {
     const object = addDefinition(definitions, resource.schema);
-    const list = resource.verbs.includes("list") ? addList(definitions, object, kindOf(resource)) : object;
+    const list = resource.verbs.includes("list") ? addListDefinition(definitions, object, kindOf(resource)) : object;
     const named: ResourceDefinitions = { object, list, status, deleteOptions, ofKind };
     return buildResourcePaths(resource, named);
   });
@@ -57,7 +57,7 @@ function keyOf({ group, version, kind }: GroupVersionKind): string {
   return `${group}/${version}/${kind}`;
 }
 
-/** Adds a kind to a definition. A definition can have several: all groups and versions share the options. */
+/** Adds a kind to a definition. A definition can have several: every API version shares `DeleteOptions`. */
 function declareKind(definitions: Definitions, name: string, kind: GroupVersionKind): void {
   const known = definitions.get(name);
   const kinds = known?.["x-kubernetes-group-version-kind"] ?? [];
@@ -70,7 +70,7 @@ function deleteOptionsKinds(resources: readonly AnyResource[]): GroupVersionKind
   return [...new Map(kinds.map((kind) => [keyOf(kind), kind])).values()];
 }
 
-function addList(definitions: Definitions, object: string, kind: GroupVersionKind): string {
+function addListDefinition(definitions: Definitions, object: string, kind: GroupVersionKind): string {
   const name = `${object}List`;
   definitions.set(name, {
     description: `A list of ${kind.kind} objects.`,

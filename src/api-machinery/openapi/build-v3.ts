@@ -1,6 +1,6 @@
 /**
- * OpenAPI v3 documents, one for each version of a group, made from the v2 document of all. kubectl parses a whole document
- * for each object that it applies, so that what operations have in common stands once, under `components`.
+ * Converts the OpenAPI v2 document to one v3 document per group version. kubectl parses a whole document for each
+ * object that it applies, so shared parts appear only once, under `components`.
  */
 
 import { ownValue } from "../../lib/own-value.ts";
@@ -111,7 +111,7 @@ function toV3Definition({ definitions }: OpenApiDocument, name: string): unknown
   return { description: definition.description, ...alternative };
 }
 
-/** Only for v3, the input of client generators. kubectl validates by v2, and would refuse valid manifests. */
+/** Marks fields that every response has as required. Only in v3: in v2, kubectl would refuse valid manifests. */
 function withRequiredResponseFields(definition: OpenApiSchema, name: string): OpenApiSchema {
   const answered = ownValue(answeredFields, name)?.split(" ");
   return answered === undefined

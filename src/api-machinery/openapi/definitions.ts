@@ -2,7 +2,7 @@
 
 import type { z } from "zod";
 import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { omittedAtZero } from "../protobuf/numbered-fields.ts";
+import { omitEmptyFields } from "../protobuf/numbered-fields.ts";
 
 /** A JSON schema as OpenAPI v2 has it, with Kubernetes' extensions. */
 export interface OpenApiSchema {
@@ -29,14 +29,14 @@ export interface GroupVersionKind {
   readonly kind: string;
 }
 
-/** Read-only once built. */
+/** OpenAPI definitions by name. Not changed after the document is built. */
 export type Definitions = Map<string, OpenApiSchema>;
 
 export function reference(definition: string): OpenApiSchema {
   return { $ref: `#/definitions/${definition}` };
 }
 
-/** The two fields of every type meta. They are constant, and optional in requests. */
+/** The descriptions of `apiVersion` and `kind`. Both fields are constant, and optional in requests. */
 const typeFields: Readonly<Record<string, string>> = {
   apiVersion: "The version of the API that the object is written for.",
   kind: "What the object is.",
@@ -63,7 +63,7 @@ function buildDefinition(definitions: Definitions, schema: Unwrapped): OpenApiSc
   const isKind = Object.hasOwn(fields, "kind") && Object.hasOwn(fields, "metadata");
   const properties: Record<string, OpenApiSchema> = {};
   const required: string[] = [];
-  const omitted = omittedAtZero(schema.meta.definition ?? "");
+  const omitted = omitEmptyFields(schema.meta.definition ?? "");
   const mayBeOmitted = (name: string, field: z.core.$ZodType) =>
     omitted.includes(name) && unwrap(field).def.type === "object";
   for (const [name, field] of Object.entries(fields)) {
@@ -90,18 +90,18 @@ function buildSchema(definitions: Definitions, schema: z.core.$ZodType): OpenApi
   const { def, meta } = unwrapped;
   if (meta.definition !== undefined) {
     // The map type belongs on the definition, not on the reference.
-    const { "x-kubernetes-map-type": _, ...extensions } = mergeExtensions(unwrapped);
+    const { "x-kubernetes-map-type": _, ...extensions } = mergeRuleExtensions(unwrapped);
     return { ...reference(addDefinition(definitions, schema)), ...extensions };
   }
   if (meta.openapi !== undefined) return meta.openapi;
   if (meta.values !== undefined) {
     const values = buildSchema(definitions, meta.values);
     const additional = Object.keys(values).length === 0 ? {} : { additionalProperties: values };
-    return { type: "object", ...additional, ...mergeExtensions(unwrapped) };
+    return { type: "object", ...additional, ...mergeRuleExtensions(unwrapped) };
   }
   switch (def.type) {
     case "array":
-      return { type: "array", items: buildSchema(definitions, def.element), ...mergeExtensions(unwrapped) };
+      return { type: "array", items: buildSchema(definitions, def.element), ...mergeRuleExtensions(unwrapped) };
     case "string":
     case "literal":
       return { type: "string" };
@@ -116,8 +116,8 @@ function buildSchema(definitions: Definitions, schema: z.core.$ZodType): OpenApi
   }
 }
 
-/** How patches and server-side apply treat the value. */
-function mergeExtensions({ meta, def }: Unwrapped): OpenApiSchema {
+/** Returns the `x-kubernetes-*` extensions that define how patches and server-side apply merge the value. */
+function mergeRuleExtensions({ meta, def }: Unwrapped): OpenApiSchema {
   const {
     mergeKey,
     patchStrategies,

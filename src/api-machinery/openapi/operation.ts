@@ -28,13 +28,13 @@ export interface ResourceDefinitions {
   readonly ofKind: (kind: GroupVersionKind) => string | undefined;
 }
 
-/** The subject of one operation. */
+/** The resource or subresource that an OpenAPI operation acts on. */
 export interface Subject {
   readonly resource: AnyResource;
   readonly kind: GroupVersionKind;
   /** The definition of the request and response body; undefined for streams. */
   readonly object: string | undefined;
-  /** Ends the operation's id: `Status`, `ForAllNamespaces`. */
+  /** The end of the `operationId`, such as `Status` or `ForAllNamespaces`. */
   readonly suffix: string;
 }
 
@@ -71,7 +71,7 @@ const patchTypes = [
 /** Custom kinds omit the strategic merge patch, because clients choose a patch type from this list. */
 const customPatchTypes = patchTypes.filter((type) => type !== strategicType);
 
-export function operation(
+export function buildOperation(
   { resource, kind, object, suffix }: Subject,
   definitions: ResourceDefinitions,
   served: MethodAction,

@@ -2,11 +2,11 @@
 import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
 import { type Subresource, subresourceEntry, type Verb } from "../../api/subresources.ts";
 import {
+  buildOperation,
   type Method,
   type MethodAction,
   methods,
   type OpenApiOperation,
-  operation,
   type ResourceDefinitions,
   type Subject,
   upperFirst,
@@ -28,7 +28,7 @@ const actions: Readonly<Record<Verb, MethodAction | undefined>> = {
   // A watch is a list request with a query parameter.
   watch: undefined,
 };
-/** Every path of the resource, with the parameters that its place holders name. */
+/** Builds every OpenAPI path of the resource, with its `{name}` and `{namespace}` parameters. */
 export function buildResourcePaths(resource: AnyResource, definitions: ResourceDefinitions): [string, OpenApiPath][] {
   const { group, version, kind, plural, namespaced, verbs, subresources } = resource;
   const root = `${group === "" ? "/api" : "/apis"}/${apiVersionOfResource(resource)}`;
@@ -42,21 +42,21 @@ export function buildResourcePaths(resource: AnyResource, definitions: ResourceD
     [
       collection,
       {
-        ...operations(subject, definitions, served(["list", "create", "deletecollection"])),
+        ...buildOperations(subject, definitions, served(["list", "create", "deletecollection"])),
         parameters: namespaceParameters,
       },
     ],
     [
       `${collection}/{name}`,
       {
-        ...operations(subject, definitions, served(["get", "update", "patch", "delete"])),
+        ...buildOperations(subject, definitions, served(["get", "update", "patch", "delete"])),
         parameters: objectParameters,
       },
     ],
   ];
   if (namespaced) {
     const everywhere = { ...subject, suffix: "ForAllNamespaces" };
-    paths.push([`${root}/${plural}`, operations(everywhere, definitions, served(["list"]))]);
+    paths.push([`${root}/${plural}`, buildOperations(everywhere, definitions, served(["list"]))]);
   }
   for (const subresource of subresources) {
     const own = subresourceOperations(resource, subresource, definitions);
@@ -79,14 +79,14 @@ function subresourceOperations(
   const kind = { group, version, kind: name };
   const object = subresource === "log" ? undefined : definitions.ofKind(kind);
   const suffix = upperFirst(subresource);
-  return operations({ resource, kind, object, suffix }, definitions, verbs);
+  return buildOperations({ resource, kind, object, suffix }, definitions, verbs);
 }
 
-function operations(subject: Subject, definitions: ResourceDefinitions, verbs: readonly Verb[]): OpenApiPath {
+function buildOperations(subject: Subject, definitions: ResourceDefinitions, verbs: readonly Verb[]): OpenApiPath {
   return Object.fromEntries(
     verbs.flatMap((verb) => {
       const action = actions[verb];
-      return action === undefined ? [] : [[methods[action], operation(subject, definitions, action)]];
+      return action === undefined ? [] : [[methods[action], buildOperation(subject, definitions, action)]];
     }),
   );
 }

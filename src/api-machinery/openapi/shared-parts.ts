@@ -12,8 +12,8 @@ export class SharedOptions {
   readonly #known = new Map<string, { readonly $ref: string }>();
 
   /**
-   * A reference to `part`, which gets `name`, with a number if another part of the section has it. Characters that OpenAPI
-   * does not allow in names are replaced: extensions of the API describe their answers as they like.
+   * Stores `part` under `name` and returns a `$ref` to it. A name that is taken gets a number. Characters that OpenAPI
+   * forbids in names are replaced, because aggregated APIs may use any text.
    */
   refer(section: Section, name: string, part: object): { readonly $ref: string } {
     const content = `${section} ${JSON.stringify(part)}`;

@@ -36,7 +36,7 @@ export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {
   // Copy the document once, so that operations can change it in place. Copying for each operation would cost the number
   // of operations times the size of the document.
   const root: Root = { value: copyJson(document), cost: new PatchCost() };
-  // Each operation is parsed in its turn, so that a patch that fails early costs little.
+  // Parse each operation just before applying it, so that a patch that fails early costs little.
   for (const [index, operation] of patch.entries()) applyOperation(root, parseOperation(operation, index));
   return root.value;
 }
@@ -85,7 +85,7 @@ function applyOperation(root: Root, operation: Operation): void {
   }
 }
 
-/** Clients test for null to make sure that a field is absent. */
+/** Whether the field at `pointer` is absent. Clients check this with a `test` operation for null. */
 function lacksField(document: unknown, pointer: string): boolean {
   const parts = pointerParts(pointer);
   const parent = valueAtParts(document, parts.slice(0, -1), pointer);
@@ -167,7 +167,7 @@ function insertionIndex(elements: readonly unknown[], part: string, pointer: str
   return parseIndex(elements.length + 1, part, pointer);
 }
 
-/** Negative indexes count from the end, as in Kubernetes; RFC 6901 has none. */
+/** Parses an array index. Negative indexes count from the end, as in Kubernetes; RFC 6901 has none. */
 function parseIndex(count: number, part: string, pointer: string): number {
   const given = /^(?:0|-?[1-9]\d{0,8})$/.test(part) ? Number(part) : count;
   const index = given < 0 ? count + given : given;

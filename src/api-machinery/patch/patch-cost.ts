@@ -1,4 +1,4 @@
-/** Bounds the work that a patch causes beyond its own size, while it is applied: a short patch can ask for a lot. */
+/** Limits the work of applying a patch, because a short patch can copy a lot of data. */
 
 import { ApiError } from "../../api/api-error.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";

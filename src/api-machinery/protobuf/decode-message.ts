@@ -33,7 +33,7 @@ export function hasMessage(schema: z.core.$ZodType): boolean {
   return Object.hasOwn(fieldNumbers, unwrap(schema).meta.definition ?? "");
 }
 
-/** Fields that the schema does not know are left out. Throws `MalformedProtobufError`. */
+/** Decodes a message to JSON, without fields that are not in the schema. Throws `MalformedProtobufError`. */
 export function decodeMessage(schema: z.core.$ZodType, message: Uint8Array): Record<string, unknown> {
   return readMessage(unwrap(schema), message, { fields: 0, depth: 0 });
 }
@@ -82,7 +82,8 @@ function buildFieldDecoders(schema: Unwrapped, definition: string): [number, Tak
 
 function buildFieldDecoder(name: string, schema: Unwrapped, isOmittedAtZero: boolean): Take {
   const { def, meta } = schema;
-  if (meta.values !== undefined && !isRaw(schema)) return mapEntryDecoder(name, chooseReader(unwrap(meta.values)));
+  if (meta.values !== undefined && !acceptsAnyJson(schema))
+    return mapEntryDecoder(name, chooseReader(unwrap(meta.values)));
   if (def.type === "array") return listElementDecoder(name, chooseReader(unwrap(def.element)));
   const read = chooseReader(schema);
   return (found, field, reading) => {
@@ -120,7 +121,7 @@ function chooseReader(schema: Unwrapped): Reader {
   const { def, meta } = schema;
   const wellKnown: ValueReader | undefined = wellKnownReaders.get(meta.definition ?? "");
   if (wellKnown !== undefined) return wellKnown;
-  if (isRaw(schema)) return readRawJson;
+  if (acceptsAnyJson(schema)) return readRawJson;
   if (meta.openapi?.["format"] === "byte") return readBase64;
   if (def.type === "object") return (field, reading) => readMessage(schema, bytesOf(field), reading);
   if (def.type === "array") return itemsReader(unwrap(def.element));
@@ -139,6 +140,6 @@ function itemsReader(element: Unwrapped): Reader {
 }
 
 /** Whether the schema accepts any JSON. Kubernetes sends such values as text inside a message. */
-function isRaw({ def, meta }: Unwrapped): boolean {
-  return def.type === "unknown" || (meta.values !== undefined && isRaw(unwrap(meta.values)));
+function acceptsAnyJson({ def, meta }: Unwrapped): boolean {
+  return def.type === "unknown" || (meta.values !== undefined && acceptsAnyJson(unwrap(meta.values)));
 }

@@ -10,7 +10,7 @@ export interface NumberedField {
   readonly isOmittedAtZero: boolean;
 }
 
-/** Returns an empty list for a definition that is not in the table. */
+/** Returns the Protocol Buffers fields of an OpenAPI definition, or none if the definition is unknown. */
 export function numberedFields(definition: string): readonly NumberedField[] {
   const numbers = Object.hasOwn(fieldNumbers, definition) ? (fieldNumbers[definition] ?? "") : "";
   return Array.from(numbers.matchAll(/(\+?)([^ =]+)=(\d+)(\??)/gu), ([, plus, name = "", number, zero]) => ({
@@ -21,10 +21,10 @@ export function numberedFields(definition: string): readonly NumberedField[] {
   }));
 }
 
-/** The fields that Kubernetes' types hold by value and leave out of JSON where they are `false`, `0` or `""`. */
-export function omittedAtZero(definition: string): readonly string[] {
+/** Lists the fields that Kubernetes omits from JSON when they are `false`, `0` or `""` (Go's `omitempty`). */
+export function omitEmptyFields(definition: string): readonly string[] {
   return numberedFields(definition).flatMap(({ name, inlined, isOmittedAtZero }) => {
-    if (inlined !== undefined) return omittedAtZero(inlined);
+    if (inlined !== undefined) return omitEmptyFields(inlined);
     return isOmittedAtZero ? [name] : [];
   });
 }

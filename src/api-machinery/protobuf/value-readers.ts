@@ -43,7 +43,7 @@ function readQuantity(field: WireField): string {
   return readNestedField(field, 1, readText) ?? "0";
 }
 
-/** Field 1 selects the integer (field 2) or the string (field 3). */
+/** Reads an IntOrString, whose field 1 selects the integer (field 2) or the string (field 3). */
 function readIntOrString(field: WireField): number | string {
   const isText = readNestedField(field, 1, readNumber) === 1;
   return isText ? (readNestedField(field, 3, readText) ?? "") : (readNestedField(field, 2, readNumber) ?? 0);

@@ -9,7 +9,7 @@ export class MalformedProtobufError extends Error {
 export type WireField =
   /** A signed integer. It loses precision above 2^53, but no schema accepts such values. */
   | { readonly number: number; readonly type: "varint"; readonly value: number }
-  /** Little-endian, of 8 or 4 bytes. */
+  /** A fixed-size number of 4 or 8 bytes, little-endian. */
   | { readonly number: number; readonly type: "fixed"; readonly bytes: Uint8Array }
   /** A text, bytes or a message. */
   | { readonly number: number; readonly type: "bytes"; readonly bytes: Uint8Array };
@@ -99,7 +99,7 @@ export function bytesOf(field: WireField): Uint8Array {
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
-/** Throws `MalformedProtobufError`. */
+/** Decodes UTF-8. Throws `MalformedProtobufError` for invalid bytes. */
 export function utf8Text(bytes: Uint8Array): string {
   if (bytes.length === 0) return "";
   try {

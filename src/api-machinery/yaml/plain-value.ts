@@ -17,7 +17,7 @@ const words = new Map<string, PlainValue>([
   ...spellings.flatMap(([value, texts]) => texts.split(" ").map((text) => [text, value] as const)),
 ]);
 
-export function plainValue(text: string): PlainValue {
+export function parsePlainScalar(text: string): PlainValue {
   const word = words.get(text);
   return word === undefined ? (parseNumber(text) ?? text) : word;
 }

@@ -24,11 +24,11 @@ export interface YamlDocument {
 }
 
 /**
- * Every document that is not empty. Lines may end in CR, as in files of old Macs. Throws `UnreadableTextError` with
- * line and column. A key may occur twice only with `keepsLast`; then the last one counts, as for kubectl.
+ * Parses all non-empty YAML documents. Lines may end in CR. Throws `UnreadableTextError` with line and column.
+ * Duplicate keys are errors, unless `keepsLast` is set: then the last one wins, as in kubectl.
  */
 export function parseYaml(text: string, { keepsLast = false }: { readonly keepsLast?: boolean } = {}): YamlDocument[] {
-  return [...parsedDocuments(text, keepsLast, Number.POSITIVE_INFINITY)];
+  return [...parseDocuments(text, keepsLast, Number.POSITIVE_INFINITY)];
 }
 
 /** The same limit as for one API request. Each token costs kilobytes and dozens of microseconds. */
@@ -36,10 +36,10 @@ const documentTokensMax = 25_000;
 
 /** Like `parseYaml`, but yields one size-limited document at a time, so that only one syntax tree is in memory. */
 export function eachYamlDocument(text: string): Generator<YamlDocument> {
-  return parsedDocuments(text, false, documentTokensMax);
+  return parseDocuments(text, false, documentTokensMax);
 }
 
-/** Checks size and depth as it reads, because the library has no limits and builds its nodes recursively. */
+/** Yields YAML tokens and limits their number and nesting, because the library has no limits and is recursive. */
 function* limitedTokens(text: string, lines: LineCounter, tokensMax: number): Iterable<CST.Token> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
@@ -61,14 +61,14 @@ function* limitedTokens(text: string, lines: LineCounter, tokensMax: number): It
   yield* parser.end();
 }
 
-function* parsedDocuments(source: string, keepsLast: boolean, tokensMax: number): Generator<YamlDocument> {
+function* parseDocuments(source: string, keepsLast: boolean, tokensMax: number): Generator<YamlDocument> {
   const lines = new LineCounter();
   const text = source.replace(/^\uFEFF/, "").replaceAll(/\r\n?/g, "\n");
   const composer = new Composer({
     logLevel: "silent",
     resolveKnownTags: false,
     schema: "failsafe",
-    // The library would compare each key of a map with all earlier ones.
+    // The library's check for duplicate keys takes quadratic time; `refuseRepeatedKey` replaces it.
     uniqueKeys: false,
   });
   for (const parsed of composer.compose(limitedTokens(text, lines, tokensMax))) {

@@ -5,12 +5,12 @@ import type { z } from "zod";
 import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
 import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
-import { type PlainValue, plainValue } from "./plain-value.ts";
+import { type PlainValue, parsePlainScalar } from "./plain-value.ts";
 import type { YamlDocument } from "./yaml-document.ts";
 
 /** The number of keys and values that aliases may add to a document. */
 const repeatedValuesMax = 100_000;
-/** A text counts as one more value for each this many characters. */
+/** For the limit on aliases, a long string counts as one extra value per this many characters. */
 const charactersPerValue = 64;
 const mergeKey = "<<";
 const coreTag = "tag:yaml.org,2002:";
@@ -49,7 +49,7 @@ class Reading {
     return this.#withinLimits(node, () => this.#readValue(node, expected));
   }
 
-  /** Counts a node and its depth. Aliases can make both far larger than they are in the text. */
+  /** Runs `read`, and enforces the limits on size and depth. Aliases can make both far larger than in the text. */
   #withinLimits<Result>(node: MaybeNode, read: () => Result): Result {
     const length = isScalar(node) ? (node.source?.length ?? 0) : 0;
     if (this.#open.size > 0) this.#repeatedValues += 1 + Math.floor(length / charactersPerValue);
@@ -113,7 +113,7 @@ class Reading {
     const { source = "", tag } = node;
     if (tag === `${coreTag}binary`) throw this.#errorAt(node, "!!binary is not read: give the text itself");
     const isTyped = tag !== undefined && typedTags.has(tag);
-    const value = isTyped || (tag === undefined && node.type === Scalar.PLAIN) ? plainValue(source) : source;
+    const value = isTyped || (tag === undefined && node.type === Scalar.PLAIN) ? parsePlainScalar(source) : source;
     if (isTyped && typeof value === "string") throw this.#errorAt(node, `${source} is not what its tag says`);
     if (typeof value === "number" && !Number.isFinite(value))
       throw this.#errorAt(node, `${source} is not a number in JSON`);
@@ -141,7 +141,7 @@ function fieldOf(expected: Unwrapped | undefined, name: string): Unwrapped | und
 
 /** Converts a scalar to the type that the schema expects, whether or not it is quoted. */
 function readSetting({ source = "", type }: Scalar, { def }: Unwrapped): PlainValue | undefined {
-  const value = plainValue(source);
+  const value = parsePlainScalar(source);
   if (value === null && type === Scalar.PLAIN) return undefined;
   return def.type === "string" || def.type === "enum" ? source : value;
 }

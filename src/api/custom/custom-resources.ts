@@ -1,4 +1,4 @@
-/** The kinds that a CustomResourceDefinition makes: one `Resource` for each version that it serves. */
+/** Builds one `Resource` for each served version of a CustomResourceDefinition. */
 import { type Column, defineResource } from "../define-resource.ts";
 import type { CustomResourceDefinition } from "../kinds/apiextensions/custom-resource-definition.ts";
 import type { CustomVersion } from "../kinds/apiextensions/custom-resource-definition-spec.ts";
@@ -15,12 +15,12 @@ import { validateValue } from "./validate-value.ts";
 
 /** Returns the resources of a definition, or none until the definition is Established. */
 export function servedResources(definition: CustomResourceDefinition): AnyResource[] {
-  return isConditionTrue(definition.status.conditions, "Established") ? customResources(definition) : [];
+  return isConditionTrue(definition.status.conditions, "Established") ? buildResources(definition) : [];
 }
 
 /**
- * The version in which controllers read all objects of a kind: the stored one, if it is served. Reading another one may
- * need a webhook, which is often removed before its kind. Undefined for a kind that is not served.
+ * Returns the version that controllers read: the storage version, if it is served. Other versions may need a conversion
+ * webhook, which is often deleted before its kind. Undefined if the kind is not served.
  */
 export function mainResource(definition: CustomResourceDefinition): AnyResource | undefined {
   const served = servedResources(definition);
@@ -28,11 +28,11 @@ export function mainResource(definition: CustomResourceDefinition): AnyResource 
 }
 
 /** Builds a resource for each served version, in the definition's order. Skips unreadable schemas. */
-function customResources(definition: CustomResourceDefinition): AnyResource[] {
+function buildResources(definition: CustomResourceDefinition): AnyResource[] {
   const { versions } = definition.spec;
   const converter = findConversionWebhook(definition);
   const made = versions.flatMap((version) => {
-    const resource = customResource(definition, version);
+    const resource = buildResource(definition, version);
     return resource === undefined ? [] : [{ version, resource: { ...resource, ...(converter && { converter }) } }];
   });
   const storage = made.find(({ version }) => version.storage);
@@ -42,7 +42,7 @@ function customResources(definition: CustomResourceDefinition): AnyResource[] {
     if (!version.served) return [];
     const fill = createDefaulter(parseVersionSchema(converter === undefined ? storedVersion : version) ?? {});
     const isAsStored = versions.length === 1 && fill === undefined && converter === undefined;
-    return [isAsStored ? resource : { ...resource, conversion: conversionBetween(resource, stored, fill) }];
+    return [isAsStored ? resource : { ...resource, conversion: plainConversion(resource, stored, fill) }];
   });
 }
 
@@ -60,7 +60,7 @@ function findConversionWebhook({ spec, metadata }: CustomResourceDefinition): Co
  * Conversion for the strategy None: only `apiVersion` differs, and objects are stored in the version that they were
  * sent in. Reads apply the defaults of the storage version.
  */
-function conversionBetween(
+function plainConversion(
   { group, version }: AnyResource,
   stored: AnyResource,
   fill: (object: ApiObject) => ApiObject = (object) => object,
@@ -74,7 +74,7 @@ function parseVersionSchema({ schema }: CustomVersion): StructuralSchema | undef
   return parseStructuralSchema(schema?.openAPIV3Schema ?? {});
 }
 
-function customResource({ spec, metadata }: CustomResourceDefinition, version: CustomVersion): AnyResource | undefined {
+function buildResource({ spec, metadata }: CustomResourceDefinition, version: CustomVersion): AnyResource | undefined {
   const schema = parseVersionSchema(version);
   if (schema === undefined) return undefined;
   const { group, names, scope } = spec;

@@ -73,7 +73,7 @@ const structuralSchemaSchema = z.object({
 });
 export type StructuralSchema = z.infer<typeof structuralSchemaSchema>;
 
-/** Returns undefined if `value` is not a structural schema. */
+/** Parses the JSON Schema of a custom kind. Returns undefined if it is not a structural schema. */
 export function parseStructuralSchema(value: unknown): StructuralSchema | undefined {
   return structuralSchemaSchema.safeParse(value).data;
 }

@@ -5,7 +5,7 @@ import { isFieldPath, parseJsonPath } from "./json-path.ts";
 
 const columnTypes = ["integer", "number", "string", "boolean", "date"];
 
-/** `path` is the field path of the version, such as `spec.versions[0]`. */
+/** Validates a version's printer columns and selectable fields. `path` is such as `spec.versions[0]`. */
 export function validateColumns(
   { additionalPrinterColumns = [], selectableFields = [] }: CustomVersion,
   path: string,

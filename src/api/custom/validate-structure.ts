@@ -2,11 +2,11 @@
 
 import { issueToCause } from "../parse-object.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
-import { patternSizeFault } from "../validation/pattern-size.ts";
+import { checkPatternSize } from "../validation/pattern-size.ts";
 import { parseStructuralSchema, type StructuralSchema, structuralIssues } from "./structural-schema.ts";
-import { isPattern } from "./validate-value.ts";
+import { isValidPattern } from "./validate-value.ts";
 
-/** `path` is the field path of the schema in its CustomResourceDefinition. */
+/** Checks that `value` is a structural schema. `path` is its field path in the CustomResourceDefinition. */
 export function validateStructure(value: unknown, path: string): Cause[] {
   const schema = parseStructuralSchema(value);
   if (schema !== undefined) return validateChildSchemas(schema, path, false);
@@ -60,8 +60,8 @@ function validateChildSchemas(schema: StructuralSchema, path: string, isLoose: b
 
 function validatePattern({ pattern }: StructuralSchema, path: string): Cause[] {
   if (pattern === undefined) return [];
-  const tooLarge = patternSizeFault(pattern);
+  const tooLarge = checkPatternSize(pattern);
   if (tooLarge !== undefined) return [invalid(`${path}.pattern`, pattern, tooLarge)];
-  if (isPattern(pattern)) return [];
+  if (isValidPattern(pattern)) return [];
   return [invalid(`${path}.pattern`, pattern, "must be a valid regular expression in RE2's syntax")];
 }

@@ -76,7 +76,7 @@ function validateNode(schema: StructuralSchema, path: string): Cause[] {
   ];
 }
 
-/** Checks only scalars: the default of an object or list would first need the defaults of its members. */
+/** Validates a schema's default, if it is a scalar. An object or list would first need its members' defaults. */
 function validateDefault(schema: StructuralSchema, path: string): Cause[] {
   return schema.default === undefined || typeof schema.default === "object"
     ? []

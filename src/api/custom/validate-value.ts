@@ -106,7 +106,7 @@ function validateMatch(pattern: string, value: string, path: string): Cause[] {
 }
 
 /** Whether RE2 supports a pattern. */
-export function isPattern(pattern: string): boolean {
+export function isValidPattern(pattern: string): boolean {
   try {
     RE2JS.compile(pattern);
     return true;

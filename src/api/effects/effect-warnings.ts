@@ -1,4 +1,4 @@
-/** Warnings about fields and annotations that have no effect, and about mistakes that are valid. */
+/** Warnings about fields and annotations that have no effect, and about valid values that are probably mistakes. */
 
 import { isClaim, isVolume } from "../kinds/kind-guards.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";

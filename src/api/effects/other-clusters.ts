@@ -40,7 +40,7 @@ export function otherClusterWarnings(object: ApiObject): readonly string[] {
 const voters = "boards that keep the fleet's state have the label node-role.kubernetes.io/voter";
 const byHand = "label the boards that you mean: kubectl label node BOARD KEY=VALUE";
 
-/** Labels that nodes have in other clusters and not here, and what to write instead. */
+/** Node labels that other Kubernetes distributions set and Bramble does not, each with advice for the user. */
 export const missingNodeLabels: Readonly<Record<string, string>> = {
   "node-role.kubernetes.io/control-plane": voters,
   "node-role.kubernetes.io/master": voters,

@@ -61,7 +61,7 @@ export function podWarnings(
     found.push(...volumeWarnings(volume, `${path}.volumes[${index}]`));
   if (spec.terminationGracePeriodSeconds < 0)
     found.push(`${path}.terminationGracePeriodSeconds: must be >= 0; negative values are treated as 1`);
-  return [...found, ...repetitionWarnings(spec, path), ...placementWarnings(spec, path)];
+  return [...found, ...duplicateWarnings(spec, path), ...placementWarnings(spec, path)];
 }
 
 /** Whether the field that replaced an annotation is set too, as in manifests that also support old Kubernetes. */
@@ -94,7 +94,7 @@ function containerWarnings(container: Container, path: string): string[] {
 }
 
 /** Warns about duplicate list elements and empty names. */
-function repetitionWarnings({ imagePullSecrets = [], hostAliases = [] }: PodSpec, path: string): string[] {
+function duplicateWarnings({ imagePullSecrets = [], hostAliases = [] }: PodSpec, path: string): string[] {
   const names = imagePullSecrets.map(({ name = "" }) => name);
   const repeated = [
     ...validateUnique(names, (index) => `${path}.imagePullSecrets[${index}].name`),

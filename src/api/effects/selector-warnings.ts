@@ -9,7 +9,7 @@ import { labelValue } from "../validation/names.ts";
 const required = "requiredDuringSchedulingIgnoredDuringExecution";
 const preferred = "preferredDuringSchedulingIgnoredDuringExecution";
 
-/** `path` is the field path of the pod spec: `spec.template.spec`. */
+/** Warns about affinity and topology spread terms that can match nothing. `path` is the pod spec's field path. */
 export function placementWarnings({ affinity, topologySpreadConstraints }: PodSpec, path: string): string[] {
   const spread = collectItemWarnings(topologySpreadConstraints, `${path}.topologySpreadConstraints`, podTermWarnings);
   if (affinity === undefined) return spread;

@@ -20,8 +20,8 @@ export const accessModeSchema = z.enum(["ReadWriteOnce", "ReadOnlyMany", "ReadWr
 export type AccessMode = z.infer<typeof accessModeSchema>;
 export const volumeModeSchema = z.enum(["Filesystem", "Block"]);
 
-/** Helm charts write `dataSource: {}` to mean no data source. */
-function withoutEmpty(source: unknown): unknown {
+/** Treats an empty `dataSource: {}`, which Helm charts write, as absent. */
+function dropEmptySource(source: unknown): unknown {
   return isPlainObject(source) && Object.values(source).every((value) => value === "") ? undefined : source;
 }
 
@@ -35,7 +35,7 @@ export const claimSpecSchema = define(
     volumeName: text,
     storageClassName: pointerText,
     volumeMode: volumeModeSchema.default("Filesystem"),
-    dataSource: z.preprocess(withoutEmpty, typedLocalObjectReferenceSchema.optional()).optional(),
+    dataSource: z.preprocess(dropEmptySource, typedLocalObjectReferenceSchema.optional()).optional(),
     dataSourceRef: typedObjectReferenceSchema.optional(),
     volumeAttributesClassName: pointerText,
   },

@@ -56,7 +56,7 @@ const eventColumns: readonly Column<Event>[] = [
   },
   { name: "Type", description: "Normal or Warning.", cell: ({ type = "" }) => type },
   { name: "Reason", description: "What happened, in one word.", cell: ({ reason = "" }) => reason },
-  { name: "Object", description: "The object that it happened to.", cell: objectText },
+  { name: "Object", description: "The object that it happened to.", cell: formatInvolvedObject },
   {
     name: "Subobject",
     description: "The part of the object that it happened to.",
@@ -83,7 +83,7 @@ function occurrenceCount({ series, count }: Event): number {
   return series?.count ?? count ?? 1;
 }
 
-function objectText({ involvedObject: { kind = "", name = "" } }: Event): string {
+function formatInvolvedObject({ involvedObject: { kind = "", name = "" } }: Event): string {
   return name === "" ? kind.toLowerCase() : `${kind.toLowerCase()}/${name}`;
 }
 
@@ -121,8 +121,8 @@ export const eventResource: Resource<Event> = defineResource<Event>({
 });
 
 /**
- * Events of objects without a namespace, such as boards, are kept in `default`. An event in the newer form, with an
- * `eventTime`, may be about an object of another namespace.
+ * Checks that an Event is in the namespace of its object; for cluster-scoped objects, in `default` or `kube-system`. An
+ * Event in the newer form, with an `eventTime`, may be about an object of another namespace.
  */
 function validateEvent({ involvedObject, metadata, eventTime }: Event): Cause[] {
   const { namespace } = involvedObject;

@@ -65,7 +65,7 @@ const resource = defineResource<Namespace>({
   },
 });
 
-/** A single request must not be able to delete all namespaces. */
+/** Namespaces have no `deletecollection` verb, so that one request cannot delete all of them. */
 export const namespaceResource: Resource<Namespace> = {
   ...resource,
   verbs: resource.verbs.filter((verb) => verb !== "deletecollection"),

@@ -1,4 +1,4 @@
-/** Versions that older books, articles and published manifests use, and that current clients need not see. */
+/** Removed API versions that older books, articles and manifests still use. They are hidden from current clients. */
 import { defineOlderVersion, type OlderVersion } from "../define-older-version.ts";
 import type { AnyResource } from "../resource.ts";
 import {
@@ -50,7 +50,7 @@ const secondApps: OlderVersion = {
   prefix: "io.k8s.api.apps.v1beta2",
   deprecated: { since: 9, removed: 16 },
 };
-/** StatefulSets under their first name. */
+/** PetSets, the original name of StatefulSets. */
 const petSets: OlderVersion = {
   group: "apps",
   version: "v1alpha1",

@@ -104,7 +104,7 @@ export const persistentVolumeClaimResource: Resource<PersistentVolumeClaim> = de
   validateUpdate: validateClaimUpdate,
 });
 
-/** Volume and class may be set once, and a bound claim may be resized. Admission decides whether it may grow. */
+/** Validates an update: volume and class may be set once, and a bound claim may be resized if admission allows. */
 function validateClaimUpdate(next: PersistentVolumeClaim, current: PersistentVolumeClaim): Cause[] {
   const causes: Cause[] = [];
   const isBound = current.status.phase === "Bound";

@@ -1,6 +1,6 @@
 /**
- * Defaults that Kubernetes gives to pods and never to templates. In a template they would look like the author's own
- * values, and would keep a limit or a port that the author has since changed.
+ * Defaults that Kubernetes applies to pods but never to templates. Stored in a template, a default would keep the old
+ * value of a limit or port after the author changes it.
  */
 import { type Container, containerSchema } from "./container.ts";
 import type { PodSpec } from "./pod-spec.ts";

@@ -1,4 +1,4 @@
-/** States of a pod that follow from its spec and status, for several rooms. */
+/** Functions that derive a pod's state from its spec and status. */
 import { isConditionTrue } from "../meta/condition.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import type { Container } from "./container.ts";
@@ -17,7 +17,7 @@ export function isPodReady(pod: WithStatus): boolean {
   return isConditionTrue(pod.status.conditions, "Ready");
 }
 
-/** Whether all containers have ended for good. */
+/** Whether the pod has finished: its phase is Succeeded or Failed. */
 export function isPodFinished(pod: WithStatus): boolean {
   return pod.status.phase === "Succeeded" || pod.status.phase === "Failed";
 }
@@ -32,12 +32,12 @@ export function isPodActive(pod: WithStatus & Pick<ApiObject, "metadata">): bool
   return !isPodFinished(pod) && !isTerminating(pod);
 }
 
-/** All containers: init containers, the pod's own, then those for debugging. */
+/** Returns all containers of a pod: init containers, main containers, then ephemeral containers. */
 export function containersOf({ spec }: WithSpec): readonly Container[] {
   return [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])];
 }
 
-/** An init container that keeps running beside the pod's containers. */
+/** Whether an init container is a sidecar, which keeps running with the main containers. */
 export function isSidecar(container: Container): boolean {
   return container.restartPolicy === "Always";
 }

@@ -34,7 +34,7 @@ const podConditionSchema = define(`${prefix}.PodCondition`, "A fact about a pod.
 });
 export type PodCondition = z.infer<typeof podConditionSchema>;
 
-/** Conditions that a board reports only while they hold. */
+/** The pod conditions for a resize. A board reports them only while they are true. */
 export const resizeConditions: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
 
 const containerStateSchema = define(`${prefix}.ContainerState`, "Waiting, running or terminated; at most one.", {

@@ -1,10 +1,10 @@
-/** Kernel parameters of pods. Only those of a namespace that the pod has for itself can be set. */
+/** The sysctls of pods. A pod may only set those of a Linux namespace that it does not share with the host. */
 import { isPlainObject } from "../meta/schema.ts";
 
 const ofIpc = /^(kernel\.(shm|msg|sem$)|fs\.mqueue\.)/;
 const ofNetwork = /^net\./;
 
-/** The name with dots between its parts. Kubernetes accepts `net/ipv4/ip_forward`, too. */
+/** Converts a sysctl name with slashes, such as `net/ipv4/ip_forward`, to the form with dots. */
 export function dottedSysctl(name: string): string {
   const swapped: Readonly<Record<string, string>> = { "/": ".", ".": "/" };
   return /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => swapped[mark] ?? "") : name;

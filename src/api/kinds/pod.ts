@@ -46,7 +46,7 @@ const podColumns: readonly Column<Pod>[] = [
     wide: true,
     cell: ({ status }) => orNone(status.nominatedNodeName),
   },
-  { name: "Readiness Gates", description: "Conditions that readiness waits for.", wide: true, cell: gatesText },
+  { name: "Readiness Gates", description: "Conditions that readiness waits for.", wide: true, cell: formatGates },
 ];
 
 function sidecarNames(pod: Pod): ReadonlySet<string> {
@@ -84,7 +84,7 @@ export function podStatusText(pod: Pod): string {
     return status.reason === "NodeLost" ? "Unknown" : "Terminating";
   const gated = status.conditions?.some((c) => c.type === "PodScheduled" && c.reason === "SchedulingGated") === true;
   const overall = status.reason ?? (gated ? "SchedulingGated" : (status.phase ?? "Unknown"));
-  return initStatusText(pod) ?? runningText(pod, overall);
+  return initStatusText(pod) ?? containerStatusText(pod, overall);
 }
 
 /** The state of the first unfinished init container; undefined once all have finished. */
@@ -102,9 +102,9 @@ function initStatusText(pod: Pod): string | undefined {
   return undefined;
 }
 
-function runningText(pod: Pod, overall: string): string {
+function containerStatusText(pod: Pod, overall: string): string {
   const statuses = pod.status.containerStatuses ?? [];
-  // The first container with a reason decides.
+  // Show the reason of the first container that is waiting or terminated.
   const found = statuses.map(({ state }) => stoppedText(state)).find((text) => text !== undefined);
   if (found === undefined) return overall;
   const isSomeRunning = statuses.some(({ state, ready }) => ready && state.running !== undefined);
@@ -121,7 +121,7 @@ function terminatedText({ reason, signal = 0, exitCode }: NonNullable<ContainerS
   return reason ?? (signal === 0 ? `ExitCode:${exitCode}` : `Signal:${signal}`);
 }
 
-function gatesText({ spec, status }: Pod): string {
+function formatGates({ spec, status }: Pod): string {
   const gates = spec.readinessGates ?? [];
   const open = gates.filter(({ conditionType }) => isConditionTrue(status.conditions, conditionType));
   return gates.length === 0 ? "<none>" : `${open.length}/${gates.length}`;
@@ -175,7 +175,7 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
   validateUpdate: (next, current) => [...validatePodUpdate(next, current), ...validateQosClass(next, current)],
 });
 
-/** The QoS class follows from the spec. Older clients omit the field. */
+/** Refuses a change of `status.qosClass`, which is derived from the spec. Older clients may omit the field. */
 function validateQosClass({ status: { qosClass } }: Pod, { status: { qosClass: before } }: Pod): Cause[] {
   return qosClass === undefined || before === undefined ? [] : immutable("status.qosClass", qosClass, before);
 }

@@ -52,7 +52,7 @@ export const objectFieldSelectorSchema = atomic(
   ),
 );
 
-/** One key of a ConfigMap or a Secret; the definition differs only by name. */
+/** The schema of a reference to one key of a ConfigMap. */
 export const configMapKeySelectorSchema = atomic(
   define(`${prefix}.ConfigMapKeySelector`, "Selects a key of a ConfigMap.", {
     name: text,

@@ -47,7 +47,7 @@ const replicationControllerSchema = define(
     }).prefault({}),
   },
   { spec: "Desired state.", status: "Current state; written by the fleet." },
-).overwrite(withLabels);
+).overwrite(withTemplateLabels);
 export type ReplicationController = z.infer<typeof replicationControllerSchema>;
 
 interface Labelled {
@@ -59,7 +59,7 @@ interface Labelled {
 }
 
 /** Defaults the selector and the labels to the labels of the pod template. */
-function withLabels<C extends Labelled>(controller: C): C {
+function withTemplateLabels<C extends Labelled>(controller: C): C {
   const { metadata, spec } = controller;
   const labels = spec.template?.metadata.labels;
   if (labels === undefined) return controller;

@@ -115,7 +115,8 @@ const computeResources = ["pods", "cpu", "memory", "ephemeral-storage"];
 
 function validateResourceQuota({ spec: { hard = {}, scopes = [], scopeSelector } }: ResourceQuota): Cause[] {
   const causes: Cause[] = [];
-  for (const [name, amount] of Object.entries(hard)) causes.push(...validateBound(name, amount, `spec.hard[${name}]`));
+  for (const [name, amount] of Object.entries(hard))
+    causes.push(...validateHardLimit(name, amount, `spec.hard[${name}]`));
   for (const scope of scopes) {
     if (!scopeNames.includes(scope)) causes.push(notSupported("spec.scopes", scope, scopeNames));
     else if (!Object.keys(hard).every((name) => isValidForScope(name, scope)))
@@ -144,7 +145,7 @@ function validateSelectedScopes({ spec: { hard = {}, scopeSelector } }: Resource
   });
 }
 
-function validateBound(name: string, amount: string, path: string): Cause[] {
+function validateHardLimit(name: string, amount: string, path: string): Cause[] {
   const causes: Cause[] = [];
   const wrong = labelKey(name);
   if (wrong !== undefined) causes.push(invalid(path, name, wrong));

@@ -1,4 +1,4 @@
-/** Scheduling gates: reasons to wait, named when a pod is created. The pod gets no node until all are removed. */
+/** Scheduling gates, which are set when a pod is created. The pod is not scheduled until all are removed. */
 import { ownValue } from "../../lib/own-value.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { type Cause, duplicate, forbidden, invalid } from "../validation/cause.ts";

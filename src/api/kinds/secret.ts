@@ -82,7 +82,7 @@ function validateSecret({ data, type }: Secret): Cause[] {
   ];
 }
 
-/** Error messages never include the Secret's content. */
+/** Validates basic-auth and Docker registry Secrets. Error messages never include their content. */
 function validateContent({ data, type }: Secret): Cause[] {
   if (type === "kubernetes.io/basic-auth") {
     const keys = ["username", "password"];
@@ -100,7 +100,7 @@ function validateContent({ data, type }: Secret): Cause[] {
   ];
 }
 
-/** Boards also read JSON that an editor saved with a byte order mark, or as UTF-16. */
+/** Whether the text is a JSON object. Like boards, it accepts a byte order mark and UTF-16. */
 function isJsonObject(text: string): boolean {
   return isPlainObject(jsonOf(text.replace(/^[^{]{0,4}|\0/g, "")));
 }

@@ -7,7 +7,7 @@ export function isHeadless({ clusterIP }: Pick<ServiceSpec, "clusterIP">): boole
   return clusterIP === "None";
 }
 
-/** An ExternalName service has no address, and the name of a headless one resolves to its pods' addresses. */
+/** Whether the Service needs a cluster IP. ExternalName and headless Services do not. */
 export function needsAddress(spec: Pick<ServiceSpec, "type" | "clusterIP">): boolean {
   return spec.type !== "ExternalName" && !isHeadless(spec);
 }

@@ -34,7 +34,7 @@ const serviceColumns: readonly Column<Service>[] = [
   nameColumn,
   { name: "Type", description: "How the service is reached.", cell: ({ spec }) => spec.type },
   { name: "Cluster-IP", description: "The service's address.", cell: ({ spec }) => orNone(spec.clusterIP) },
-  { name: "External-IP", description: "Its addresses for the world outside.", cell: externalText },
+  { name: "External-IP", description: "Its addresses for the world outside.", cell: externalIpText },
   { name: "Port(s)", description: "Its ports.", cell: portsText },
   ageColumn,
   {
@@ -45,7 +45,7 @@ const serviceColumns: readonly Column<Service>[] = [
   },
 ];
 
-function externalText({ spec, status }: Service): string {
+function externalIpText({ spec, status }: Service): string {
   const { type, externalIPs = [], externalName } = spec;
   if (type === "ExternalName") return orNone(externalName);
   if (type !== "LoadBalancer") return orNone(externalIPs.join(","));

@@ -1,5 +1,5 @@
 /** Validates a pod's affinity, tolerations and node selector. */
-import { type SelectorCondition, selectorSizeFault } from "../selectors/selector-size.ts";
+import { checkSelectorSize, type SelectorCondition } from "../selectors/selector-size.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
 import { labelKey } from "../validation/names.ts";
@@ -7,7 +7,7 @@ import type { Affinity, PodAffinityTerm, Toleration } from "./affinity.ts";
 import type { NodeSelector, NodeSelectorTerm } from "./node-selector.ts";
 
 export function validateAffinity(affinity: Affinity | undefined, path: string): Cause[] {
-  const tooLarge = affinity && selectorSizeFault(conditionsOf(affinity));
+  const tooLarge = affinity && checkSelectorSize(listRequirements(affinity));
   if (tooLarge !== undefined) return [forbidden(path, tooLarge)];
   const causes: Cause[] = [];
   const node = affinity?.nodeAffinity;
@@ -40,8 +40,8 @@ export function validateAffinity(affinity: Affinity | undefined, path: string): 
   return causes;
 }
 
-/** The conditions of all terms, which the scheduler evaluates together. A term for pods counts as one itself. */
-function conditionsOf({ nodeAffinity: node, podAffinity, podAntiAffinity }: Affinity): SelectorCondition[] {
+/** Lists the requirements of all affinity terms, for the size limit. Each pod affinity term adds one more. */
+function listRequirements({ nodeAffinity: node, podAffinity, podAntiAffinity }: Affinity): SelectorCondition[] {
   const nodeTerms = [
     ...(node?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []),
     ...(node?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ preference }) => preference),

@@ -26,8 +26,8 @@ export const immutableSpec = forbidden(
 export function validatePodUpdate(next: Pod, current: Pod): Cause[] {
   const causes: Cause[] = [];
   const comparable = narrowsGatedPlacement(next.spec, current.spec)
-    ? ({ spec }: Pod) => withoutNodeSelection(withoutMutable(spec))
-    : ({ spec }: Pod) => withoutMutable(spec);
+    ? ({ spec }: Pod) => withoutNodeSelection(withoutMutableFields(spec))
+    : ({ spec }: Pod) => withoutMutableFields(spec);
   causes.push(...validateGatesUpdate(next.spec, current.spec));
   if (!sameJson(comparable(next), comparable(current))) causes.push(immutableSpec);
   const kept = current.spec.tolerations ?? [];
@@ -48,7 +48,7 @@ function isSameToleration(toleration: object, old: object): boolean {
   return sameJson({ ...toleration, tolerationSeconds: undefined }, { ...old, tolerationSeconds: undefined });
 }
 
-function withoutMutable(spec: PodSpec): PodSpec {
+function withoutMutableFields(spec: PodSpec): PodSpec {
   const { activeDeadlineSeconds: _, tolerations: __, ephemeralContainers: ___, schedulingGates: ____, ...rest } = spec;
   return {
     ...rest,

@@ -20,7 +20,7 @@ export function validateResize(next: Pod, current: Pod): Cause[] {
   if (isMirrorPod(current)) return [forbidden("metadata", "static pods cannot be resized")];
   const causes = (["initContainers", "containers"] as const).flatMap((list) =>
     (next.spec[list] ?? []).flatMap((container, index) =>
-      validateChange(container, current.spec[list]?.[index], `spec.${list}[${index}].resources`, list),
+      validateResourceChange(container, current.spec[list]?.[index], `spec.${list}[${index}].resources`, list),
     ),
   );
   if (qosClassOf(next) !== qosClassOf(current))
@@ -28,7 +28,7 @@ export function validateResize(next: Pod, current: Pod): Cause[] {
   return causes;
 }
 
-function validateChange(next: Container, current: Container | undefined, path: string, list: string): Cause[] {
+function validateResourceChange(next: Container, current: Container | undefined, path: string, list: string): Cause[] {
   if (current === undefined || sameJson(next.resources, current.resources)) return [];
   if (list === "initContainers" && !isSidecar(current))
     return [forbidden(path, "resources for non-sidecar init containers are immutable")];

@@ -98,7 +98,7 @@ function validateTraffic(spec: ServiceSpec): Cause[] {
   return causes;
 }
 
-/** A Service keeps its allocated addresses and ports as long as it needs them. */
+/** Validates an update. A Service must keep its allocated addresses and ports as long as it needs them. */
 export function validateServiceUpdate(next: WithStatus, current: WithStatus): Cause[] {
   return [
     ...validateClusterIpUnchanged(next.spec, current.spec),

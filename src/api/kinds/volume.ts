@@ -21,7 +21,7 @@ import { podNetworkVolumeSources } from "./volume-network.ts";
 
 const prefix = definitionPrefix.core;
 
-/** Permission bits 0644. */
+/** The default permissions of files in a volume. */
 const defaultMode = int32Value.default(0o644);
 
 export const hostPathTypes = [
@@ -144,7 +144,7 @@ const sources = {
 export const volumeSourceNames: readonly string[] = Object.keys(sources);
 
 /** A volume without any source is an empty directory, as in Kubernetes. */
-function withSource<V extends object>(volume: V): V {
+function withDefaultSource<V extends object>(volume: V): V {
   const hasSource = volumeSourceNames.some((name) => Object.hasOwn(volume, name));
   return hasSource ? volume : { ...volume, emptyDir: {} };
 }
@@ -163,5 +163,5 @@ export const volumeSchema = define(
     projected: "Several sources in one directory.",
     downwardAPI: "Fields of the pod as files.",
   },
-).overwrite(withSource);
+).overwrite(withDefaultSource);
 export type Volume = z.infer<typeof volumeSchema>;

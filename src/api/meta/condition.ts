@@ -7,7 +7,7 @@ import { time } from "./time.ts";
 export const conditionStatusSchema = annotate(z.enum(["True", "False", "Unknown"]), { openapi: { type: "string" } });
 export type ConditionStatus = z.infer<typeof conditionStatusSchema>;
 
-/** The form of a condition that newer kinds share. */
+/** The schema of Kubernetes' standard condition (`metav1.Condition`), which newer kinds share. */
 export const conditionSchema = define(
   `${definitionPrefix.machinery}.Condition`,
   "A fact about an object.",

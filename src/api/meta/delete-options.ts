@@ -3,7 +3,7 @@ import { define, definitionPrefix, flag, int64, text, textList } from "./schema.
 
 const prefix = definitionPrefix.machinery;
 
-/** The body of a DELETE, wholly optional. */
+/** The body of a DELETE request. All its fields are optional. */
 export const deleteOptionsSchema = define(
   `${prefix}.DeleteOptions`,
   "How an object is to be deleted.",

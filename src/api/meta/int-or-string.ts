@@ -10,7 +10,7 @@ export const intOrStringSchema = annotate(z.union([z.int32(), z.string()]), {
 export type IntOrString = z.infer<typeof intOrStringSchema>;
 
 /** Resolves a percentage against `total`, or returns a number unchanged. Returns undefined for any other text. */
-export function scaledValue(value: IntOrString, total: number, rounding: "up" | "down"): number | undefined {
+export function resolvePercent(value: IntOrString, total: number, rounding: "up" | "down"): number | undefined {
   if (typeof value === "number") return value;
   const match = /^(\d{1,6})%$/.exec(value);
   if (match === null) return undefined;

@@ -37,7 +37,7 @@ export function defineJsonAnnotation<T, Written>(
   };
 }
 
-/** A report on a Node. A board cannot remove an annotation of its Node and empties it instead, so an empty one is absent. */
+/** Defines a JSON annotation that a board writes on its Node. Empty means absent: a board cannot remove annotations. */
 export function defineBoardReport<T, Written>(key: string, schema: z.ZodType<T, Written>): JsonAnnotation<T, Written> {
   const annotation = defineJsonAnnotation(key, schema);
   return {

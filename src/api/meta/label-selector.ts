@@ -10,7 +10,7 @@ const labelSelectorRequirementSchema = define(
   { operator: "In, NotIn, Exists or DoesNotExist.", values: "The values for In and NotIn; empty for the others." },
 );
 
-/** An empty selector selects everything; an absent one selects nothing. */
+/** The schema of a label selector. An empty selector selects everything; an absent one selects nothing. */
 export const labelSelectorSchema = atomic(
   define(
     `${prefix}.LabelSelector`,

@@ -13,7 +13,7 @@ export const listMetaSchema = define(
 );
 export type ListMeta = z.infer<typeof listMetaSchema>;
 
-/** A list of objects as the server answers it: `PodList`. */
+/** A list response of the API, such as a `PodList`. */
 export interface ApiList<T> {
   readonly apiVersion: string;
   readonly kind: string;

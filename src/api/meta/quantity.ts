@@ -3,7 +3,7 @@ import { z } from "zod";
 import { remembered } from "../../lib/remembered.ts";
 import { annotate } from "./schema.ts";
 
-/** Exact to one billionth, as in Kubernetes, which rounds anything finer up. */
+/** A parsed resource quantity, in billionths of a unit. As in Kubernetes, anything finer is rounded up. */
 export interface Quantity {
   readonly nano: bigint;
   readonly format: "decimal" | "binary" | "exponent";
@@ -73,7 +73,7 @@ export function compareQuantities(a: string, b: string): number {
   return difference < 0n ? -1 : difference > 0n ? 1 : 0;
 }
 
-/** The exact sum, written in the first summand's format. */
+/** Adds two quantities exactly. The sum has the format of `a`, or of `b` if `a` is zero. */
 export function addQuantities(a: Quantity, b: Quantity): Quantity {
   return { nano: a.nano + b.nano, format: a.nano === 0n ? b.format : a.format };
 }

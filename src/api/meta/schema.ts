@@ -75,7 +75,7 @@ export const definitionPrefix = {
   storage: "io.k8s.api.storage.v1",
 } as const;
 
-/** A named object schema; fields it does not know are pruned. `fields` describes single fields for `kubectl explain`. */
+/** Defines an object schema with an OpenAPI name. It drops unknown fields. `fields` has texts for `kubectl explain`. */
 export function define<Shape extends z.core.$ZodLooseShape>(
   definition: string,
   description: string,
@@ -140,7 +140,7 @@ export const text = z
   .string()
   .transform((value) => (value === "" ? undefined : value))
   .optional();
-/** Accepts any string; OpenAPI lists `choices`. Validation checks them, so objects with other values stay editable. */
+/** A string schema whose `choices` are only enforced by validation, so stored objects with other values still parse. */
 export function choice(choices: readonly string[], schema: z.ZodString = z.string()): z.ZodString {
   return annotate(schema, { openapi: { type: "string", enum: choices } });
 }

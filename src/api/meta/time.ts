@@ -18,7 +18,7 @@ export function parseTime(timestamp: string): number | undefined {
  */
 const latest: { readonly second: number; readonly text: string }[] = [];
 
-/** `2026-01-02T03:04:05Z`, the form of `metav1.Time`. */
+/** Formats milliseconds since 1970 like `metav1.Time`: `2026-01-02T03:04:05Z`. */
 export function formatTime(ms: number): string {
   const second = Math.floor(ms / 1_000);
   const known = latest[second % 10];

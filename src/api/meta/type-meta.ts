@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-/** The two fields that name an object's type. */
+/** Builds the schemas of the fields `apiVersion` and `kind`. */
 export function typeMeta<const ApiVersion extends string, const Kind extends string>(
   apiVersion: ApiVersion,
   kind: Kind,

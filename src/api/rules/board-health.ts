@@ -33,8 +33,8 @@ const whenWell: Readonly<Record<FaultCondition, readonly [reason: string, messag
 };
 
 /**
- * The conditions that a board reports. `previous` provides the times of those that have not changed. Until the board has
- * addresses for pods, `NetworkUnavailable` belongs to the controller that assigns them.
+ * Builds a Node's conditions from its health table. Unchanged ones keep their times from `previous`. Until the board
+ * has a pod CIDR, `NetworkUnavailable` is left to the controller that assigns it.
  */
 export function healthConditions(
   rows: readonly HealthRow[],
@@ -48,7 +48,7 @@ export function healthConditions(
       return withCondition(before, buildHealthCondition(type, rows), now);
     })
     .map((condition) => {
-      // Without a time, `kubectl describe node` shows the year 1. A current one would need a write at every heartbeat.
+      // Without a heartbeat time, `kubectl describe node` shows the year 1. The real time would need constant writes.
       return { ...condition, lastHeartbeatTime: condition.lastTransitionTime };
     });
 }

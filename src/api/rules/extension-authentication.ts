@@ -4,7 +4,7 @@
  */
 import type { ConfigMap } from "../kinds/config-map.ts";
 
-/** The common name of the API server's certificate towards extensions. */
+/** The common name in the client certificate that the API server presents to extension servers. */
 export const frontProxyName = "front-proxy-client";
 
 /** Builds the ConfigMap. `caPem` is the fleet's CA, which signs the certificates of clients and of the API server. */

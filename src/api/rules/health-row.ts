@@ -7,7 +7,7 @@ export const healthRowSchema = z.object({
   reason: z.string().meta({ description: "The kind of fault, such as TunnelBlocked; the same in every release." }),
   message: z.string().meta({ description: "What does not work, and why." }),
   remedy: z.string().meta({ description: "What to do." }),
-  // A later release may add conditions.
+  // An unknown condition, which a later release may add, is read as Degraded.
   condition: z.enum(faultConditions).catch("Degraded").meta({ description: "The Node's condition that shows it." }),
   isCritical: z.boolean().optional().meta({ description: "Whether the board loses data, or is about to." }),
   since: z.iso.datetime().meta({ description: "When the fault began, by the board's clock." }),

@@ -1,6 +1,6 @@
 /**
- * The messages of pods and events without the output of containers, which may contain secrets. For all that is shown to
- * readers who may not read logs: topics, alerts and reports.
+ * Removes container output, which may contain secrets, from the messages of pods and events. Used for topics, alerts
+ * and reports, whose readers may lack permission to read logs.
  */
 import type { Event } from "../kinds/event.ts";
 import type { Pod } from "../kinds/pod.ts";
@@ -17,7 +17,7 @@ const hookTexts: ReadonlyMap<string | undefined, string> = new Map([
   ["FailedAfterCopyHook", "the hook after a copy failed"],
 ]);
 
-/** A failed probe, with its cause only if that is one of the agent's own texts. */
+/** Matches the safe part of a failed probe's message: the cause is included only if the agent itself wrote it. */
 const probeText = /^\w+ probe failed(: (HTTP status \d+|command ended with \d+|connect E[A-Z]+ [\d.:]+)$)?/;
 
 export function publicEventMessage({ reason, message = "" }: Pick<Event, "reason" | "message">): string {
@@ -27,11 +27,11 @@ export function publicEventMessage({ reason, message = "" }: Pick<Event, "reason
 
 export function publicStateMessage({ waiting, terminated }: ContainerState): string | undefined {
   if (waiting !== undefined) return waiting.reason === "PostStartHookError" ? postStartText : waiting.message;
-  // The message of a container that has run is its own, or the end of its log.
+  // Hide the termination message of a container that has run: it is the container's own text, or the end of its log.
   return terminated?.reason === "StartError" ? terminated.message : undefined;
 }
 
-/** A message that quotes a log has it below its first line. */
+/** Returns the first line of a message. This drops any quoted log, which starts on the second line. */
 export function firstLine(message: string): string {
   return message.split("\n", 1)[0] ?? "";
 }

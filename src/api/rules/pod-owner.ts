@@ -11,7 +11,7 @@ export interface PodOwner {
 
 const plurals: ReadonlyMap<string, string> = new Map([
   ["DaemonSet", "daemonsets"],
-  // Owns an old pod that serves until its replacement is available: see `controllers/values-restart`.
+  // A Deployment directly owns an old pod until its replacement is available: see `controllers/values-restart`.
   ["Deployment", "deployments"],
   ["StatefulSet", "statefulsets"],
   ["Job", "jobs"],

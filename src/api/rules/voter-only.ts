@@ -11,7 +11,7 @@ const label = "bramble.io/voter-only";
 
 export interface VoterOnly {
   readonly node: string;
-  /** The record counts only while this voter is a member: a board may take the name later. */
+  /** The voter's id. The record is valid only while this voter is a member, because a board may reuse the name. */
   readonly voterId: string;
   /** The machine's version of Bramble. */
   readonly version: string;

@@ -9,7 +9,7 @@ export interface WorkloadRevision {
   /** Set if the revision was rolled back: where and why it failed, followed by its log. */
   readonly failure?: string;
   readonly images: readonly string[];
-  /** A strategic merge patch of the workload. */
+  /** The strategic merge patch that restores this revision of the workload. */
   readonly data: unknown;
 }
 
@@ -55,7 +55,7 @@ export function revisionsOf(
 ): readonly WorkloadRevision[] {
   return items
     .filter((item) => isOwned(item, ownerUid))
-    .map(kept === "replicasets" ? revisionOfReplicaSet : controllerRevision)
+    .map(kept === "replicasets" ? revisionOfReplicaSet : parseRevision)
     .sort((one, other) => one.revision - other.revision);
 }
 
@@ -64,7 +64,7 @@ function isOwned(item: unknown, ownerUid: string): boolean {
   return metadata.ownerReferences.some(({ uid }) => uid === ownerUid);
 }
 
-function controllerRevision(item: unknown): WorkloadRevision {
+function parseRevision(item: unknown): WorkloadRevision {
   const { metadata, revision, data } = controllerRevisionSchema.parse(item);
   return { revision, ...describeRevision(metadata.annotations, data.spec.template), data };
 }

@@ -1,5 +1,5 @@
 /** Selectors over a few fields of each kind: `status.phase!=Failed,spec.nodeName=b1`. */
-import { selectorSizeFault } from "./selector-size.ts";
+import { checkSelectorSize } from "./selector-size.ts";
 
 export interface FieldTerm {
   readonly field: string;
@@ -23,7 +23,7 @@ export function parseFieldSelector(text: string, known: readonly string[]): Pars
       return { ok: false, message: `field label not supported: ${term.field}; supported: ${known.join(", ")}` };
     terms.push(term);
   }
-  const tooLarge = selectorSizeFault(terms.map(({ value }) => ({ values: [value] })));
+  const tooLarge = checkSelectorSize(terms.map(({ value }) => ({ values: [value] })));
   return tooLarge === undefined ? { ok: true, terms } : { ok: false, message: `a field selector ${tooLarge}` };
 }
 

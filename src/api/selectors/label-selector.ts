@@ -23,7 +23,7 @@ function requirementsOf(selector: LabelSelector): LabelRequirement[] {
   return [...exact, ...further];
 }
 
-/** An empty selector matches everything, an absent one nothing, as in Kubernetes. */
+/** Whether the labels match. An empty selector matches everything, an absent one nothing, as in Kubernetes. */
 export function matchesLabelSelector(selector: LabelSelector | undefined, labels: Labels | undefined): boolean {
   return selector !== undefined && matchesRequirements(requirementsOf(selector), labels);
 }

@@ -2,11 +2,11 @@
 
 import { labelKey, labelValue } from "../validation/names.ts";
 import { type LabelRequirement, parseLabelInteger } from "./label-selector.ts";
-import { selectorSizeFault } from "./selector-size.ts";
+import { checkSelectorSize } from "./selector-size.ts";
 
 export type ParsedLabelSelector =
   | { readonly ok: true; readonly requirements: readonly LabelRequirement[] }
-  /** `message` has the reason and the position. */
+  /** A parse failure. `message` gives the reason and the position. */
   | { readonly ok: false; readonly message: string };
 
 class SelectorSyntaxError extends Error {
@@ -26,7 +26,7 @@ const space = new Set([" ", "\t", "\n", "\r"]);
 export function parseLabelSelector(text: string): ParsedLabelSelector {
   try {
     const requirements = new Parser(tokenize(text)).requirements();
-    const tooLarge = selectorSizeFault(requirements);
+    const tooLarge = checkSelectorSize(requirements);
     return tooLarge === undefined ? { ok: true, requirements } : { ok: false, message: `a selector ${tooLarge}` };
   } catch (error) {
     if (error instanceof SelectorSyntaxError)

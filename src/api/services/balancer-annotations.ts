@@ -12,7 +12,7 @@ export const requestAnnotations: readonly string[] = [
   "io.cilium/lb-ipam-ips",
 ];
 
-/** Services with the same value, and with different ports, may have the same address. */
+/** Annotations that let Services share one address, if they have the same value and different ports. */
 export const sharingAnnotations: readonly string[] = [
   "bramble.io/share-address",
   "metallb.io/allow-shared-ip",

@@ -6,7 +6,7 @@
 export type ServiceProtocol = "TCP" | "UDP" | "SCTP";
 
 export interface BoardServicePort {
-  /** Empty where the Service has one port and no name for it. */
+  /** The port's name; empty if the Service has a single unnamed port. */
   readonly name: string;
   readonly protocol: ServiceProtocol;
   readonly port: number;
@@ -43,9 +43,9 @@ export interface BoardService {
   /** The Service's uid, used to record events. Not sent for a Service that has only a cluster IP. */
   readonly uid?: string;
   readonly type: "ClusterIP" | "NodePort" | "LoadBalancer" | "ExternalName";
-  /** Undefined for headless and ExternalName Services. */
+  /** The cluster IP; undefined for headless and ExternalName Services. */
   readonly clusterIP: string | undefined;
-  /** Further addresses that every board answers on for the Service. */
+  /** The Service's `externalIPs`. Every board accepts traffic for them. */
   readonly externalIPs: readonly string[];
   /** The load balancer's addresses. Every board accepts traffic for them too. */
   readonly loadBalancerIPs: readonly string[];
@@ -58,7 +58,7 @@ export interface BoardService {
   readonly affinitySeconds: number | undefined;
   /** Whether `internalTrafficPolicy` is Local: pods reach only the endpoints on their own board. */
   readonly internalLocal: boolean;
-  /** Traffic from outside stays on the node that it arrived at, and keeps its client's address. */
+  /** Whether `externalTrafficPolicy` is Local: external traffic stays on its node, and keeps the client's address. */
   readonly externalLocal: boolean;
   readonly healthCheckNodePort: number | undefined;
   /** The CIDRs that may connect to the load balancer's addresses. An empty list allows all clients. */

@@ -1,6 +1,6 @@
 /**
- * The address of its own that a LoadBalancer Service has on the LAN. A condition marks it, because the status may also
- * show the boards' own addresses, which no other board may take over.
+ * The dedicated LAN address of a LoadBalancer Service. A condition marks it, because the status may also list boards'
+ * own addresses, which no other board may take over.
  */
 import type { Service } from "../kinds/service.ts";
 import { findCondition, withCondition } from "../meta/condition.ts";

@@ -8,7 +8,7 @@ interface BalancerStatus {
   };
 }
 
-/** The dashboard does not load the kinds' schemas, so these types list only the fields that are read. */
+/** The fields of a Service that its URLs depend on. Declared here because the dashboard loads no schemas of kinds. */
 interface ReachedService {
   readonly spec: {
     readonly externalIPs?: readonly string[] | undefined;
@@ -83,7 +83,7 @@ export function ingressUrls(
     });
 }
 
-/** `port` is the port to connect to; `named` determines the protocol. */
+/** Builds the URL for `host` and `port`. The scheme is guessed from `named`, the port's definition. */
 export function portUrl(host: string, port: number, named: NamedPort): string {
   return formatUrl(guessScheme(named), host, port);
 }

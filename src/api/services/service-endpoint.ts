@@ -3,7 +3,7 @@
  * they cannot disagree.
  */
 import { ownValue } from "../../lib/own-value.ts";
-import { namedPort } from "../kinds/named-port.ts";
+import { findNamedPort } from "../kinds/named-port.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../kinds/pod-state.ts";
 import type { ServicePort, ServiceSpec } from "../kinds/service-spec.ts";
@@ -62,5 +62,5 @@ export function appProtocolOf(ports: readonly ServicePort[], portName: string): 
 }
 
 function targetPort({ targetPort: target, protocol, port }: ServicePort, pod: Pick<Pod, "spec">): number | undefined {
-  return typeof target === "string" ? namedPort(pod, target, protocol) : (target ?? port);
+  return typeof target === "string" ? findNamedPort(pod, target, protocol) : (target ?? port);
 }

@@ -11,7 +11,7 @@ export interface ServiceRange {
   readonly dnsAddress: string;
 }
 
-/** The range of a fleet that was founded with `cidr`. Throws if that is not a prefix. */
+/** Returns the Service range for `cidr`, with the addresses of the API and DNS. Throws if `cidr` is invalid. */
 export function serviceRangeOf(cidr = defaultServiceCidr): ServiceRange {
   const prefix = parsePrefix(cidr);
   if (prefix === undefined) throw new Error(`not a prefix: ${cidr}`);

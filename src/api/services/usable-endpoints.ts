@@ -9,8 +9,8 @@ export interface Target {
 }
 
 /**
- * Endpoints that are ready. If there are none, those that are terminating and still serve. `isLocal` limits both to
- * this board. Endpoints without the port do not count.
+ * Returns the ready endpoints of a Service port; if there are none, those that are terminating but still serving. Skips
+ * endpoints without the port, and forbidden addresses.
  */
 export function usableTargets(
   endpoints: readonly BoardServiceEndpoint[],

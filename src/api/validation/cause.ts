@@ -37,7 +37,7 @@ export function statusCause({ reason, message, field, reportedField = field }: C
   return { reason, message: reportedField === field ? message : `${message} (at ${field})`, field: reportedField };
 }
 
-/** The reverse of `statusCause`: the place in the manifest, and the message without it. */
+/** Reverses `statusCause`: splits its message into the field path in the manifest and the remaining text. */
 export function parseStatusCause({
   field,
   message,

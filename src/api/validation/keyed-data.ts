@@ -7,7 +7,7 @@ import { immutable } from "./object-meta.ts";
 
 type Content = Readonly<Record<string, string>> | undefined;
 
-/** Kubernetes' limit; a larger object belongs into a volume. */
+/** Kubernetes' size limit for the content of a ConfigMap or Secret. */
 export const contentBytesMax = 1024 * 1024;
 
 export function keyCount(...contents: readonly Content[]): number {

@@ -1,5 +1,5 @@
 import type { LabelSelector } from "../meta/label-selector.ts";
-import { selectorSizeFault } from "../selectors/selector-size.ts";
+import { checkSelectorSize } from "../selectors/selector-size.ts";
 import { type Cause, forbidden, invalid, required } from "./cause.ts";
 import { labelKey, labelValue } from "./names.ts";
 import { validateLabels } from "./object-meta.ts";
@@ -7,7 +7,7 @@ import { validateLabels } from "./object-meta.ts";
 /** Validates a label selector; an absent one is valid. */
 export function validateLabelSelector(selector: LabelSelector | undefined, path: string): Cause[] {
   const exact = Object.values(selector?.matchLabels ?? {}).map((value) => ({ values: [value] }));
-  const tooLarge = selectorSizeFault([...exact, ...(selector?.matchExpressions ?? [])]);
+  const tooLarge = checkSelectorSize([...exact, ...(selector?.matchExpressions ?? [])]);
   if (tooLarge !== undefined) return [forbidden(path, tooLarge)];
   const causes = validateLabels(selector?.matchLabels, `${path}.matchLabels`);
   for (const [index, { key, operator, values = [] }] of (selector?.matchExpressions ?? []).entries()) {

@@ -69,7 +69,7 @@ export const labelValue: TextRule = (text) => {
   return text === "" || qualifiedName.test(text) ? undefined : labelValueDetail;
 };
 
-/** A key of a ConfigMap or a Secret, which becomes the name of a file. */
+/** Validates a key of a ConfigMap or Secret, which becomes a file name. */
 export const configKey: TextRule = (text) => {
   if (text.length > 253) return tooLongMessage(253);
   if (text === "." || text === "..") return `must not be '${text}'`;
@@ -81,7 +81,7 @@ export const configKey: TextRule = (text) => {
 export const envVarName: TextRule = (text) =>
   envName.test(text) ? undefined : "a valid environment variable name must be non-empty and must not contain '='";
 
-/** A port's name: an IANA service name. */
+/** Validates a port name, which must be an IANA service name. */
 export const portName: TextRule = (text) => {
   if (text.length > 15) return "must be no more than 15 characters";
   if (!/^[-a-z0-9]+$/.test(text)) return "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)";
@@ -91,14 +91,14 @@ export const portName: TextRule = (text) => {
   return undefined;
 };
 
-/** A domain-prefixed path, such as the controller name `example.com/ingress`. */
+/** Validates a domain-prefixed path, such as the controller name `example.com/ingress`. */
 export const domainPath: TextRule = (text) => {
   const [domain = "", ...rest] = text.split("/");
   const isPath = dnsSubdomain(domain) === undefined && rest.join("/") !== "";
   return isPath ? undefined : 'must be a domain-prefixed path (such as "acme.io/foo")';
 };
 
-/** A relative path that cannot leave its base directory. */
+/** Validates a relative path, which must not leave its base directory. */
 export const innerPath: TextRule = (text) => {
   if (text.startsWith("/")) return "must be a relative path";
   return text.split("/").includes("..") ? "must not contain '..'" : undefined;

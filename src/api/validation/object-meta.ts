@@ -63,7 +63,7 @@ function appendRuleError(field: string, value: string, rule: TextRule, causes: C
   if (wrong !== undefined) causes.push(invalid(field, value, wrong));
 }
 
-/** Labels and annotations of an object or a template; `path` is the field path of the metadata. */
+/** Validates the labels and annotations of an object or template. `path` is the field path of the metadata. */
 export function validateLabelsAndAnnotations(meta: TemplateMeta, path: string): Cause[] {
   const causes = validateLabels(meta.labels, `${path}.labels`);
   let characters = 0;

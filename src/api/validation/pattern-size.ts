@@ -1,6 +1,6 @@
 /** Estimates the cost of a regular expression in RE2's syntax, before it is compiled. */
 
-/** The largest pattern. One for IPv6 addresses, among the largest in use, has a size of about 1,000. */
+/** The size limit of a regular expression. A pattern for IPv6 addresses, among the largest in use, has about 1,000. */
 export const patternSizeMax = 20_000;
 
 /** Matches a counted repetition, a quoted text, an escape, a class, or any other character. */
@@ -28,7 +28,7 @@ export function patternSize(pattern: string): number {
 }
 
 /** Why a pattern is too large to compile; undefined if it is not. */
-export function patternSizeFault(pattern: string): string | undefined {
+export function checkPatternSize(pattern: string): string | undefined {
   if (patternSize(pattern) <= patternSizeMax) return undefined;
   return `must have no more than ${patternSizeMax} characters, with repetitions such as {100} written out`;
 }

@@ -7,8 +7,8 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { kubernetesKinds } from "../../api/resources.ts";
 import {
+  cachedFieldsJson,
   entryOfText,
-  fieldsText,
   type ManagedFieldsEntry,
   textOfEntry,
 } from "../../api-machinery/managed-fields/fields-entry.ts";
@@ -152,5 +152,5 @@ function entryText(entry: ManagedFieldsEntry): string {
   if (typeof text !== "string") return JSON.stringify(entry);
   const before = JSON.stringify({ ...head, fieldsType: "FieldsV1" }).slice(0, -1);
   const after = subresource === undefined ? "" : `,"subresource":${JSON.stringify(subresource)}`;
-  return `${before},"fieldsV1":${fieldsText(text)}${after}}`;
+  return `${before},"fieldsV1":${cachedFieldsJson(text)}${after}}`;
 }

@@ -4,7 +4,7 @@ import { formatTime } from "../../api/meta/time.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { compareFields, type Differences } from "../../api-machinery/managed-fields/compare.ts";
 import { conflictError } from "../../api-machinery/managed-fields/conflict.ts";
-import { creatorFields } from "../../api-machinery/managed-fields/creator-fields.ts";
+import { encodeCreatorFields } from "../../api-machinery/managed-fields/creator-fields.ts";
 import { emptyFieldSet, type FieldSet, sameFieldSet } from "../../api-machinery/managed-fields/field-set.ts";
 import { type FieldType, fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
 import {
@@ -73,7 +73,7 @@ export function recordCreation(
 function firstManagers(request: VerbRequest, sent: SentFields, time: string): NonNullable<ManagedFields> {
   const { resource } = request;
   if ("object" in sent) {
-    const text = creatorFields(sent.object, fieldTypeOf(resource.schema), hasStatus(resource));
+    const text = encodeCreatorFields(sent.object, fieldTypeOf(resource.schema), hasStatus(resource));
     return text === "" ? [] : [writeCreator(managerOf(request, "Update"), time, text)];
   }
   const fields = ownableFields(sent, "", hasStatus(resource));

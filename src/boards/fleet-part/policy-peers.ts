@@ -5,7 +5,7 @@ import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import type { ApiObject, ObjectMeta } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
-import { namedPeers, type PolicyPeer, policyPeer } from "../../api/rules/network-policy/policy-peers.ts";
+import { collectAllPeers, describePeer, type PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
 import { groupsOfProxies, proxyNamespaces } from "../../api/rules/network-policy/proxy-peers.ts";
 import type { Labels } from "../../api/selectors/label-selector.ts";
 import { endpointAddress } from "../../api/services/service-endpoint.ts";
@@ -36,7 +36,7 @@ export function informPolicyPeers(
   const policies = informers.for(networkPolicyResource);
   const nodes = informers.for(nodeResource);
   const latest = new Map<string, number>();
-  let named = namedPeers([]);
+  let named = collectAllPeers([]);
   /** Whether all pods must be compared with the policies again. */
   let isStale = false;
 
@@ -54,7 +54,7 @@ export function informPolicyPeers(
   const update = () => {
     if (!isStale) return;
     isStale = false;
-    named = namedPeers(policies.cache.values());
+    named = collectAllPeers(policies.cache.values());
     for (const pod of pods.cache.values()) updatePodPeer(pod);
     for (const node of nodes.cache.values()) updateProxyPeer(node);
   };
@@ -102,10 +102,10 @@ export function informPolicyPeers(
 function peerForBoards(
   pod: Pod,
   namespaceLabels: Labels | undefined,
-  named: ReturnType<typeof namedPeers>,
+  named: ReturnType<typeof collectAllPeers>,
 ): SliceObject | undefined {
   const address = endpointAddress(pod);
-  const peer = policyPeer(pod, namespaceLabels, named);
+  const peer = describePeer(pod, namespaceLabels, named);
   if (address === undefined || peer === undefined) return undefined;
   return peerObject(pod.metadata, { node: pod.spec.nodeName ?? "", address, ...peer });
 }
@@ -116,7 +116,7 @@ function proxyPeerName({ metadata }: Node) {
 }
 
 /** Returns the board's proxy as a policy peer; undefined if no policy names the proxies. */
-function proxyForBoards(node: Node, named: ReturnType<typeof namedPeers>): SliceObject | undefined {
+function proxyForBoards(node: Node, named: ReturnType<typeof collectAllPeers>): SliceObject | undefined {
   const range = parsePrefix(node.spec.podCIDR ?? "");
   const groups = groupsOfProxies(named);
   if (range === undefined || groups.length === 0) return undefined;

@@ -1,5 +1,5 @@
 /** `bramble create job` runs a CronJob now; `bramble suspend` and `resume` pause CronJobs and Jobs. */
-import { manualJob } from "../../api/rules/cron-job/manual-job.ts";
+import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
 import { parseTarget, parseTargets } from "./targets.ts";
@@ -10,7 +10,7 @@ export async function createJob(session: ObjectSession, name: string, from: stri
   const cronJob = await session.ask({ method: "GET", path: session.pathOf(target) });
   const kind = session.kinds.ofObject("batch/v1", "Job");
   const path = session.pathOf({ kind, name: undefined });
-  await session.ask({ method: "POST", path, body: manualJob(cronJob, { name }) });
+  await session.ask({ method: "POST", path, body: buildManualJob(cronJob, { name }) });
   session.io.out(`${shownName(kind, name)} created\n`);
 }
 

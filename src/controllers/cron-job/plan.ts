@@ -3,7 +3,7 @@ import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import { parseCronSchedule } from "../../api/kinds/batch/cron-schedule.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { parseTime } from "../../api/meta/time.ts";
-import { nextTime, passedTimes } from "../../api/rules/cron-job/schedule-times.ts";
+import { nextRunTime, pastRuns } from "../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import type { EventDetails } from "../../client/event-recorder.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -60,7 +60,7 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number)
       undefined,
       warningEvent("UnparseableSchedule", `unparseable schedule: ${JSON.stringify(text)} : ${schedule}`),
     );
-  const nextMs = nextTime(schedule, timeZone, nowMs);
+  const nextMs = nextRunTime(schedule, timeZone, nowMs);
   if (nextMs === undefined)
     return waitStep(
       undefined,
@@ -71,9 +71,9 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number)
   const { lastScheduleTime } = cronJob.status;
   const lastMs = parseTime(lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? "") ?? nowMs;
   const openMs = startingDeadlineSeconds === undefined ? lastMs : nowMs - startingDeadlineSeconds * 1000;
-  const { latestMs, areMany } = passedTimes(schedule, timeZone, Math.max(lastMs, openMs), nowMs);
+  const { latestMs, areMany } = pastRuns(schedule, timeZone, Math.max(lastMs, openMs), nowMs);
   if (latestMs === undefined) {
-    const { latestMs: missedMs } = passedTimes(schedule, timeZone, lastMs, Math.min(openMs, nowMs));
+    const { latestMs: missedMs } = pastRuns(schedule, timeZone, lastMs, Math.min(openMs, nowMs));
     return untilNext(missedMs === undefined ? undefined : missedScheduleEvent(missedMs));
   }
   const active = jobs.filter((job) => isActive(job) && scheduledTimeMs(job) !== undefined);

@@ -2,7 +2,7 @@ import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
-import { type Placement, placementOn } from "../../api/rules/daemon-set/placement.ts";
+import { decidePlacement, type Placement } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
 import { memoize } from "../../lib/memoize.ts";
 import { availableInMs } from "../pod-availability.ts";
@@ -74,7 +74,7 @@ function buildBoardView(targetOf: TargetOf, node: Node, pods: readonly Pod[], ti
     name: node.metadata.name,
     node,
     target,
-    placement: placementOn(set, node),
+    placement: decidePlacement(set, node),
     away,
     awayMs: times.awayMs.get(node.metadata.name) ?? 0,
     pods,

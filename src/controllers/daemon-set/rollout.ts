@@ -5,8 +5,8 @@
 
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { scaledValue } from "../../api/meta/int-or-string.ts";
-import { isZeroShare } from "../../api/validation/share.ts";
+import { resolvePercent } from "../../api/meta/int-or-string.ts";
+import { isZeroAmount } from "../../api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import type { BoardView } from "./board-view.ts";
 import type { DaemonSetRules } from "./rules.ts";
@@ -69,7 +69,7 @@ export function canSurge({ spec }: DaemonSet): boolean {
   const { hostNetwork, containers } = spec.template.spec;
   const ports = containers.flatMap((container) => container.ports ?? []);
   const holdsPort = ports.some(({ hostPort = 0 }) => hostNetwork === true || hostPort > 0);
-  return !holdsPort && !isZeroShare(spec.updateStrategy.rollingUpdate?.maxSurge ?? 0);
+  return !holdsPort && !isZeroAmount(spec.updateStrategy.rollingUpdate?.maxSurge ?? 0);
 }
 
 /** Whether the board runs an old pod until the new one is available. */
@@ -80,5 +80,5 @@ export function isSurging({ updated, updatedAvailableInMs, live }: BoardView): b
 /** How many boards may be updated at the same time: at least one, even if both limits are 0 or cannot be used. */
 function maxConcurrentUpdates(set: DaemonSet, boardCount: number): number {
   const { maxSurge = 0, maxUnavailable = 1 } = set.spec.updateStrategy.rollingUpdate ?? {};
-  return Math.max(1, scaledValue(canSurge(set) ? maxSurge : maxUnavailable, boardCount, "up") ?? 1);
+  return Math.max(1, resolvePercent(canSurge(set) ? maxSurge : maxUnavailable, boardCount, "up") ?? 1);
 }

@@ -1,6 +1,6 @@
 /** How many pods an update may add or take away. */
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import { scaledValue } from "../../api/meta/int-or-string.ts";
+import { resolvePercent } from "../../api/meta/int-or-string.ts";
 
 export interface RolloutLimits {
   /** Number of pods allowed beyond the desired number. */
@@ -11,8 +11,8 @@ export interface RolloutLimits {
 
 export function rolloutLimits({ spec: { replicas, strategy } }: Deployment): RolloutLimits {
   if (strategy.type === "Recreate") return { maxSurge: 0, minAvailable: replicas };
-  const maxSurge = scaledValue(strategy.rollingUpdate?.maxSurge ?? "25%", replicas, "up") ?? 0;
-  const maxUnavailable = scaledValue(strategy.rollingUpdate?.maxUnavailable ?? "25%", replicas, "down") ?? 0;
+  const maxSurge = resolvePercent(strategy.rollingUpdate?.maxSurge ?? "25%", replicas, "up") ?? 0;
+  const maxUnavailable = resolvePercent(strategy.rollingUpdate?.maxUnavailable ?? "25%", replicas, "down") ?? 0;
   // Both percentages of a small number may round to 0, and then nothing could ever be replaced.
   const unavailable = maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable;
   return { maxSurge, minAvailable: Math.max(0, replicas - unavailable) };

@@ -2,7 +2,7 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { PodDisruptionBudget } from "../../api/kinds/policy/pod-disruption-budget.ts";
 import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
-import { scaledValue } from "../../api/meta/int-or-string.ts";
+import { resolvePercent } from "../../api/meta/int-or-string.ts";
 import { formatTime, parseTime } from "../../api/meta/time.ts";
 
 /** If a pod is not deleted within this time after its eviction was granted, it counts as healthy again. */
@@ -61,12 +61,12 @@ export function planBudget({ budget, pods, scale, nowMs }: BudgetSnapshot): Budg
 function computeDesiredPodCounts({ spec }: PodDisruptionBudget, podCount: number, replicas: number) {
   const { maxUnavailable, minAvailable } = spec;
   if (maxUnavailable !== undefined) {
-    const missing = scaledValue(maxUnavailable, replicas, "up") ?? 0;
+    const missing = resolvePercent(maxUnavailable, replicas, "up") ?? 0;
     return { expectedPods: replicas, desiredHealthy: Math.max(0, replicas - missing) };
   }
   if (typeof minAvailable === "number") return { expectedPods: podCount, desiredHealthy: minAvailable };
   if (minAvailable === undefined) return { expectedPods: 0, desiredHealthy: 0 };
-  return { expectedPods: replicas, desiredHealthy: scaledValue(minAvailable, replicas, "up") ?? replicas };
+  return { expectedPods: replicas, desiredHealthy: resolvePercent(minAvailable, replicas, "up") ?? replicas };
 }
 
 /** Pods whose eviction was granted recently and that are neither gone nor being deleted. */

@@ -12,7 +12,7 @@ import { type ResourceQuota, resourceQuotaResource } from "../../api/kinds/resou
 import { serviceResource } from "../../api/kinds/service.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
-import { countedKinds, tallyQuota } from "../../api/rules/quota/tally.ts";
+import { computeQuotaStatus, countedKinds } from "../../api/rules/quota/tally.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -41,7 +41,7 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
         objects: (await client.list(resource, { namespace }, signal)).items,
       })),
     );
-    const status = tallyQuota(quota, content);
+    const status = computeQuotaStatus(quota, content);
     if (!sameJson(status, quota.status)) await client.updateStatus(resourceQuotaResource, { ...quota, status }, signal);
     const areFollowed = kinds.every((kind) =>
       followed.some(({ plural, group }) => kind.plural === plural && kind.group === group),

@@ -3,7 +3,7 @@
 import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
-import { scaledValue } from "../../api/meta/int-or-string.ts";
+import { resolvePercent } from "../../api/meta/int-or-string.ts";
 import { type Revision, revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";
 
@@ -62,5 +62,5 @@ export function planRollout(set: StatefulSet, staging: Staging, members: Members
 
 function maxUnavailable({ spec }: StatefulSet): number {
   const value = spec.updateStrategy.rollingUpdate?.maxUnavailable ?? 1;
-  return Math.max(1, scaledValue(value, spec.replicas, "down") ?? 1);
+  return Math.max(1, resolvePercent(value, spec.replicas, "down") ?? 1);
 }

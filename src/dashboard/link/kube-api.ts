@@ -1,6 +1,6 @@
 /** The Kubernetes API, with the signed-in user's token. Errors have the server's message. */
 import { z } from "zod";
-import { manualJob } from "../../api/rules/cron-job/manual-job.ts";
+import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
 import type { ObjectPlace } from "../routes.ts";
 
@@ -109,7 +109,7 @@ export class KubeApi {
 
   /** Like `kubectl create job --from=cronjob/<name>`. */
   async runNow(cronJob: ObjectPlace): Promise<void> {
-    const job = manualJob(await this.#requestJson("GET", objectPath(cronJob)), {
+    const job = buildManualJob(await this.#requestJson("GET", objectPath(cronJob)), {
       generateName: `${cronJob.name}-manual-`,
     });
     await this.#requestJson("POST", `/apis/batch/v1/namespaces/${encodeURIComponent(cronJob.namespace)}/jobs`, job);

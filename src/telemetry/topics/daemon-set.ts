@@ -5,7 +5,7 @@ import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { rolloutWaitMessage } from "../../api/rules/daemon-set/boards-reached.ts";
-import { placementOn } from "../../api/rules/daemon-set/placement.ts";
+import { decidePlacement } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
@@ -43,7 +43,7 @@ export function daemonSetTelemetry(view: DaemonSetView, targets: TargetBoards = 
 }
 
 function targetBoards({ set, nodes }: DaemonSetView): TargetBoards {
-  const names = nodes.filter((node) => placementOn(set, node) === "run").map(({ metadata }) => metadata.name);
+  const names = nodes.filter((node) => decidePlacement(set, node) === "run").map(({ metadata }) => metadata.name);
   return names.sort().map((node) => ({ node }));
 }
 

@@ -10,7 +10,7 @@ import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { nextTime } from "../../api/rules/cron-job/schedule-times.ts";
+import { nextRunTime } from "../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
@@ -89,7 +89,7 @@ export function cronJobTelemetry(
   const { timeZone, suspend } = spec;
   const schedule = parseCronSchedule(spec.schedule);
   const nextMs =
-    typeof schedule === "string" || suspend ? undefined : nextTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
+    typeof schedule === "string" || suspend ? undefined : nextRunTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
   return {
     ...buildRolloutTelemetry(metadata, spec.jobTemplate.spec.template.spec, figures, true),
     suspended: suspend,

@@ -1,7 +1,7 @@
 /** The list and set functions that Kubernetes adds to CEL. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { sameJson } from "../../../lib/same-json.ts";
-import { charge, chargeForReading } from "../metered.ts";
+import { chargeCost, chargeForReading } from "../metered.ts";
 
 const sync = { async: false } as const;
 type List = readonly unknown[];
@@ -32,12 +32,12 @@ export function addListFunctions(environment: Environment): void {
     .registerConstant("sets", "SetsNamespace", new Sets())
     .registerFunction(
       "SetsNamespace.contains(list, list): bool",
-      (_: Sets, all: List, some: List) => includes(all, some),
+      (_: Sets, all: List, some: List) => includesAll(all, some),
       sync,
     )
     .registerFunction(
       "SetsNamespace.equivalent(list, list): bool",
-      (_: Sets, one: List, other: List) => includes(one, other) && includes(other, one),
+      (_: Sets, one: List, other: List) => includesAll(one, other) && includesAll(other, one),
       sync,
     )
     .registerFunction(
@@ -47,7 +47,7 @@ export function addListFunctions(environment: Environment): void {
     );
 }
 
-function includes(all: List, some: List): boolean {
+function includesAll(all: List, some: List): boolean {
   return some.every((item) => findIndexes(all, item).length > 0);
 }
 
@@ -74,7 +74,7 @@ function isNumber(value: unknown): value is number | bigint {
 }
 
 function compare(one: unknown, other: unknown): number {
-  charge(1);
+  chargeCost(1);
   const [a, b] = [one, other].map(plainValue);
   if ((isNumber(a) && isNumber(b)) || (typeof a === "string" && typeof b === "string") || typeof a === typeof b)
     return (a as number) < (b as number) ? -1 : (a as number) > (b as number) ? 1 : 0;
@@ -87,7 +87,7 @@ function findMinOrMax(list: List, name: string, sign: number): unknown {
 }
 
 function sum(list: List): unknown {
-  charge(list.length);
+  chargeCost(list.length);
   if (list.every((item) => typeof item === "bigint")) return list.reduce((total, item) => total + item, 0n);
   if (list.every((item) => isNumber(item))) return list.reduce((total: number, item) => total + Number(item), 0);
   throw new Error("no such overload: sum of elements that are not numbers");

@@ -32,7 +32,7 @@ export function addPatchFunctions(environment: Environment): void {
     );
 }
 
-/** A field whose name begins with a question mark has an optional value, and is left out without one. */
+/** Builds a typed literal's value. A field named `?name` holds a CEL optional, and is omitted if that is empty. */
 function typedObject(type: string, given: Readonly<Record<string, unknown>>): TypedObject {
   const entries = Object.entries(given).flatMap(([name, value]): [string, unknown][] => {
     if (!name.startsWith("?")) return [[name, value]];
@@ -61,7 +61,7 @@ export function celToJson(value: unknown, path: string): unknown {
   if (typeof value === "object" && Object.getPrototypeOf(value) === Object.prototype)
     return jsonFields(value, () => path);
   if (value instanceof Map) return jsonFields(Object.fromEntries(value), () => path);
-  // Quantities and durations.
+  // Quantities and durations become strings.
   return String(value);
 }
 

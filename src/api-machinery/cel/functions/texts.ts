@@ -2,9 +2,9 @@
 
 import type { Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
-import { patternSize, patternSizeFault } from "../../../api/validation/pattern-size.ts";
+import { checkPatternSize, patternSize } from "../../../api/validation/pattern-size.ts";
 import { remembered } from "../../../lib/remembered.ts";
-import { charge } from "../metered.ts";
+import { chargeCost } from "../metered.ts";
 
 const sync = { async: false } as const;
 
@@ -12,12 +12,12 @@ export function addTextFunctions(environment: Environment): void {
   environment
     .registerFunction(
       "string.matchesPattern(string): bool",
-      (text: string, pattern: string) => matcher(text, pattern).find(),
+      (text: string, pattern: string) => createMatcher(text, pattern).find(),
       sync,
     )
     .registerFunction(
       "matchesPattern(string, string): bool",
-      (text: string, pattern: string) => matcher(text, pattern).find(),
+      (text: string, pattern: string) => createMatcher(text, pattern).find(),
       sync,
     )
     .registerFunction(
@@ -47,11 +47,11 @@ export function addTextFunctions(environment: Environment): void {
 }
 
 function compilePattern(pattern: string): { readonly expression: RE2JS; readonly size: number } {
-  charge(pattern.length);
-  const fault = patternSizeFault(pattern);
+  chargeCost(pattern.length);
+  const fault = checkPatternSize(pattern);
   if (fault !== undefined) throw new Error(`a regular expression ${fault}`);
   const size = patternSize(pattern);
-  charge(size);
+  chargeCost(size);
   return { expression: RE2JS.compile(pattern), size };
 }
 
@@ -59,17 +59,17 @@ const compiledPattern = remembered(compilePattern, { keptMax: 200 });
 /** Matching one character against this many pattern characters takes about as long as evaluating one node. */
 const patternPart = 4;
 
-function matcher(text: string, pattern: string) {
+function createMatcher(text: string, pattern: string) {
   const { expression, size } = compiledPattern(pattern);
-  charge((text.length * Math.max(1, size / patternPart)) / 10);
+  chargeCost((text.length * Math.max(1, size / patternPart)) / 10);
   return expression.matcher(text);
 }
 
 function findAll(text: string, pattern: string, max: number): string[] {
   const found: string[] = [];
-  const matches = matcher(text, pattern);
+  const matches = createMatcher(text, pattern);
   while ((max < 0 || found.length < max) && matches.find()) {
-    charge(1);
+    chargeCost(1);
     found.push(matches.group() ?? "");
   }
   return found;
@@ -84,7 +84,7 @@ function replaceText(text: string, from: string, to: string, max: bigint): strin
   const parts = text.split(from);
   const times = max < 0n ? parts.length - 1 : Math.min(Number(max), parts.length - 1);
   // Charge first, before memory is allocated for the result.
-  charge((times * to.length) / 10 + parts.length);
+  chargeCost((times * to.length) / 10 + parts.length);
   return (
     parts
       .slice(0, times)
@@ -104,7 +104,7 @@ function formatTemplate(template: string, values: readonly unknown[]): string {
     const value = values[next];
     next += 1;
     const text = formatValue(verb, value, Number(precision ?? 6));
-    charge(text.length / 10 + 1);
+    chargeCost(text.length / 10 + 1);
     return text;
   });
 }
@@ -112,7 +112,7 @@ function formatTemplate(template: string, values: readonly unknown[]): string {
 function formatValue(verb: string, value: unknown, precision: number): string {
   switch (verb) {
     case "s":
-      return textOf(value);
+      return stringifyValue(value);
     case "d":
       if (typeof value === "bigint" || typeof value === "number") return String(value);
       break;
@@ -135,13 +135,13 @@ function formatValue(verb: string, value: unknown, precision: number): string {
   throw new Error(`could not parse formatting clause: "%${verb}" does not fit the value`);
 }
 
-function textOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(textOf).join(", ")}]`;
+function stringifyValue(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(stringifyValue).join(", ")}]`;
   if (value instanceof Date) return value.toISOString().replace(".000Z", "Z");
   if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype)
     return String(value);
   return `{${Object.entries(value)
     .sort()
-    .map(([name, member]) => `${name}: ${textOf(member)}`)
+    .map(([name, member]) => `${name}: ${stringifyValue(member)}`)
     .join(", ")}}`;
 }

@@ -1,4 +1,4 @@
-/** The rules that say which requests an admission webhook or policy is asked about, with their validation. */
+/** The rules that select the requests for an admission webhook or policy, and their validation. */
 import { z } from "zod";
 import { choice, define, definitionPrefix, textList } from "../../meta/schema.ts";
 import { type Cause, invalid, notSupported, required } from "../../validation/cause.ts";
@@ -28,7 +28,7 @@ export const admissionRuleSchema = define(
 );
 export type AdmissionRule = z.infer<typeof admissionRuleSchema>;
 
-/** Uses Kubernetes' messages. `path` is the field path of the rule. */
+/** Validates the rule at the field path `path`, with Kubernetes' messages. */
 export function validateAdmissionRule(rule: AdmissionRule, path: string): Cause[] {
   const { operations: asked = [], apiGroups = [], apiVersions = [], resources = [] } = rule;
   const causes: Cause[] = [

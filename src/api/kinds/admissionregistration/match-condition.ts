@@ -1,4 +1,4 @@
-/** Expressions that decide, besides rules, whether a webhook or a policy is asked about a request. */
+/** Match conditions: CEL expressions that further limit the requests for a webhook or policy. */
 import type { z } from "zod";
 import { define, definitionPrefix, mergeList, requiredText } from "../../meta/schema.ts";
 import { type Cause, duplicate, invalid, required, tooMany } from "../../validation/cause.ts";

@@ -30,7 +30,7 @@ export const webhookClientConfigIn = (prefix: string) =>
 export const webhookClientConfigSchema = webhookClientConfigIn(definitionPrefix.admissionregistration);
 export type WebhookClientConfig = z.infer<typeof webhookClientConfigSchema>;
 
-/** Uses Kubernetes' messages. `path` is the field path of the configuration. */
+/** Validates a webhook's URL or Service at the field path `path`, with Kubernetes' messages. */
 export function validateWebhookClientConfig(config: WebhookClientConfig, path: string): Cause[] {
   const { url, service } = config;
   if ((url === undefined) === (service === undefined))

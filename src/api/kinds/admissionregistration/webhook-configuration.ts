@@ -1,4 +1,4 @@
-/** MutatingWebhookConfiguration and ValidatingWebhookConfiguration: webhooks that are asked about requests. */
+/** The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration, which register admission webhooks. */
 import { z } from "zod";
 import { defineResource } from "../../define-resource.ts";
 import { defineVersion } from "../../define-version.ts";

@@ -69,7 +69,7 @@ const webhookConversionSchema = define(
  * Empties `webhook` when the strategy is None. Early releases stored any value there, and a wrong type must not block
  * updates of other fields. The value is unused, and validation refuses a new one.
  */
-function withEmptyIdleWebhook(conversion: unknown): unknown {
+function clearUnusedWebhook(conversion: unknown): unknown {
   const isIdle = isPlainObject(conversion) && conversion["strategy"] === "None" && conversion["webhook"] !== undefined;
   return isIdle ? { ...conversion, webhook: {} } : conversion;
 }
@@ -134,7 +134,7 @@ export const customResourceDefinitionSpecSchema = define(
     versions: z.array(customVersionSchema),
     conversion: z
       .preprocess(
-        withEmptyIdleWebhook,
+        clearUnusedWebhook,
         define(`${prefix}.CustomResourceConversion`, "How objects change their version.", {
           strategy: requiredText,
           webhook: webhookConversionSchema.optional(),

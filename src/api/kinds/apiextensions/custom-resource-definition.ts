@@ -84,7 +84,7 @@ const resource = defineResource<CustomResourceDefinition>({
 });
 
 /** Removes a webhook that an early release stored with the strategy None. Otherwise the update would be refused. */
-function withoutIdleWebhook(next: CustomResourceDefinition, current: CustomResourceDefinition) {
+function dropUnusedWebhook(next: CustomResourceDefinition, current: CustomResourceDefinition) {
   const { strategy } = next.spec.conversion;
   const before = current.spec.conversion;
   if (strategy !== "None" || before.strategy !== "None" || before.webhook === undefined) return next;
@@ -102,7 +102,7 @@ function withStorageVersion(definition: CustomResourceDefinition): CustomResourc
 export const customResourceDefinitionResource: Resource<CustomResourceDefinition> = {
   ...resource,
   prepareForUpdate: (next, current) =>
-    withStorageVersion(resource.prepareForUpdate(withoutIdleWebhook(next, current), current)),
+    withStorageVersion(resource.prepareForUpdate(dropUnusedWebhook(next, current), current)),
   prepareForStatusUpdate: (next, current) =>
-    withStorageVersion(withoutIdleWebhook(resource.prepareForStatusUpdate(next, current), current)),
+    withStorageVersion(dropUnusedWebhook(resource.prepareForStatusUpdate(next, current), current)),
 };

@@ -8,7 +8,7 @@ import type { Resource } from "../../resource.ts";
 import { rolloutWaitMessage } from "../../rules/daemon-set/boards-reached.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
-import { isZeroShare, validateCountOrPercent, validateNonnegative } from "../../validation/share.ts";
+import { isZeroAmount, validateCountOrPercent, validateNonnegative } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
 import { daemonSetSpecSchema, daemonSetStatusSchema, type RollingUpdate } from "./daemon-set-spec.ts";
@@ -111,9 +111,9 @@ function validateRollingUpdate(rollingUpdate: RollingUpdate | undefined): Cause[
     ...validateCountOrPercent(maxUnavailable, `${path}.maxUnavailable`),
     ...validateCountOrPercent(maxSurge, `${path}.maxSurge`),
   ];
-  if (isZeroShare(maxUnavailable) && isZeroShare(maxSurge))
+  if (isZeroAmount(maxUnavailable) && isZeroAmount(maxSurge))
     causes.push(required(`${path}.maxUnavailable`, "cannot be 0 when maxSurge is 0"));
-  if (!isZeroShare(maxUnavailable) && !isZeroShare(maxSurge))
+  if (!isZeroAmount(maxUnavailable) && !isZeroAmount(maxSurge))
     causes.push(invalid(`${path}.maxSurge`, maxSurge, "may not be set when maxUnavailable is non-zero"));
   return causes;
 }

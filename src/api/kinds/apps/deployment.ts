@@ -10,7 +10,7 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
-import { isZeroShare, validateCountOrPercent, validateNonnegative, validateSurge } from "../../validation/share.ts";
+import { isZeroAmount, validateCountOrPercent, validateNonnegative, validateSurge } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
 import { type DeploymentSpec, deploymentSpecSchema } from "./deployment-spec.ts";
@@ -135,7 +135,7 @@ function validateStrategy({ strategy: { type, rollingUpdate } }: DeploymentSpec)
     ...validateCountOrPercent(maxUnavailable, `${path}.maxUnavailable`),
     ...validateSurge(maxSurge, `${path}.maxSurge`),
   ];
-  if (isZeroShare(maxUnavailable) && isZeroShare(maxSurge))
+  if (isZeroAmount(maxUnavailable) && isZeroAmount(maxSurge))
     causes.push(invalid(`${path}.maxUnavailable`, maxUnavailable, "may not be 0 when `maxSurge` is 0"));
   return causes;
 }

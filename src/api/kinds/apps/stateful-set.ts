@@ -72,7 +72,7 @@ export const statefulSetResource: Resource<StatefulSet> = defineResource<Statefu
   ],
   scale: workloadScale<StatefulSet>(),
   desired: ({ spec }) => spec,
-  // `kubectl rollout status` waits for all pods, but does not show that a node is away.
+  // `kubectl rollout status` waits for all pods without showing that a node is unreachable, so warn about that.
   readWarnings: (set) => [unreachedBoardsText(set.status.conditions) ?? []].flat(),
   initialStatus: () => ({ replicas: 0, availableReplicas: 0 }),
   validate: validateStatefulSet,
@@ -121,7 +121,7 @@ function withClaims({ template, volumeClaimTemplates = [] }: StatefulSetSpec): P
   return { ...template, spec: { ...template.spec, volumes: [...volumes, ...claims] } };
 }
 
-/** The fields that may change: a pod must find its name and its claims again. */
+/** The spec fields that an update may change. The rest is fixed, so that each pod keeps its name and claims. */
 const mutable = {
   replicas: undefined,
   ordinals: undefined,

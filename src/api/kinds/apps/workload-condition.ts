@@ -3,7 +3,7 @@ import { conditionStatusSchema } from "../../meta/condition.ts";
 import { define, mergeList, requiredText, text } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 
-/** `definition` names the condition: `io.k8s.api.apps.v1.ReplicaSetCondition`. */
+/** Builds the schema of a workload's conditions under an OpenAPI name: `io.k8s.api.apps.v1.ReplicaSetCondition`. */
 export function workloadConditions(definition: string) {
   const condition = define(definition, "A fact about a workload.", {
     type: requiredText,

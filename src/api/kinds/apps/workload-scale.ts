@@ -8,7 +8,7 @@ interface Scalable extends ApiObject {
   readonly status: { readonly replicas?: number | undefined };
 }
 
-/** The scale of Deployments, ReplicaSets and StatefulSets. */
+/** Implements the `scale` subresource of Deployments, ReplicaSets and StatefulSets. */
 export function workloadScale<T extends Scalable>(): ScaleAccess<T> {
   return {
     desired: ({ spec }) => spec.replicas,

@@ -21,7 +21,7 @@ const prefix = definitionPrefix.autoscaling;
 /** The default CPU utilization target, in percent. */
 const utilizationDefault = 80;
 
-function withMetrics<S extends { metrics?: MetricSpec[] | undefined }>(spec: S): S {
+function withDefaultMetric<S extends { metrics?: MetricSpec[] | undefined }>(spec: S): S {
   if (spec.metrics !== undefined && spec.metrics.length > 0) return spec;
   const target = { type: "Utilization", averageUtilization: utilizationDefault } as const;
   return { ...spec, metrics: [{ type: "Resource", resource: { name: "cpu", target } }] };
@@ -44,7 +44,7 @@ export const autoscalerSpecSchema = define(
     metrics: "What it goes by; 80% of the requested processor time where absent.",
     behavior: "How fast pods may be added and removed.",
   },
-).overwrite(withMetrics);
+).overwrite(withDefaultMetric);
 export type AutoscalerSpec = z.infer<typeof autoscalerSpecSchema>;
 
 export const autoscalerConditionsSchema = mergeList(

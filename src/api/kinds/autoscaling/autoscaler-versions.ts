@@ -1,4 +1,4 @@
-/** HorizontalPodAutoscalers as clients of 1.12 to 1.25 ask for them; only the version's name differs. */
+/** HorizontalPodAutoscalers of `autoscaling/v2beta2`, for clients of 1.12 to 1.25. Only `apiVersion` differs. */
 import type { z } from "zod";
 import { defineVersion } from "../../define-version.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";

@@ -40,7 +40,7 @@ export function scaleOf(access: ScaleAccess<ApiObject>, object: ApiObject): Scal
   };
 }
 
-/** Used only for table output: scales cannot be listed. */
+/** The `Resource` of Scale objects. It only defines their table columns: scales cannot be listed. */
 export const scaleResource: Resource<Scale> = defineResource<Scale>({
   group: "autoscaling",
   version: "v1",

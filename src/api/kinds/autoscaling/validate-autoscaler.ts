@@ -63,7 +63,7 @@ function validateMetric(metric: MetricSpec, path: string): Cause[] {
   const at = `${path}.${named}.target`;
   if ((target.value ?? target.averageValue ?? target.averageUtilization) !== undefined)
     return [...causes, ...validateTarget(target, at)];
-  // For a target without any amount, Kubernetes names the one that is usual for the source.
+  // If the target has no value, Kubernetes' error names the field that is usual for this metric source.
   const usual = `${at}.${named === "resource" || named === "containerResource" ? "averageUtilization" : "averageValue"}`;
   const [missing = required(usual, "must set a target amount")] = validateTarget(target, at);
   return [...causes, { ...missing, reportedField: usual }];

@@ -1,6 +1,6 @@
 /**
- * Schedules as cron writes them: minute, hour, day of the month, month and weekday, each `*`, a number, a range, a list
- * or a step, or one word such as `@daily`. Linear in the length of the text.
+ * Parses cron schedules in linear time. The five fields (minute, hour, day of the month, month, weekday) are each `*`,
+ * a number, a range, a list or a step. One word such as `@daily` may replace them.
  */
 
 /** The parsed fields of a schedule. If both day and weekday are restricted, either may match, as in cron. */

@@ -78,7 +78,7 @@ export type Job = z.infer<typeof jobSchema>;
 
 const jobColumns: readonly Column<Job>[] = [
   nameColumn,
-  { name: "Status", description: "Whether the Job runs, waits or has ended.", cell: statusText },
+  { name: "Status", description: "Whether the Job runs, waits or has ended.", cell: formatJobStatus },
   { name: "Completions", description: "Pods that ended well, of those that must.", cell: completionsText },
   { name: "Duration", description: "How long the Job has taken.", cell: durationText },
   ageColumn,
@@ -87,7 +87,7 @@ const jobColumns: readonly Column<Job>[] = [
   selectorColumn(({ spec }) => spec.selector),
 ];
 
-function statusText({ metadata, status }: Job): string {
+function formatJobStatus({ metadata, status }: Job): string {
   const holding = (...types: readonly string[]) => types.find((type) => isConditionTrue(status.conditions, type));
   const deleted = metadata.deletionTimestamp === undefined ? undefined : "Terminating";
   return (

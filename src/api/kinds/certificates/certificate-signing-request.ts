@@ -138,7 +138,7 @@ export const certificateSigningRequestResource: Resource<CertificateSigningReque
     ],
     fields: { "spec.signerName": ({ spec }) => spec.signerName },
     initialStatus: () => ({}),
-    // The server added the requester to the spec, so the original manifest differs from the stored spec.
+    // Updates keep the stored spec: the server added the requester to it, which the original manifest lacks.
     restore: (next, { spec }) => ({ ...next, spec }),
     validate: validateSigningRequest,
     validateUpdate: validateSigningRequestUpdate,
@@ -148,7 +148,7 @@ export const certificateSigningRequestResource: Resource<CertificateSigningReque
 function conditionText({ status: { conditions = [], certificate } }: CertificateSigningRequest): string {
   const types = new Set(conditions.map(({ type }) => type));
   const words = ["Approved", "Denied"].filter((type) => types.has(type));
-  // A denial outweighs an approval.
+  // If the request is both approved and denied, show only Denied.
   const decided = types.has("Denied") ? ["Denied"] : words;
   const shown = decided.length === 0 ? ["Pending"] : decided;
   return [...shown, ...(types.has("Failed") ? ["Failed"] : []), ...(certificate === undefined ? [] : ["Issued"])].join(

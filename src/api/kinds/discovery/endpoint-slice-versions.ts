@@ -33,16 +33,16 @@ export const olderEndpointSliceResource: Resource<OlderEndpointSlice> = defineVe
   toStored: ({ endpoints, ...same }) => ({
     ...same,
     apiVersion: "discovery.k8s.io/v1",
-    endpoints: endpoints.map(withZone),
+    endpoints: endpoints.map(toV1Endpoint),
   }),
   fromStored: ({ endpoints, ...same }) => ({
     ...same,
     apiVersion: "discovery.k8s.io/v1beta1",
-    endpoints: endpoints.map(withTopology),
+    endpoints: endpoints.map(toV1beta1Endpoint),
   }),
 });
 
-function withZone({ topology, ...same }: EndpointV1beta1): Endpoint {
+function toV1Endpoint({ topology, ...same }: EndpointV1beta1): Endpoint {
   if (topology === undefined) return same;
   const { [zoneLabel]: zone, ...rest } = topology;
   return {
@@ -52,7 +52,7 @@ function withZone({ topology, ...same }: EndpointV1beta1): Endpoint {
   };
 }
 
-function withTopology({ zone, deprecatedTopology, ...same }: Endpoint): EndpointV1beta1 {
+function toV1beta1Endpoint({ zone, deprecatedTopology, ...same }: Endpoint): EndpointV1beta1 {
   if (zone === undefined && deprecatedTopology === undefined) return same;
   return { ...same, topology: { ...deprecatedTopology, ...(zone === undefined ? {} : { [zoneLabel]: zone }) } };
 }

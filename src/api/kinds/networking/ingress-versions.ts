@@ -20,7 +20,7 @@ const prefix = "io.k8s.api.networking.v1beta1";
 interface OlderBackend {
   serviceName?: string | undefined;
   servicePort?: string | number | undefined;
-  /** Only for a port that has both a name and a number, which the two fields above cannot hold. */
+  /** The backend in its `v1` form. Only used for a port with both name and number, which `servicePort` cannot hold. */
   service?: IngressBackend["service"];
   resource?: IngressBackend["resource"];
 }

@@ -1,6 +1,6 @@
 /**
- * PodDisruptionBudgets of `policy/v1beta1`, for clients before 1.21. There an empty selector selects no pods, where it
- * now selects all of them: the conversion replaces it by a selector with the same meaning.
+ * PodDisruptionBudgets of `policy/v1beta1`, for clients before 1.21. An empty selector selects no pods in that version,
+ * but all pods in `v1`, so the conversion replaces it by a selector with the same meaning.
  */
 import type { z } from "zod";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -53,7 +53,7 @@ export const olderPodDisruptionBudgetResource: Resource<OlderBudget> = defineVer
   },
 );
 
-/** An empty selector becomes `forEmpty`, and `asEmpty` becomes the empty one. */
+/** Replaces an empty selector by `forEmpty`, and a selector equal to `asEmpty` by an empty one. */
 function convertEmptySelector<S extends { selector?: LabelSelector | undefined }>(
   spec: S,
   forEmpty: LabelSelector,

@@ -50,7 +50,7 @@ const storageClassSchema = define(
 );
 export type StorageClass = z.infer<typeof storageClassSchema>;
 
-/** Claims that name no class are given the class with this annotation. */
+/** The annotations that mark the default StorageClass, which is used for claims that name no class. */
 const defaultClassAnnotations = [
   "storageclass.kubernetes.io/is-default-class",
   "storageclass.beta.kubernetes.io/is-default-class",

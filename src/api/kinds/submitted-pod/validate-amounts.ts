@@ -1,4 +1,4 @@
-/** Validates what a pod and its containers request: devices, huge pages, claims, and the amounts of the pod as a whole. */
+/** Validates the resources of a pod and its containers: devices, huge pages, resource claims and pod-level limits. */
 
 import { ownValue } from "../../../lib/own-value.ts";
 import { parseQuantity } from "../../meta/quantity.ts";
@@ -14,7 +14,7 @@ import { validateResources } from "../validate-container.ts";
 const nanoPerUnit = 1_000_000_000n;
 const parseNanoUnits = (amount: string) => parseQuantity(amount)?.nano ?? 0n;
 const isHugePages = (name: string) => name.startsWith("hugepages-");
-const isExtended = (name: string) => name.includes("/") && !name.includes("kubernetes.io/");
+const isExtendedResource = (name: string) => name.includes("/") && !name.includes("kubernetes.io/");
 
 export function validateContainerAmounts(
   { resources, resizePolicy = [] }: Container,
@@ -42,14 +42,14 @@ function validateNoOvercommit({ limits = {}, requests = {} }: ResourceRequiremen
     for (const [name, amount] of Object.entries(amounts)) {
       const unit = isHugePages(name)
         ? parseNanoUnits(name.slice("hugepages-".length))
-        : isExtended(name)
+        : isExtendedResource(name)
           ? nanoPerUnit
           : 1n;
       if (unit <= 0n || parseNanoUnits(amount) % unit !== 0n)
         causes.push(invalid(`${path}.${list}[${name}]`, amount, `must be a whole number of ${name}`));
     }
   for (const [name, request] of Object.entries(requests)) {
-    if (!isHugePages(name) && !isExtended(name)) continue;
+    if (!isHugePages(name) && !isExtendedResource(name)) continue;
     const limit = ownValue(limits, name);
     if (limit === undefined)
       causes.push(

@@ -4,7 +4,7 @@ import type { Cause } from "../../validation/cause.ts";
 import { invalid } from "../../validation/cause.ts";
 import type { Container } from "../container.ts";
 
-/** Refuses stray characters from editors and web pages. Other invalid names only warn: Kubernetes accepts them. */
+/** Refuses an image name with quotes or non-ASCII characters. Other invalid names only warn: Kubernetes accepts them. */
 export function validateImage({ image = "" }: Container, path: string): Cause[] {
   const [odd] = /[^ -~]|["'`]/u.exec(image.trim()) ?? [];
   return odd === undefined ? [] : [invalid(`${path}.image`, image, describeBadCharacter(odd))];

@@ -44,7 +44,7 @@ function validateDnsConfig({ dnsConfig }: PodSpec, path: string): Cause[] {
   return causes;
 }
 
-/** As Kubernetes, this allows the root `.`, a final dot, and underscores except at the end of a label. */
+/** Validates a DNS search domain. Like Kubernetes, allows `.`, a final dot, and `_` except at the end of a label. */
 function findSearchDomainProblem(search: string): string | undefined {
   if (search === ".") return undefined;
   return dnsSubdomain(search.replace(/\.$/, "").replaceAll(/_(?=[^.])/g, "a"));

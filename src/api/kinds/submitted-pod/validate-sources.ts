@@ -55,7 +55,7 @@ function validateResourceField({ resourceFieldRef }: PodValue, path: string): Ca
 }
 
 const fileField = /^metadata\.(?:name|namespace|uid|(?:labels|annotations)(?:\['[^']+'\])?)$/;
-/** Fields for environment variables. Boards can write them to files, too, so they are tolerated there. */
+/** Pod fields that Kubernetes allows only in environment variables. In downward API files they only cause a warning. */
 const variableField = /^(?:spec\.(?:nodeName|serviceAccountName)|status\.(?:host|pod)IPs?)$/;
 
 export function validateDownwardFile(file: DownwardApiFile, path: string): Cause[] {

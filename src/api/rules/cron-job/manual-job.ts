@@ -16,13 +16,13 @@ const cronJobSchema = z.object({
 const manualAnnotations = { "cronjob.kubernetes.io/instantiate": "manual" };
 
 /** Builds a Job from a CronJob's template, with the given `name` or `generateName`. */
-export function manualJob(
+export function buildManualJob(
   cronJob: unknown,
   name: { readonly name: string } | { readonly generateName: string },
 ): Record<string, unknown> {
   const { metadata, spec } = cronJobSchema.parse(cronJob);
   const { labels, annotations } = spec.jobTemplate.metadata;
-  // Without `blockOwnerDeletion`, which would need the right to update the CronJob's finalizers.
+  // Omit `blockOwnerDeletion`: setting it needs permission to update the CronJob's finalizers.
   const owner = { apiVersion: "batch/v1", kind: "CronJob", ...metadata, controller: true };
   return {
     apiVersion: "batch/v1",

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseCronSchedule } from "../../kinds/batch/cron-schedule.ts";
 import { formatTime } from "../../meta/time.ts";
-import { nextTime, passedTimes } from "./schedule-times.ts";
+import { nextRunTime, pastRuns } from "./schedule-times.ts";
 import { runtimeTimeZone } from "./time-zone.ts";
 
 function scheduleOf(text: string) {
@@ -16,11 +16,11 @@ function times(text: string, from: string, count: number, timeZone = "UTC"): str
   const schedule = scheduleOf(text);
   const found: string[] = [];
   for (
-    let at = nextTime(schedule, runtimeTimeZone(timeZone), Date.parse(from));
+    let at = nextRunTime(schedule, runtimeTimeZone(timeZone), Date.parse(from));
     at !== undefined && found.length < count;
   ) {
     found.push(formatTime(at).slice(5, 16));
-    at = nextTime(schedule, runtimeTimeZone(timeZone), at);
+    at = nextRunTime(schedule, runtimeTimeZone(timeZone), at);
   }
   return found;
 }
@@ -41,7 +41,7 @@ describe("a schedule comes", () => {
 
   it("never, on 30 February", () => {
     expect(
-      nextTime(scheduleOf("0 0 30 2 *"), runtimeTimeZone("Europe/Berlin"), Date.parse("2026-01-01T00:00:00Z")),
+      nextRunTime(scheduleOf("0 0 30 2 *"), runtimeTimeZone("Europe/Berlin"), Date.parse("2026-01-01T00:00:00Z")),
     ).toBeUndefined();
   });
 
@@ -75,7 +75,7 @@ describe("a schedule comes", () => {
 describe("the times that have passed", () => {
   const nowMs = Date.parse("2026-06-01T12:00:30Z");
   const since = (ms: number, text = "* * * * *") => {
-    const { latestMs, areMany } = passedTimes(scheduleOf(text), runtimeTimeZone("UTC"), nowMs - ms, nowMs);
+    const { latestMs, areMany } = pastRuns(scheduleOf(text), runtimeTimeZone("UTC"), nowMs - ms, nowMs);
     return [latestMs === undefined ? undefined : formatTime(latestMs).slice(5, 16), areMany];
   };
 
@@ -98,7 +98,7 @@ describe("the times that have passed", () => {
     fc.assert(
       fc.property(field(59), field(23), field(28), zones, start, (minute, hour, day, timeZone, startMs) => {
         const schedule = scheduleOf(`${minute} ${hour} ${day} * *`);
-        const next = nextTime(schedule, runtimeTimeZone(timeZone), startMs);
+        const next = nextRunTime(schedule, runtimeTimeZone(timeZone), startMs);
         const format = new Intl.DateTimeFormat("en-GB", {
           timeZone,
           day: "2-digit",

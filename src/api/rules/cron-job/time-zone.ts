@@ -7,9 +7,9 @@ export type TimeZone = (atMs: number) => number;
 /** Finds a zone by its name, `Europe/Berlin`. */
 export type TimeZones = (name: string) => TimeZone;
 
-const cachedDateFormat = remembered(makeFormat, { keptMax: 100 });
+const cachedDateFormat = remembered(createDateFormat, { keptMax: 100 });
 
-/** The returned function throws a `RangeError` if the name is unknown. */
+/** Returns a time zone from the JavaScript runtime's tables. Using it throws `RangeError` if the name is unknown. */
 export function runtimeTimeZone(name: string): TimeZone {
   return (atMs) => zoneOffsetMs(name, atMs);
 }
@@ -35,7 +35,7 @@ function zoneOffsetMs(timeZone: string, atMs: number): number {
   return localMs - Math.floor(atMs / 1000) * 1000;
 }
 
-function makeFormat(timeZone: string): Intl.DateTimeFormat {
+function createDateFormat(timeZone: string): Intl.DateTimeFormat {
   const numeric = { year: "numeric", month: "numeric", day: "numeric" } as const;
   const time = { hour: "numeric", minute: "numeric", second: "numeric", hourCycle: "h23" } as const;
   return new Intl.DateTimeFormat("en-US", { timeZone, calendar: "gregory", ...numeric, ...time });

@@ -19,7 +19,7 @@ export function parseZoneFile(bytes: Uint8Array): TimeZone | undefined {
 
 function parseTzif(bytes: Uint8Array): TimeZone | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  // The first block has times of 32 bits, for old readers.
+  // Skip the first data block, whose 32-bit times are only for old programs.
   const old = readBlockHeader(view, 0, 4);
   const block = old && readBlockHeader(view, old.end, 8);
   if (block === undefined) return undefined;

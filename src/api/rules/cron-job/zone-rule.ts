@@ -1,4 +1,4 @@
-/** A zone's yearly rule, as the last line of its file states it: `CET-1CEST,M3.5.0,M10.5.0/3` (RFC 9636, section 3.3). */
+/** Parses the summer time rule in a zoneinfo file's last line: `CET-1CEST,M3.5.0,M10.5.0/3` (RFC 9636, section 3.3). */
 import type { TimeZone } from "./time-zone.ts";
 
 const hourMs = 3_600_000;
@@ -9,7 +9,7 @@ const time = String.raw`([+-]?\d+(?::\d+){0,2})`;
 const change = String.raw`,(M\d+\.\d\.\d|J?\d+)(?:/${time})?`;
 const rule = new RegExp(`^${name}${time}(?:${name}${time}?${change}${change})?$`);
 
-/** Returns undefined if the text is not such a rule. */
+/** Parses a POSIX TZ rule such as `CET-1CEST,M3.5.0,M10.5.0/3`. Returns undefined if it is invalid. */
 export function parseZoneRule(text: string): TimeZone | undefined {
   const [, standard, summer, startDay, startTime = "2", endDay, endTime = "2"] = rule.exec(text) ?? [];
   if (standard === undefined) return undefined;
@@ -18,12 +18,12 @@ export function parseZoneRule(text: string): TimeZone | undefined {
   if (startDay === undefined || endDay === undefined) return () => standardMs;
   const summerMs = summer === undefined ? standardMs + hourMs : 0 - parseOffsetMs(summer);
   const changesOf = (year: number) => [
-    { atMs: midnightMs(startDay, year) + parseOffsetMs(startTime) - standardMs, offsetMs: summerMs },
-    { atMs: midnightMs(endDay, year) + parseOffsetMs(endTime) - summerMs, offsetMs: standardMs },
+    { atMs: ruleDayStartMs(startDay, year) + parseOffsetMs(startTime) - standardMs, offsetMs: summerMs },
+    { atMs: ruleDayStartMs(endDay, year) + parseOffsetMs(endTime) - summerMs, offsetMs: standardMs },
   ];
   return (atMs) => {
     const year = new Date(atMs).getUTCFullYear();
-    // South of the equator, summer time began in the year before.
+    // Include the previous year: south of the equator, summer time lasts over the new year.
     const changes = [year - 1, year, year + 1].flatMap(changesOf).sort((one, other) => one.atMs - other.atMs);
     return changes.findLast((each) => each.atMs <= atMs)?.offsetMs ?? standardMs;
   };
@@ -35,8 +35,8 @@ function parseOffsetMs(text: string): number {
   return (text.startsWith("-") ? -1000 : 1000) * (hours * 3600 + minutes * 60 + seconds);
 }
 
-/** `M3.5.0` is the last Sunday of March. `J60` counts days from 1 without 29 February, `59` from 0 with it. */
-function midnightMs(day: string, year: number): number {
+/** Returns the start of a rule's day: `M3.5.0` (last Sunday of March), `J60` (from 1, no leap day) or `59` (from 0). */
+function ruleDayStartMs(day: string, year: number): number {
   if (day.startsWith("J")) {
     const count = Number(day.slice(1));
     return count < 60 ? Date.UTC(year, 0, count) : Date.UTC(year, 2, count - 59);

@@ -14,10 +14,10 @@ export type Placement =
   | "keep"
   | "evict";
 
-/** Taints that only mean that the node is away, which a rollout handles itself. */
+/** Taints that only mean that the node is unreachable or not ready. Rollouts handle such nodes themselves. */
 const awayTaints: ReadonlySet<string> = new Set([notReadyTaint, unreachableTaint]);
 
-export function placementOn(set: DaemonSet, node: Node): Placement {
+export function decidePlacement(set: DaemonSet, node: Node): Placement {
   const { spec } = set.spec.template;
   if (spec.nodeName !== undefined && spec.nodeName !== node.metadata.name) return "evict";
   if (!matchesNodeSelectorAndAffinity(spec, node)) return "evict";

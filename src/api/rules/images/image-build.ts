@@ -7,7 +7,7 @@ export const digestSchema = z.string().regex(digestPattern, "must be sha256: and
 export const imageBuildSchema = z.object({
   origin: z.enum(imageOrigins),
   digest: digestSchema,
-  /** The size of that manifest or index. */
+  /** The size in bytes of the image's manifest or index. */
   size: z.int().positive(),
 });
 export type ImageBuild = z.infer<typeof imageBuildSchema>;

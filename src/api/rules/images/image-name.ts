@@ -53,7 +53,7 @@ export function isImageName(reference: string): boolean {
   );
 }
 
-/** `pulled` from a registry, or `loaded` into the fleet by a person. */
+/** Where an image comes from: `pulled` from a registry, or `loaded` into the fleet by a user. */
 export const imageOrigins = ["pulled", "loaded"] as const;
 export type ImageOrigin = (typeof imageOrigins)[number];
 

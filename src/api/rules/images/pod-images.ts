@@ -27,8 +27,8 @@ export function loadedImageName(image: string): string {
 }
 
 /**
- * The name of the ImagePin for this use, in the pod's namespace. A pulled image without the policy `Always` has one pin
- * for all pods: the fleet keeps its build, as a single board does. Other images have one pin for each rollout.
+ * Returns the name of the ImagePin that fixes the image's digest. Loaded images, and images with the pull policy
+ * `Always`, get one pin per rollout. Other images have one pin for all pods of the namespace.
  */
 export function imagePinName(pod: Pod, use: ImageUse, origin: ImageOrigin): string {
   const isOfRollout = origin === "loaded" || use.policy === "Always";

@@ -39,17 +39,17 @@ export function isManifestName(name: string): boolean {
 /** The objects of one document, which may be a list of them. Throws `UsageError` that begins with `where`. */
 export function manifestObjects(document: unknown, where: string): PlainObject[] {
   if (document === null) return [];
-  const object = manifestObject(isList(document) ? { ...document, metadata: {} } : document, where);
+  const object = parseManifestObject(isList(document) ? { ...document, metadata: {} } : document, where);
   return isList(object)
-    ? object.items.map((item, place) => manifestObject(item, `${where}, item ${place + 1}`))
+    ? object.items.map((item, place) => parseManifestObject(item, `${where}, item ${place + 1}`))
     : [object];
 }
 
 /**
- * Metadata fields that are null count as absent, such as `creationTimestamp` in kubectl's output. Throws `UsageError`
- * that names the location and the missing field.
+ * Parses one object of a manifest. Null metadata fields, such as `creationTimestamp` in kubectl's output, count as
+ * absent. Throws `UsageError` with the location and the missing field.
  */
-function manifestObject(document: unknown, where: string): PlainObject {
+function parseManifestObject(document: unknown, where: string): PlainObject {
   if (!isPlainObject(document))
     throw new UsageError(`${where} is no Kubernetes object: write apiVersion, kind and metadata, one a line`);
   const fields = withoutNullFields(document);

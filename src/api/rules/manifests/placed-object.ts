@@ -13,7 +13,7 @@ export interface PlacedObject {
 /** The line of a value, and the lines of its fields or items by their names or indexes. */
 export type FieldLines = readonly [line: number, inner?: Readonly<Record<string, FieldLines>>];
 
-/** The same as plain data, which can pass between processes. */
+/** An object of a manifest with its file and lines, as plain data that can be sent between processes. */
 export interface ObjectInFile {
   readonly object: PlainObject;
   readonly file: string;

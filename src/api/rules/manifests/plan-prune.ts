@@ -24,14 +24,14 @@ const firstKinds = [
 ];
 const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "CronJob", "Job", "Pod"];
 
-/** Lower ranks are applied first, and pruned last. */
+/** Returns the rank of an object's kind. Lower ranks are applied first, and pruned last. */
 export function applyOrderOf({ kind }: { readonly kind: string }): number {
   if (firstKinds.includes(kind)) return firstKinds.indexOf(kind);
   return firstKinds.length + (lastKinds.includes(kind) ? 1 : 0);
 }
 
 export interface PrunePlan<T> {
-  /** In the order of deletion. */
+  /** The objects to delete, in this order. */
   readonly remove: readonly T[];
   /** Objects that were also removed from the manifests, but that only a person may delete. */
   readonly spare: readonly T[];

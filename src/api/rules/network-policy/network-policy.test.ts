@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { makeNamespace, makePod, makePolicy } from "../../../client/testing/objects.ts";
 import type { NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts";
 import { podIsolation } from "./pod-isolation.ts";
-import { namedPeers, peerGroupId, policyPeer } from "./policy-peers.ts";
+import { collectAllPeers, describePeer, peerGroupId } from "./policy-peers.ts";
 
 const ports = [
   { name: "http", containerPort: 8080 },
@@ -45,14 +45,14 @@ describe("the peers that a policy names", () => {
     ],
   ];
   it.each(cases)("are %s", (_, peer, namespace, isPeer) => {
-    const named = namedPeers([makePolicy("p", { ingress: [{ from: [peer] }] }, namespace)]);
-    expect(policyPeer(web, team, named)?.groups ?? []).toEqual(isPeer ? [peerGroupId(namespace, peer)] : []);
-    expect(policyPeer(onHost, team, named)).toBeUndefined();
+    const named = collectAllPeers([makePolicy("p", { ingress: [{ from: [peer] }] }, namespace)]);
+    expect(describePeer(web, team, named)?.groups ?? []).toEqual(isPeer ? [peerGroupId(namespace, peer)] : []);
+    expect(describePeer(onHost, team, named)).toBeUndefined();
   });
 
   it("have the ports that egress rules name", () => {
     const rule = { ports: [{ port: "http" }, { port: "dns" }, { port: "dns", protocol: "UDP" }] };
-    const peerOf = (spec: object) => policyPeer(web, team, namedPeers([makePolicy("p", spec)]));
+    const peerOf = (spec: object) => describePeer(web, team, collectAllPeers([makePolicy("p", spec)]));
     expect(peerOf({ egress: [rule] })).toEqual({ groups: [], ports: { "tcp.http": 8080, "udp.dns": 53 } });
     expect(peerOf({ ingress: [rule] })).toBeUndefined();
   });

@@ -1,7 +1,7 @@
 /** Computes the traffic that a pod is allowed by all NetworkPolicies that select it. */
 import { formatPrefix, parseNetwork } from "../../../lib/ipv4.ts";
 import type { Protocol } from "../../kinds/container.ts";
-import { namedPort } from "../../kinds/named-port.ts";
+import { findNamedPort } from "../../kinds/named-port.ts";
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "../../kinds/networking/network-policy.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
@@ -107,7 +107,7 @@ function resolveNamedPorts(traffic: AllowedTraffic, pod: Pod): AllowedTraffic {
   if (traffic.ports?.some((port) => "name" in port) !== true) return traffic;
   const ports = traffic.ports.flatMap((port): readonly AllowedPort[] => {
     if (!("name" in port)) return [port];
-    const number = namedPort(pod, port.name, port.protocol);
+    const number = findNamedPort(pod, port.name, port.protocol);
     return number === undefined ? [] : [{ protocol: port.protocol, first: number, last: number }];
   });
   return { ...traffic, ports };

@@ -1,10 +1,10 @@
 /**
- * The pods that NetworkPolicies name as peers, by groups: a group is what one peer of a rule selects. Voters and boards
- * compute the same groups, so that a board needs no labels of other boards' pods.
+ * Sorts pods into peer groups: each group is the pods that one `from` or `to` entry of a NetworkPolicy selects. Voters
+ * and boards compute the same groups, so a board does not need the labels of other boards' pods.
  */
 import { contentVersion } from "../../../lib/content-version.ts";
 import type { Protocol } from "../../kinds/container.ts";
-import { namedPort } from "../../kinds/named-port.ts";
+import { findNamedPort } from "../../kinds/named-port.ts";
 import type { NetworkPolicy, NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { type Labels, matchesLabelSelector } from "../../selectors/label-selector.ts";
@@ -46,7 +46,7 @@ export function namedPortId(protocol: string, name: string): string {
 /** Caches the result for each policy object. Objects are immutable, and all are read again when one policy changes. */
 const known = new WeakMap<NetworkPolicy, NamedPeers>();
 
-export function namedPeers(policies: Iterable<NetworkPolicy>): NamedPeers {
+export function collectAllPeers(policies: Iterable<NetworkPolicy>): NamedPeers {
   const groups = new Map<string, PeerGroup>();
   const ports = new Map<string, { readonly name: string; readonly protocol: Protocol }>();
   for (const policy of policies) {
@@ -68,7 +68,7 @@ function collectPolicyPeers({ metadata: { namespace = "" }, spec }: NetworkPolic
         .filter(({ ipBlock }) => ipBlock === undefined)
         .map((peer) => [peerGroupId(namespace, peer), { namespace, peer }]),
     ),
-    // The port's number depends on the pod that receives the packets. For ingress that is the board's own pod.
+    // Only egress needs the named ports of peers. For ingress, the port belongs to the board's own pod.
     ports: new Map(
       egress
         .flatMap((rule) => rule.ports ?? [])
@@ -80,10 +80,10 @@ function collectPolicyPeers({ metadata: { namespace = "" }, spec }: NetworkPolic
 }
 
 /**
- * The pod's groups and ports; undefined if no policy names it. `namespaceLabels` are those of its namespace. Pods on the
- * board's own network are never peers, because they have the address of their board.
+ * Returns a pod's peer groups and named ports; undefined if no policy refers to it. `hostNetwork` pods are never peers,
+ * because they have their board's address.
  */
-export function policyPeer(
+export function describePeer(
   pod: Pick<Pod, "metadata" | "spec">,
   namespaceLabels: Labels | undefined,
   named: NamedPeers,
@@ -95,7 +95,7 @@ export function policyPeer(
     .sort();
   const ports: Record<string, number> = {};
   for (const [id, { name, protocol }] of named.ports) {
-    const number = namedPort(pod, name, protocol);
+    const number = findNamedPort(pod, name, protocol);
     if (number !== undefined) ports[id] = number;
   }
   return groups.length === 0 && Object.keys(ports).length === 0 ? undefined : { groups, ports };

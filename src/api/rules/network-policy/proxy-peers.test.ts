@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { makePolicy } from "../../../client/testing/objects.ts";
 import type { NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts";
-import { namedPeers } from "./policy-peers.ts";
+import { collectAllPeers } from "./policy-peers.ts";
 import { groupsOfProxies } from "./proxy-peers.ts";
 
 const named = (name: string) => ({ matchLabels: { "kubernetes.io/metadata.name": name } });
@@ -27,7 +27,7 @@ it.each<[string, NetworkPolicyPeer, boolean]>([
   ],
   ["pods of its own namespace", { podSelector: {} }, false],
 ])("a policy that allows %s", (_, peer, areMeant) => {
-  expect(groupsOfProxies(namedPeers([makePolicy("p", { ingress: [{ from: [peer] }] })]))).toHaveLength(
+  expect(groupsOfProxies(collectAllPeers([makePolicy("p", { ingress: [{ from: [peer] }] })]))).toHaveLength(
     areMeant ? 1 : 0,
   );
 });

@@ -9,7 +9,7 @@ import type { NamedPeers } from "./policy-peers.ts";
 /** The namespaces in which the proxies count as pods: Bramble's own, and the two that most manifests name. */
 export const proxyNamespaces = ["bramble-ingress", "ingress-nginx", "traefik"] as const;
 
-/** The ids of the groups that the proxies are in, sorted. */
+/** Returns the sorted ids of the NetworkPolicy peer groups that include the Ingress proxies. */
 export function groupsOfProxies({ groups }: NamedPeers): readonly string[] {
   return Array.from(groups)
     .filter(([, { peer }]) => selectsProxies(peer))
@@ -26,7 +26,7 @@ function selectsProxies({ namespaceSelector, podSelector }: NetworkPolicyPeer): 
   const isNamed = Object.keys(matchLabels).length > 0 || matchExpressions.some(({ operator }) => operator === "In");
   const peer = { namespaceSelector, podSelector };
   if (isNamed && proxyNamespaces.some((name) => matchesChartLabels(name, name, peer))) return true;
-  // k3s has Traefik in kube-system, among other pods.
+  // k3s runs Traefik in kube-system with other pods, so there the pod selector must name Traefik.
   return (
     selectsTraefik(podSelector) && namespaceSelector !== undefined && matchesChartLabels("kube-system", "traefik", peer)
   );

@@ -21,7 +21,7 @@ export interface UpkeepSettings {
   readonly imageGc: { readonly highPercent: number; readonly lowPercent: number };
   /** Resources reserved for the board's own programs. Pods cannot request them. */
   readonly systemReserved: { readonly memoryBytes: number; readonly storageBytes: number };
-  /** Each container keeps two files of this size. */
+  /** The size limit of a log file. Each container keeps two such files. */
   readonly containerLog: { readonly fileBytesMax: number };
   /** The budget for the logs of containers that were removed; 0 bytes for none. */
   readonly keptLogs: { readonly bytesMax: number; readonly ageMsMax: number };

@@ -11,7 +11,7 @@ import {
   violation,
 } from "./check.ts";
 
-/** Engines switch AppArmor off for a local profile of this name. */
+/** Container engines switch AppArmor off for a local profile with this name. */
 const noProfile = "unconfined";
 
 const appArmor: Check = {

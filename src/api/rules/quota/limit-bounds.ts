@@ -33,7 +33,7 @@ export function claimLimitViolations({ spec }: PersistentVolumeClaim, items: rea
         const words = `maximum ${name} usage per ${item.type} is ${max}`;
         const request = requests.get(name);
         if (request === undefined) return [`${words}.  No request is specified`];
-        return isMore(request, max) ? [`${words}, but request is ${formatQuantity(request)}`] : [];
+        return isAboveBound(request, max) ? [`${words}, but request is ${formatQuantity(request)}`] : [];
       }),
     ]);
 }
@@ -54,8 +54,8 @@ function checkMinimum(type: string, name: string, min: string, requests: Amounts
   const request = requests.get(name);
   const limit = limits.get(name);
   if (request === undefined) return [`${words}.  No request is specified`];
-  if (isLess(request, min)) return [`${words}, but request is ${formatQuantity(request)}`];
-  if (limit !== undefined && isLess(limit, min)) return [`${words}, but limit is ${formatQuantity(limit)}`];
+  if (isBelowBound(request, min)) return [`${words}, but request is ${formatQuantity(request)}`];
+  if (limit !== undefined && isBelowBound(limit, min)) return [`${words}, but limit is ${formatQuantity(limit)}`];
   return [];
 }
 
@@ -64,8 +64,9 @@ function checkMaximum(type: string, name: string, max: string, requests: Amounts
   const request = requests.get(name);
   const limit = limits.get(name);
   if (limit === undefined) return [`${words}.  No limit is specified`];
-  if (isMore(limit, max)) return [`${words}, but limit is ${formatQuantity(limit)}`];
-  if (request !== undefined && isMore(request, max)) return [`${words}, but request is ${formatQuantity(request)}`];
+  if (isAboveBound(limit, max)) return [`${words}, but limit is ${formatQuantity(limit)}`];
+  if (request !== undefined && isAboveBound(request, max))
+    return [`${words}, but request is ${formatQuantity(request)}`];
   return [];
 }
 
@@ -84,10 +85,10 @@ function sortedEntries(list: Readonly<Record<string, string>> | undefined): [str
   return Object.entries(list ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function isLess(quantity: Quantity, bound: string): boolean {
+function isBelowBound(quantity: Quantity, bound: string): boolean {
   return compareQuantities(formatQuantity(quantity), bound) < 0;
 }
 
-function isMore(quantity: Quantity, bound: string): boolean {
+function isAboveBound(quantity: Quantity, bound: string): boolean {
   return compareQuantities(formatQuantity(quantity), bound) > 0;
 }

@@ -12,13 +12,13 @@ import {
   toResourceList,
 } from "./amounts.ts";
 import { isInScope } from "./scopes.ts";
-import { mayUse, quotaUsageOf } from "./usage.ts";
+import { countsAgainst, quotaUsageOf } from "./usage.ts";
 
-/** The kinds whose objects may use something that the quota bounds. */
+/** Returns the kinds whose objects can count against the quota. */
 export function countedKinds({ spec }: Pick<ResourceQuota, "spec">, kinds: readonly AnyResource[]): AnyResource[] {
   const names = Object.keys(spec.hard ?? {});
   return kinds.filter(
-    (kind) => kind.namespaced && kind.backing === "store" && names.some((name) => mayUse(kind, name)),
+    (kind) => kind.namespaced && kind.backing === "store" && names.some((name) => countsAgainst(kind, name)),
   );
 }
 
@@ -28,7 +28,7 @@ export interface KindContent {
 }
 
 /** Computes a quota's status. Unused resources are listed as 0, because admission refuses those with unknown usage. */
-export function tallyQuota(quota: ResourceQuota, content: readonly KindContent[]): ResourceQuota["status"] {
+export function computeQuotaStatus(quota: ResourceQuota, content: readonly KindContent[]): ResourceQuota["status"] {
   const hard = parseAmounts(quota.spec.hard);
   let used: Amounts = new Map([...hard].map(([name, { format }]) => [name, { ...countAsQuantity(0), format }]));
   for (const { resource, objects } of content) {

@@ -1,4 +1,4 @@
-/** The amounts that one object uses, under the names of quotas. */
+/** Computes how much one object counts against each entry of a ResourceQuota. */
 import { isClaim, isPod, isService } from "../../kinds/kind-guards.ts";
 import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../kinds/pod.ts";
@@ -33,7 +33,7 @@ export function quotaUsageOf(resource: AnyResource, object: ApiObject): Amounts 
   return usage;
 }
 
-/** A finished pod counts only as a stored object. */
+/** Adds a pod's requests and limits to `usage`. A finished pod counts only for `count/pods`. */
 function podUsage(usage: Map<string, Quantity>, pod: Pod): Amounts {
   if (isPodFinished(pod)) {
     usage.delete("pods");
@@ -64,7 +64,7 @@ function addClaimUsage(usage: Map<string, Quantity>, { spec }: PersistentVolumeC
 }
 
 /** Whether objects of `resource` can ever count against the quota entry `name`. */
-export function mayUse(resource: AnyResource, name: string): boolean {
+export function countsAgainst(resource: AnyResource, name: string): boolean {
   if (name === `count/${qualifiedPlural(resource)}`) return true;
   if (resource.group !== "") return false;
   if (name === resource.plural) return plainlyCounted.has(name);

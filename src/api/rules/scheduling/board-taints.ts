@@ -1,4 +1,4 @@
-/** Taints of nodes that are away, and the default time for which pods tolerate them. */
+/** The taints of unhealthy or unreachable nodes, and the default tolerations of pods. */
 import type { Toleration } from "../../kinds/affinity.ts";
 import type { Taint } from "../../kinds/taint.ts";
 
@@ -21,7 +21,7 @@ export const networkUnavailableTaint = "node.kubernetes.io/network-unavailable";
 /** The reason of the NetworkUnavailable condition when the fleet has no pod addresses left for the board. */
 export const noPodAddresses = "CIDRNotAvailable";
 
-/** Checks the taint, not the condition: a fault that all boards share causes no taint. */
+/** Whether the node has the network-unavailable taint. A fault that all boards share sets only the condition. */
 export function lacksNetwork({ spec }: { readonly spec: { readonly taints?: readonly Taint[] | undefined } }): boolean {
   return spec.taints?.some(({ key }) => key === networkUnavailableTaint) === true;
 }
@@ -29,7 +29,7 @@ export function lacksNetwork({ spec }: { readonly spec: { readonly taints?: read
 /** The default toleration time. Kubernetes uses 300 s, but loss is detected in seconds and most boards return within 60. */
 const defaultSeconds = 60;
 
-/** The pod's tolerations after admission. The same list if the pod itself tolerates both taints. */
+/** Adds default tolerations for the not-ready and unreachable taints. Returns the same list if it has both. */
 export function withBoardTolerations(tolerations: readonly Toleration[] = []): readonly Toleration[] {
   const missing = [notReadyTaint, unreachableTaint].filter(
     (taint) => !tolerations.some(({ key = taint, effect = "NoExecute" }) => key === taint && effect === "NoExecute"),

@@ -15,7 +15,7 @@ export function matchesNodeSelectorAndAffinity(spec: Pick<PodSpec, "affinity" | 
 }
 
 /** The sum of the weights of the pod's preferences that the node meets. */
-export function nodePreference(spec: Pick<PodSpec, "affinity">, node: Node): number {
+export function nodeAffinityScore(spec: Pick<PodSpec, "affinity">, node: Node): number {
   const preferences = spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution;
   if (preferences === undefined) return 0;
   return preferences

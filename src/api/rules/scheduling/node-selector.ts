@@ -11,7 +11,7 @@ export function matchesNodeSelector(selector: NodeSelector, node: NodeName): boo
   return selector.nodeSelectorTerms.some((term) => matchesNodeSelectorTerm(term, node));
 }
 
-/** A term without conditions matches no node, as in Kubernetes. */
+/** Whether the node meets all conditions of the term. An empty term matches no node, as in Kubernetes. */
 export function matchesNodeSelectorTerm(term: NodeSelectorTerm, { metadata }: NodeName): boolean {
   const { matchExpressions = [], matchFields = [] } = term;
   if (matchExpressions.length + matchFields.length === 0) return false;

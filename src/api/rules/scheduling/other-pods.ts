@@ -33,7 +33,7 @@ export function countsForSpread(
 }
 
 /** Whether required affinity or spread rules of `pod` select `other`, or `other`'s anti-affinity selects `pod`. */
-export function areRelated(pod: Pod, other: Pod, labelsOf: NamespaceLabels): boolean {
+export function affectsScheduling(pod: Pod, other: Pod, labelsOf: NamespaceLabels): boolean {
   const { affinity, topologySpreadConstraints = [] } = pod.spec;
   const own = [...requiredTerms(affinity?.podAffinity), ...requiredTerms(affinity?.podAntiAffinity)];
   return (

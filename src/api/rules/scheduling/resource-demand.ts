@@ -43,7 +43,7 @@ function computeDemand(spec: ResourceSpec): Demand {
   };
 }
 
-/** The sum over all pods of a board. */
+/** Returns the sum of the resource requests of these pods. Memoized. */
 export const demandOfAll: (pods: readonly Pod[]) => Demand = memoize(sumOfDemands);
 
 function sumOfDemands(pods: readonly Pod[]): Demand {
@@ -67,12 +67,12 @@ export const nodeAllocatable: (node: Node) => Omit<Demand, "others"> = memoize((
   pods: quantityValue(allocatableText(node, "pods")),
 }));
 
-/** The allocatable amount of one of `Demand.others`. */
+/** Returns a node's allocatable amount of a resource other than CPU, memory and pods. */
 export function otherAllocatable(node: Node, name: string): number {
   return quantityValue(allocatableText(node, name));
 }
 
-/** Falls back to `capacity`, because users advertise devices only there and the board reserves none. */
+/** Returns the allocatable quantity, or else the capacity: users advertise devices only in `capacity`. */
 function allocatableText({ status }: Node, name: string): string {
   return ownValue(status.allocatable, name) ?? ownValue(status.capacity, name) ?? "0";
 }

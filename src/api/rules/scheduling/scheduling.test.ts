@@ -3,7 +3,7 @@ import type { Toleration } from "../../kinds/affinity.ts";
 import { nodeSchema } from "../../kinds/node.ts";
 import type { NodeSelectorTerm } from "../../kinds/node-selector.ts";
 import type { Taint } from "../../kinds/taint.ts";
-import { matchesNodeSelectorAndAffinity, nodePreference } from "./node-affinity.ts";
+import { matchesNodeSelectorAndAffinity, nodeAffinityScore } from "./node-affinity.ts";
 import { matchesNodeSelector } from "./node-selector.ts";
 import { toleratesTaint, toleratesTaints, untoleratedTaints } from "./taints.ts";
 
@@ -50,7 +50,7 @@ describe("node selectors", () => {
     };
     expect(matchesNodeSelectorAndAffinity({ affinity, nodeSelector: { cores: "4" } }, node)).toBe(true);
     expect(matchesNodeSelectorAndAffinity({ affinity, nodeSelector: { cores: "8" } }, node)).toBe(false);
-    expect(nodePreference({ affinity }, node)).toBe(5);
+    expect(nodeAffinityScore({ affinity }, node)).toBe(5);
   });
 });
 

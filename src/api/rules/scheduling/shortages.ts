@@ -13,7 +13,7 @@ export interface Shortage {
   readonly capacity: number;
 }
 
-/** Whether the pod fits on the node. Avoids the allocations of a full list, because it runs for every board. */
+/** Whether the pod's requests fit on the node. Runs for every board, so it builds no list of shortages. */
 export function hasSpace(pod: Pod, node: Node, others: readonly Pod[]): boolean {
   const allocatable = nodeAllocatable(node);
   const used = demandOfAll(others);

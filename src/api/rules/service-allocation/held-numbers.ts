@@ -18,10 +18,10 @@ export function usedAddressesAndPorts({ spec }: Service): Numbers {
   const ports = usesNodePorts(spec)
     ? [...(spec.ports ?? []).map(({ nodePort }) => nodePort), spec.healthCheckNodePort]
     : [];
-  return { addresses: new Set(addresses.filter(isNumber)), ports: new Set(ports.filter(isNumber)) };
+  return { addresses: new Set(addresses.filter(isAssigned)), ports: new Set(ports.filter(isAssigned)) };
 }
 
-function isNumber(value: number | undefined): value is number {
+function isAssigned(value: number | undefined): value is number {
   return value !== undefined && value !== 0;
 }
 

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatAddress } from "../../../lib/ipv4.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { chooseFree, isInRange, type NumberRange, staticBandSize } from "./number-range.ts";
+import { chooseFreeNumber, isInRange, type NumberRange, staticBandSize } from "./number-range.ts";
 import { nodePorts, serviceAddresses } from "./ranges.ts";
 
 describe("the band that is left to whoever names a number", () => {
@@ -38,7 +38,7 @@ describe("a number that is chosen", () => {
     const taken = new Set<number>();
     const random = seededRandom(seed);
     for (;;) {
-      const chosen = chooseFree(range, (number) => taken.has(number), random);
+      const chosen = chooseFreeNumber(range, (number) => taken.has(number), random);
       if (chosen === undefined) return [...taken];
       expect(taken.has(chosen)).toBe(false);
       taken.add(chosen);
@@ -63,7 +63,7 @@ describe("a number that is chosen", () => {
         const [size, band, seed, holes] = drawn;
         const drawnRange = { first: 5, last: 4 + size, staticCount: Math.min(band, size) };
         const taken = new Set([...holes].map((hole) => 5 + (hole % 64)));
-        const chosen = chooseFree(drawnRange, (number) => taken.has(number), seededRandom(seed));
+        const chosen = chooseFreeNumber(drawnRange, (number) => taken.has(number), seededRandom(seed));
         const all = Array.from({ length: size }, (_, at) => 5 + at);
         if (chosen === undefined) expect(all.every((number) => taken.has(number))).toBe(true);
         else expect([isInRange(drawnRange, chosen), taken.has(chosen)]).toEqual([true, false]);

@@ -31,7 +31,7 @@ export function isInRange({ first, last }: NumberRange, number: number): boolean
  * Picks a free number, or undefined if the range is full. The choice is random, so that concurrent voters rarely pick
  * the same number and a released number is not reused immediately.
  */
-export function chooseFree(
+export function chooseFreeNumber(
   { first, last, staticCount }: NumberRange,
   isTaken: (number: number) => boolean,
   random: Random,

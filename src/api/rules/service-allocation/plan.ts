@@ -9,12 +9,12 @@ import { kubernetesServiceName, kubernetesServiceNamespace } from "../../service
 import { defaultServiceCidr } from "../../services/service-range.ts";
 import { invalid } from "../../validation/cause.ts";
 import { type Numbers, type NumbersInUse, noNumbers, usedAddressesAndPorts } from "./held-numbers.ts";
-import { chooseFree, isInRange, type NumberRange } from "./number-range.ts";
+import { chooseFreeNumber, isInRange, type NumberRange } from "./number-range.ts";
 import { nodePorts, nodePortsText, serviceAddresses } from "./ranges.ts";
 
 export interface Allocation {
   readonly service: Service;
-  /** The numbers that are new for the Service, and that must still be free when it is written. */
+  /** The newly allocated addresses and ports, which must still be free when the Service is written. */
   readonly claimed: Numbers;
 }
 
@@ -40,9 +40,9 @@ export function planAllocation(
     addresses: new Set(),
     ports: new Set(),
   };
-  const addressed = needsAddress(spec) ? withAddress(planning, spec) : spec;
-  const opened = usesNodePorts(spec) ? withNodePorts(planning, addressed) : addressed;
-  const checked = needsHealthCheckPort(spec) ? withHealthPort(planning, opened) : opened;
+  const addressed = needsAddress(spec) ? allocateClusterIp(planning, spec) : spec;
+  const opened = usesNodePorts(spec) ? allocateNodePorts(planning, addressed) : addressed;
+  const checked = needsHealthCheckPort(spec) ? allocateHealthPort(planning, opened) : opened;
   const { addresses, ports } = planning;
   return { service: { ...next, spec: checked }, claimed: { addresses, ports } };
 }
@@ -63,11 +63,11 @@ interface Planning {
 const alreadyAllocated = "already allocated";
 const full = "range is full";
 
-function withAddress(planning: Planning, spec: ServiceSpec): ServiceSpec {
+function allocateClusterIp(planning: Planning, spec: ServiceSpec): ServiceSpec {
   const { next, held, random, range, addresses } = planning;
   const { clusterIP, clusterIPs } = spec;
   if (clusterIP === undefined) {
-    const chosen = chooseFree(range, (address) => isAddressTaken(planning, address), random);
+    const chosen = chooseFreeNumber(range, (address) => isAddressTaken(planning, address), random);
     if (chosen === undefined) throw ApiError.internal(`failed to allocate a serviceIP: ${full}`);
     addresses.add(chosen);
     const text = formatAddress(chosen);
@@ -86,7 +86,7 @@ function withAddress(planning: Planning, spec: ServiceSpec): ServiceSpec {
   return spec;
 }
 
-/** The API's certificates are valid for the first address only, so it is reserved for the `kubernetes` Service. */
+/** Whether an address is in use. The first is reserved for the `kubernetes` Service: the API's certificates name it. */
 function isAddressTaken({ next, taken, range }: Planning, address: number): boolean {
   if (address !== range.first) return taken.hasAddress(address);
   const { name, namespace } = next.metadata;
@@ -94,7 +94,7 @@ function isAddressTaken({ next, taken, range }: Planning, address: number): bool
 }
 
 /** Allocates node ports. Service ports with the same number but different protocols share one node port. */
-function withNodePorts(planning: Planning, spec: ServiceSpec): ServiceSpec {
+function allocateNodePorts(planning: Planning, spec: ServiceSpec): ServiceSpec {
   const ports = spec.ports ?? [];
   const known = new Map<number, number>();
   for (const [index, { port, nodePort = 0 }] of ports.entries()) {
@@ -112,7 +112,7 @@ function withNodePorts(planning: Planning, spec: ServiceSpec): ServiceSpec {
   return { ...spec, ports: opened };
 }
 
-function withHealthPort(planning: Planning, spec: ServiceSpec): ServiceSpec {
+function allocateHealthPort(planning: Planning, spec: ServiceSpec): ServiceSpec {
   const { healthCheckNodePort = 0 } = spec;
   if (healthCheckNodePort === 0) {
     return { ...spec, healthCheckNodePort: chooseNodePort(planning, "a HealthCheck NodePort 0") };
@@ -148,7 +148,7 @@ function formatPortError(what: string): string {
 }
 
 function chooseNodePort({ taken, random, ports }: Planning, what: string): number {
-  const chosen = chooseFree(nodePorts, (port) => taken.hasPort(port) || ports.has(port), random);
+  const chosen = chooseFreeNumber(nodePorts, (port) => taken.hasPort(port) || ports.has(port), random);
   if (chosen === undefined) throw ApiError.internal(`failed to allocate ${what}: ${full}`);
   ports.add(chosen);
   return chosen;

@@ -2,7 +2,7 @@
 import { parsePrefix } from "../../../lib/ipv4.ts";
 import { type NumberRange, staticBandSize } from "./number-range.ts";
 
-/** Returns a CIDR's addresses as numbers, without network and broadcast address. The static band follows KEP-3070. */
+/** Returns a CIDR's usable addresses as numbers. The lowest are kept for manual assignment, as in KEP-3070. */
 export function serviceAddresses(cidr: string): NumberRange {
   const prefix = parsePrefix(cidr) ?? { base: 0, bits: 32 };
   const size = 2 ** (32 - prefix.bits);
@@ -16,7 +16,7 @@ export function serviceAddresses(cidr: string): NumberRange {
 const first = 30_000;
 const last = 32_767;
 
-/** The range of node ports. The static band follows Kubernetes' KEP-3668. */
+/** The range of node ports. The lowest are kept for manual assignment, as in Kubernetes' KEP-3668. */
 export const nodePorts: NumberRange = {
   first,
   last,

@@ -23,7 +23,7 @@ export function isReservedFor(volume: PersistentVolume, claim: PersistentVolumeC
  * The smallest free volume that fits, reserved ones first. `node` is the node of the claim's pod, if it is known; the
  * volume must be usable there.
  */
-export function matchingVolume(
+export function findBestVolume(
   claim: PersistentVolumeClaim,
   className: string,
   volumes: Iterable<PersistentVolume>,

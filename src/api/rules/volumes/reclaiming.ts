@@ -5,7 +5,7 @@ import { usedOnAnnotation } from "../../volume-names.ts";
 /** As in Kubernetes, the Delete policy removes a hostPath only below /tmp. */
 const temporaryPath = /^\/tmp\/./;
 
-/** `empty` removes the files in the volume, `remove` its directory, too. Undefined if the data stays. */
+/** Returns how to reclaim a volume: `empty` deletes its files, `remove` also its directory; undefined keeps the data. */
 export function reclaimActionOf({ spec }: PersistentVolume): "empty" | "remove" | undefined {
   const { persistentVolumeReclaimPolicy: policy, volumeMode, hostPath, local, nfs } = spec;
   if (policy === "Recycle") return volumeMode === "Block" || !(hostPath ?? local ?? nfs) ? undefined : "empty";

@@ -10,7 +10,7 @@ export function nodeAffinityForBoard(board: string): NonNullable<PersistentVolum
   return { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } };
 }
 
-/** The Node must match at least one of the class's topologies. */
+/** Whether the Node matches one of the StorageClass's `allowedTopologies`. An empty list allows all Nodes. */
 export function allowsNode({ allowedTopologies = [] }: StorageClass, { metadata }: Node): boolean {
   if (allowedTopologies.length === 0) return true;
   return allowedTopologies.some(({ matchLabelExpressions = [] }) =>

@@ -17,7 +17,7 @@ export function volumeOfClaim(
 }
 
 /** Explains why an existing volume does not serve the claim. The text must not reveal the other claim's name. */
-export function notServedText({ metadata, spec }: PersistentVolumeClaim, volume: PersistentVolume): string {
+export function explainUnboundClaim({ metadata, spec }: PersistentVolumeClaim, volume: PersistentVolume): string {
   const { claimRef } = volume.spec;
   const subject = `persistentvolume "${spec.volumeName}"`;
   if (claimRef === undefined) return `${subject} is not bound to the claim "${metadata.name}" yet`;

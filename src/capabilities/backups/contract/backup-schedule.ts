@@ -20,7 +20,7 @@ import { time } from "../../../api/meta/time.ts";
 import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, formatAge, nameColumn } from "../../../api/printing.ts";
 import type { Resource } from "../../../api/resource.ts";
-import { nextTime } from "../../../api/rules/cron-job/schedule-times.ts";
+import { nextRunTime } from "../../../api/rules/cron-job/schedule-times.ts";
 import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
 import { validateEach, validateText } from "../../../api/validation/checks.ts";
@@ -246,5 +246,5 @@ function checkHostPathEntry(entry: string): string | undefined {
 function checkCronSchedule(text: string): string | undefined {
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string") return schedule;
-  return nextTime(schedule, () => 0, 0) === undefined ? "names a date that does not exist" : undefined;
+  return nextRunTime(schedule, () => 0, 0) === undefined ? "names a date that does not exist" : undefined;
 }

@@ -2,7 +2,7 @@
 import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { parseTime } from "../../../api/meta/time.ts";
-import { nextTime } from "../../../api/rules/cron-job/schedule-times.ts";
+import { nextRunTime } from "../../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import {
   type BackupSchedule,
@@ -86,5 +86,5 @@ export function isCheckDue({ spec, status }: BackupSchedule, scope: Scope, nowMs
 
 function nextScheduledMs({ schedule }: BackupScheduleSpec, timeZone: TimeZone, afterMs: number): number | undefined {
   const parsed = parseCronSchedule(schedule);
-  return typeof parsed === "string" ? undefined : nextTime(parsed, timeZone, afterMs);
+  return typeof parsed === "string" ? undefined : nextRunTime(parsed, timeZone, afterMs);
 }

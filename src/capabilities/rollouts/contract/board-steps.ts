@@ -4,7 +4,7 @@ import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { placementOn } from "../../../api/rules/daemon-set/placement.ts";
+import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
 import { announcedVersion, readNextVersionReadiness } from "./next-version.ts";
@@ -35,7 +35,7 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
   const hasStages = known !== undefined && known.good !== undefined && known.good !== version;
   const admitted = new Set(known?.stages?.flatMap(({ members = [] }) => members));
   return nodes
-    .filter((node) => placementOn(set, node) === "run")
+    .filter((node) => decidePlacement(set, node) === "run")
     .map((node): NodeStep => {
       const { name } = node.metadata;
       const own = byBoard.get(name) ?? [];

@@ -12,7 +12,7 @@ import { type Cause, duplicate, invalid, tooMany } from "../../../api/validation
 import { validateEach, validateText } from "../../../api/validation/checks.ts";
 import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
 import { dnsLabel } from "../../../api/validation/names.ts";
-import { isZeroShare, validateCountOrPercent, validateNonnegative } from "../../../api/validation/share.ts";
+import { isZeroAmount, validateCountOrPercent, validateNonnegative } from "../../../api/validation/share.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
 import { parseWindow } from "./hours.ts";
 
@@ -135,7 +135,7 @@ function validateStage(stage: RolloutStage, earlier: readonly RolloutStage[], pa
     ...(earlier.some((other) => other.name === name) ? [duplicate(`${path}.name`, name)] : []),
     ...(whole ? [invalid(path, name, `has no boards, because the stage ${whole.name} before it takes all`)] : []),
     ...validateLabelSelector(stage.nodeSelector, `${path}.nodeSelector`),
-    ...(isZeroShare(count) ? [invalid(`${path}.count`, count, "must be greater than 0")] : []),
+    ...(isZeroAmount(count) ? [invalid(`${path}.count`, count, "must be greater than 0")] : []),
     ...validateCountOrPercent(count, `${path}.count`),
     ...validateCountOrPercent(maxFailures, `${path}.maxFailures`),
     ...validateNonnegative(stage.waitSeconds, `${path}.waitSeconds`),

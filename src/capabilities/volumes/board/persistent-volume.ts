@@ -14,7 +14,7 @@ import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findClaimOwnerProblem, type PodClaim } from "../../../api/pod-claims.ts";
-import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { explainUnboundClaim, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { explainUnusableVolume } from "../contract/copy-plan.ts";
@@ -39,7 +39,7 @@ export function requireBoundVolume(pod: Pod, podClaim: PodClaim, slice: SliceVie
     throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
   const volume = slice.persistentVolume(volumeName);
   if (volume === undefined) throw failedMount(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);
-  if (volumeOfClaim(claim, () => volume) === undefined) throw failedMount(notServedText(claim, volume));
+  if (volumeOfClaim(claim, () => volume) === undefined) throw failedMount(explainUnboundClaim(claim, volume));
   const withheld = explainUnusableVolume(volume, pod.spec.nodeName);
   if (withheld !== undefined)
     throw new StepError("FailedMount", `the volume of persistentvolumeclaim "${claimName}" ${withheld}`, {

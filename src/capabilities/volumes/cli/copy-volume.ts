@@ -8,7 +8,7 @@ import {
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { explainUnboundClaim, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import {
@@ -147,7 +147,7 @@ export async function readVolumeOf(session: ObjectSession, claim: PersistentVolu
     throw new UsageError(`${metadata.name} has no volume yet: it gets one with its first pod`);
   }
   const volume = await read(session, persistentVolumeResource, spec.volumeName);
-  if (volumeOfClaim(claim, () => volume) === undefined) throw new UsageError(notServedText(claim, volume));
+  if (volumeOfClaim(claim, () => volume) === undefined) throw new UsageError(explainUnboundClaim(claim, volume));
   return volume;
 }
 

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { NetworkPolicy } from "../../../api/kinds/networking/network-policy.ts";
 import { podIsolation } from "../../../api/rules/network-policy/pod-isolation.ts";
-import { namedPeers, policyPeer } from "../../../api/rules/network-policy/policy-peers.ts";
+import { collectAllPeers, describePeer } from "../../../api/rules/network-policy/policy-peers.ts";
 import { makePod, makePolicy } from "../../../client/testing/objects.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import { readEndpoint, readService } from "../../../network/services/testing/service-story.ts";
@@ -32,11 +32,11 @@ afterAll(() => boards.stop());
 
 /** Resolves once both boards apply these policies alone. Every pod is labelled `app: <name>`. */
 async function enforce(...policies: readonly NetworkPolicy[]): Promise<void> {
-  const named = namedPeers(policies);
+  const named = collectAllPeers(policies);
   const all = Object.entries(addresses).map(([name, address]) => {
     const spec = { containers: [{ name: "c", image: "i", ports: [{ name: "web", containerPort: 8080 }] }] };
     const pod = makePod(name, { metadata: { labels: { app: name } }, spec });
-    const peer = policyPeer(pod, {}, named) ?? { groups: [], ports: {} };
+    const peer = describePeer(pod, {}, named) ?? { groups: [], ports: {} };
     return { name, address, isolation: podIsolation(pod, policies), peer: { address, ...peer } };
   });
   for (const n of [1, 2]) {

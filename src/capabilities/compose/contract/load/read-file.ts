@@ -1,7 +1,7 @@
 /** Reads a project's text files, and parses a Compose file into values with their line numbers. */
 
 import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
-import { plainValue } from "../../../../api-machinery/yaml/plain-value.ts";
+import { parsePlainScalar } from "../../../../api-machinery/yaml/plain-value.ts";
 import { parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { nestedTooDeep, nestingMax } from "../../../../lib/nesting.ts";
@@ -157,7 +157,7 @@ export class FileReader {
 /** Parses a scalar as Docker Compose does: `yes` and `22:22` are text, and `0440` is octal. */
 function parseScalar({ source = "", type, tag }: Scalar): string | number | boolean | null {
   if (type !== Scalar.PLAIN || tag?.endsWith(":str")) return source;
-  const value = plainValue(source);
+  const value = parsePlainScalar(source);
   if (typeof value === "boolean") return /^(true|false)$/i.test(source) ? value : source;
   return typeof value === "number" && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER) ? source : value;
 }

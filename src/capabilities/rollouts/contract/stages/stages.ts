@@ -2,7 +2,7 @@
 
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { scaledValue } from "../../../../api/meta/int-or-string.ts";
+import { resolvePercent } from "../../../../api/meta/int-or-string.ts";
 import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
 import { defaultWaitSeconds, type RolloutStage } from "../rollout-policy.ts";
 import type { Member } from "./member.ts";
@@ -39,7 +39,7 @@ export function chooseStageMembers(
     return member.isAway ? 4 : member.isLeft ? 3 : 2;
   };
   const taken = new Set(
-    matching.toSorted((one, other) => rank(one) - rank(other)).slice(0, scaledValue(count, total, "up")),
+    matching.toSorted((one, other) => rank(one) - rank(other)).slice(0, resolvePercent(count, total, "up")),
   );
   return matching.filter((member) => taken.has(member));
 }
@@ -54,7 +54,7 @@ export function chooseStageReplicas(
   hosts: readonly Node[],
 ): readonly Member[] {
   const { nodeSelector, count = "100%" } = stage;
-  const sizeMax = scaledValue(count, total, "up") ?? total;
+  const sizeMax = resolvePercent(count, total, "up") ?? total;
   if (nodeSelector === undefined) return free.slice(0, sizeMax);
   const there = free.filter(
     ({ node, old, isAway }) => old && !isAway && matchesLabelSelector(nodeSelector, node?.metadata.labels),
@@ -121,5 +121,5 @@ export function stageWaitSeconds({ waitSeconds = defaultWaitSeconds }: RolloutSt
 
 /** Whether the stage tolerates this many failures. It never tolerates a failure on all of its members. */
 export function toleratesFailures({ maxFailures = 0 }: RolloutStage, failures: number, members: number): boolean {
-  return failures === 0 || (failures < members && failures <= (scaledValue(maxFailures, members, "down") ?? 0));
+  return failures === 0 || (failures < members && failures <= (resolvePercent(maxFailures, members, "down") ?? 0));
 }

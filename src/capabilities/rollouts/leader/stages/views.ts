@@ -9,7 +9,7 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
-import { placementOn } from "../../../../api/rules/daemon-set/placement.ts";
+import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { templateHashLabel } from "../../../../api/rules/deployment/names.ts";
 import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
@@ -47,9 +47,9 @@ export function daemonSetView(
     );
     return nodes.flatMap((node): Member | [] => {
       const { name } = node.metadata;
-      const placement = placementOn(tried, node);
+      const placement = decidePlacement(tried, node);
       const isLeft = placement !== "run";
-      if (isLeft && (placement === "keep" || placementOn(fallback, node) !== "run")) return [];
+      if (isLeft && (placement === "keep" || decidePlacement(fallback, node) !== "run")) return [];
       const own = byBoard.get(name) ?? [];
       return {
         ...buildMember(name, node, own, (pod) => versionOf(pod) === version),

@@ -9,9 +9,9 @@ import type { StorageClass } from "../../../../api/kinds/storage/storage-class.t
 import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
 import {
   diskBytes,
+  findBestVolume,
   findVolumeMismatch,
   isReservedFor,
-  matchingVolume,
   storageBytes,
 } from "../../../../api/rules/volumes/matching-volume.ts";
 import { boardsWithData, reclaimActionOf } from "../../../../api/rules/volumes/reclaiming.ts";
@@ -128,7 +128,7 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
   const node = nodes.get(consumer?.spec.nodeName ?? claim.metadata.annotations?.[selectedNodeAnnotation] ?? "");
   const waits = storageClass?.volumeBindingMode === "WaitForFirstConsumer";
   if (!waits || node !== undefined) {
-    const volume = matchingVolume(claim, className ?? "", volumes.values(), node);
+    const volume = findBestVolume(claim, className ?? "", volumes.values(), node);
     if (volume !== undefined) return { step: "reserveVolume", volume };
   }
   if (claim.status.phase !== "Pending") return planPhaseChange(claim, "Pending");

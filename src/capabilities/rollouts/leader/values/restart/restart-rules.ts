@@ -5,8 +5,8 @@ import type { StatefulSet } from "../../../../../api/kinds/apps/stateful-set.ts"
 import { isNodeReady, type Node } from "../../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state.ts";
-import { scaledValue } from "../../../../../api/meta/int-or-string.ts";
-import { placementOn } from "../../../../../api/rules/daemon-set/placement.ts";
+import { resolvePercent } from "../../../../../api/meta/int-or-string.ts";
+import { decidePlacement } from "../../../../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../../../../api/rules/daemon-set/template-hash.ts";
 import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
 import { rolloutLimits } from "../../../../../controllers/deployment/limits.ts";
@@ -80,7 +80,7 @@ function daemonSetRules(
 ): KindRules {
   const { type, rollingUpdate } = set.spec.updateStrategy;
   const hash = templateHash(set);
-  const running = nodes.filter((node) => isNodeReady(node) && placementOn(set, node) === "run");
+  const running = nodes.filter((node) => isNodeReady(node) && decidePlacement(set, node) === "run");
   const boards = new Set(running.map(({ metadata }) => metadata.name));
   const isPlaced = ({ spec }: Pod) => spec.nodeName === undefined || boards.has(spec.nodeName);
   const isOlder = ({ metadata, spec }: Pod) =>
@@ -91,7 +91,7 @@ function daemonSetRules(
     method: "delete",
     wanted: boards.size,
     missing: boards.size - placed.length,
-    atOnceMax: Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, boards.size, "up") ?? 1),
+    atOnceMax: Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, boards.size, "up") ?? 1),
     isUpdating: type === "RollingUpdate" && placed.some(isOlder),
     reasonToKeep: (pod) =>
       isOlder(pod) ? olderTemplate : present.includes(pod) && !isPlaced(pod) ? untolerated : undefined,
@@ -130,7 +130,7 @@ function statefulSetRules(
     method: "delete",
     wanted: replicas,
     missing: replicas - present.length - absent,
-    atOnceMax: Math.max(1, scaledValue(maxUnavailable, replicas, "down") ?? 1),
+    atOnceMax: Math.max(1, resolvePercent(maxUnavailable, replicas, "down") ?? 1),
     isUpdating: updateStrategy.type === "RollingUpdate" && present.some(isOlder),
     reasonToKeep: (pod) => (isOlder(pod) ? olderTemplate : undefined),
   };
