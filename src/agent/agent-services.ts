@@ -10,8 +10,8 @@ import type { StreamServers } from "./streams/stream-servers.ts";
 import type { ClaimDriver } from "./volumes/claim-driver.ts";
 
 /**
- * The agent sends all Services and policies once, soon after its start, and then only changes. So a part that subscribes to
- * them names this service in `startsBefore`.
+ * The agent publishes all Services and policies once, soon after it starts, and then only changes. A subscriber must
+ * therefore start first, by listing this service in `startsBefore`.
  */
 export const podsService = defineService<Pick<Agent, "shutDownPods">>("pods");
 

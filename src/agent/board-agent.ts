@@ -13,7 +13,7 @@ import { EngineStop } from "./engine/engine-stop.ts";
 import type { AgentExtension, ExtensionHost, OpenExtension } from "./extension.ts";
 import { type ObservedPod, observePods } from "./pod/observed-pod.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
-import { firstAnswer } from "./pod/pod-hooks.ts";
+import { firstHookResult } from "./pod/pod-hooks.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type { RuntimeContainer } from "./ports/runtime.ts";
@@ -242,7 +242,7 @@ export class BoardAgent {
     const isAdded = (uid: string) => this.#extensions.some((extension) => extension.hasAdded?.(uid));
     const ofFleet = new Map(Array.from(this.#view.pods).filter(([uid]) => !isAdded(uid)));
     this.#admission.consider(ofFleet, this.#ownNode(), isOnBoard);
-    // Without a slice it is unknown which pods may be removed.
+    // Workers remove unwanted pods, so pods found on the board get a worker only once the desired pods are known.
     if (this.#isSliceKnown) {
       for (const pod of this.#found.values()) this.#ensureWorker(pod.uid, pod);
       this.#found = new Map();
@@ -256,7 +256,7 @@ export class BoardAgent {
 
   #ensureWorker(uid: string, observed?: ObservedPod): void {
     if (this.#workers.has(uid)) return;
-    const context = firstAnswer(this.#extensions, (extension) => extension.contextFor?.(uid));
+    const context = firstHookResult(this.#extensions, (extension) => extension.contextFor?.(uid));
     const worker = new PodWorker(uid, context ?? this.context, observed);
     this.#workers.set(uid, worker);
     worker.sliceChanged();

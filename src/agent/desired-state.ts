@@ -48,13 +48,13 @@ export class DesiredState {
     });
   }
 
-  /** Calls `subscriber` with the stored fleet part and with each change. Subscribe before the link connects. */
+  /** Calls `subscriber` with the stored Services and endpoints, then with each change. Call it before the link connects. */
   followFleetPart(subscriber: (change: FleetChange) => void): void {
     this.#fleetPart.subscribe(subscriber);
     subscriber(this.#storedFleetPart);
   }
 
-  /** Releases the stored fleet part from memory. */
+  /** Frees the memory of the Services and endpoints that were loaded from disk. */
   partsHaveStarted(): void {
     this.#storedFleetPart = { upserts: [], removes: [] };
   }

@@ -22,7 +22,7 @@ export interface ExtensionHost {
   readonly readSliceAgain: () => void;
 }
 
-/** Hooks on the board's set of pods, and `PodHooks` on each of them. The agent calls them in the order of the list. */
+/** Hooks for the board's whole set of pods and for each pod. Extensions are called in their registration order. */
 export interface AgentExtension extends PodHooks<AgentContext> {
   /** The agent waits for this before it starts or removes any pod. */
   start?(): Promise<void>;

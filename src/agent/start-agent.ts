@@ -172,12 +172,12 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       report: (item) => mirrors.report(item),
     },
   );
-  const { images, disk } = openImages(context, options, agent, imageHistory);
+  const { images, disk } = setUpImageUpkeep(context, options, agent, imageHistory);
   return { agent, staticPods, paused, images, disk };
 }
 
 /** Sets up the Node's image list and the removal of unused images. */
-function openImages(context: BoardContext, options: AgentOptions, agent: BoardAgent, history: ImageHistory) {
+function setUpImageUpkeep(context: BoardContext, options: AgentOptions, agent: BoardAgent, history: ImageHistory) {
   const { desired, reporter, upkeep } = context;
   const unfinished = () => [...agent.slice.pods.values()].filter((pod) => !isPodFinished(pod));
   // Undefined while the slice is unknown.
@@ -209,7 +209,7 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
   return { images, disk };
 }
 
-/** Services and policies also depend on the state of this board's pods, so the agent adds them to the desired state. */
+/** Creates the publishers of Services and NetworkPolicies. The agent owns them, as both depend on its pods' state. */
 function openPublishers({ node, desired }: BoardContext, { unreachable }: AgentOptions, addresses: AddressBook) {
   const services = new ServicePublisher(node, (change) => desired.services.send(change));
   const policies = new PolicyPublisher({

@@ -5,11 +5,11 @@
 import type { Pod } from "../api/kinds/pod.ts";
 import type { AgentContext } from "./agent-context.ts";
 
-/** How long a pod of a StatefulSet waits. */
+/** How long a StatefulSet pod waits for a voter after the agent starts. */
 const nameTimeoutMs = 15_000;
 /** How long a pod waits if its claim may have gone to another board. */
 const claimTimeoutMs = 300_000;
-/** On pods of StatefulSets: the name that no other pod may have at the same time. */
+/** The label of StatefulSet pods, whose names must never be in use twice at the same time. */
 const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
 export class VoterWait {
@@ -31,7 +31,7 @@ export class VoterWait {
     return this.#context.claims?.mayHaveMoved(pod) === true;
   }
 
-  /** Call it when the engine first answers. */
+  /** Starts the timeouts. Call it when the container engine first answers. */
   begin(): void {
     this.#cancelTimer = this.#context.clock.after(nameTimeoutMs, () => this.#advanceWaitTo(nameTimeoutMs));
   }

@@ -1,7 +1,7 @@
 /** Parses a request body into an object of a kind, or into a list of field errors. */
 
 import type { z } from "zod";
-import { nestedTooDeep } from "../lib/nesting.ts";
+import { tooDeepMessage } from "../lib/nesting.ts";
 import { ownValue } from "../lib/own-value.ts";
 import { ApiError } from "./api-error.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
@@ -43,7 +43,7 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
 /** Parses a request body with any schema, such as that of DeleteOptions or Binding. */
 export function parseBody<T>(schema: z.ZodType<T>, body: unknown): Parsed<T> {
   const clean = withoutNulls(body, schema);
-  if (clean === undefined) return malformedResult(invalid("", "…", `is ${nestedTooDeep()}`));
+  if (clean === undefined) return malformedResult(invalid("", "…", `is ${tooDeepMessage()}`));
   const parsed = parseIgnoringEmptyStrings(schema, clean.value);
   if (parsed.success) return { ok: true, value: parsed.data };
   const { issues } = parsed.error;

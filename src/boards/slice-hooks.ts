@@ -15,9 +15,9 @@ export type ShareKind = <T extends ApiObject>(
 export interface SliceHooks {
   /** Additional objects for the slice of a board with these pods. They replace those of earlier extensions. */
   objectsFor?(board: string, pods: readonly Pod[]): readonly SliceObject[];
-  /** The object as this board gets it; undefined if the board must not get it. */
+  /** Returns the object as it is sent to this board; undefined to withhold it. */
   adapt?(board: string, object: SliceObject): SliceObject | undefined;
-  /** Adds kinds to the fleet part. */
+  /** Registers more kinds whose objects are sent to all boards. */
   shareKinds?(share: ShareKind): void;
   /** The keys of the Service's annotations that boards need. */
   serviceAnnotations?(service: Service): readonly string[];

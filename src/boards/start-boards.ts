@@ -16,9 +16,9 @@ import { fleetQuestionSchema } from "../protocol/fleet-part.ts";
 import { partQuestionSchema } from "../protocol/slice-parts.ts";
 import { FleetSender } from "./fleet-part/fleet-sender.ts";
 import { FleetStream } from "./fleet-part/fleet-stream.ts";
-import { informStream } from "./fleet-part/informed-stream.ts";
+import { feedFromInformers } from "./fleet-part/informed-stream.ts";
 import { type PresenceChannel, reportPresence } from "./presence/presence-reporter.ts";
-import { byPublicKey } from "./reports/plan.ts";
+import { wireGuardKeysOf } from "./reports/plan.ts";
 import { ReportReceiver } from "./reports/report-receiver.ts";
 import { informerSource } from "./slice/informer-source.ts";
 import type { FleetVoter } from "./slice/reductions.ts";
@@ -61,7 +61,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   // hundred boards reconnect at once and share a read.
   const podsShown = new SharedRead(async () => {
     await pods.caughtUp(latestVersion(await client.list(podResource, {}, signal)), signal);
-    // This list is as new as the pods, since the voter has just caught up. An older one would lift pods' restrictions.
+    // A cached list is enough, since the voter has just caught up. Policies older than the pods would leave pods open.
     const policies = await client.list(networkPolicyResource, { resourceVersion: "0" }, signal);
     await networkPolicies.caughtUp(latestVersion(policies), signal);
   });
@@ -82,12 +82,12 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const fleet = new FleetSender({
     links,
     stream,
-    caughtUp: informStream(stream, informers, hooks, () => fleet.changed()),
+    caughtUp: feedFromInformers(stream, informers, hooks, () => fleet.changed()),
     namespacesOn: (board) => new Set(source.podsOn(board).map(({ metadata }) => metadata.namespace ?? "")),
     clock,
   });
   const cachedPod = (namespace: string, name: string) => pods.cache.get(`${namespace}/${name}`);
-  const nodesWithKey = source.nodeInformer.cache.indexBy(byPublicKey).get;
+  const nodesWithKey = source.nodeInformer.cache.indexBy(wireGuardKeysOf).get;
   const turns = new Turns(clock);
   const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, hooks });
 

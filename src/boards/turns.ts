@@ -7,7 +7,7 @@ import { Semaphore } from "../lib/semaphore.ts";
 
 /** The maximum number of concurrent requests. High enough for the log to batch many of them into one disk write. */
 export const turnsMax = 64;
-/** A request that takes longer is waiting for something, such as a slow webhook, and must not block other boards. */
+/** The time after which a request frees its slot, so that one waiting for a slow webhook does not block other boards. */
 export const turnMsMax = 1_000;
 
 export class Turns {

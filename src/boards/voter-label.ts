@@ -13,7 +13,7 @@ interface VoterLabelOptions extends Environment {
   readonly onVotersChange: (listener: () => void) => () => void;
 }
 
-/** Runs on every voter: one writes the label, and the others find it there. Ends with the signal. */
+/** Keeps the voter label on Nodes correct until the signal aborts. Runs on every voter; the first one writes the label. */
 export async function keepVoterLabel(
   options: VoterLabelOptions,
   nodes: Informer<Node>,

@@ -1,7 +1,7 @@
 /** Parsers for option values. Each throws a `UsageError` that names the option and the accepted form. */
 
 import { findBoardLabelProblem } from "../api/board-labels.ts";
-import { durationMsOf } from "../lib/duration-text.ts";
+import { parseDurationMs } from "../lib/duration-text.ts";
 import { UsageError } from "../lib/errors.ts";
 import { overlaps, parseAddress, parsePrefix } from "../lib/ipv4.ts";
 import { voterIdPattern } from "../lib/voter-id.ts";
@@ -132,7 +132,7 @@ export function intervalValue(option: string): (text: string) => number {
 /** Returns a parser that converts `30m`, `24h` or `7d` to milliseconds. */
 export function durationValue(option: string): (text: string) => number {
   return (text) => {
-    const durationMs = durationMsOf(text) ?? 0;
+    const durationMs = parseDurationMs(text) ?? 0;
     if (durationMs > 0 && durationMs <= durationMsMax) return durationMs;
     throw new UsageError(
       `${option} ${quoted(text)} is not a duration up to 365d: use a number and s, m, h or d, as in 24h`,

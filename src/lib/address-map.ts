@@ -25,7 +25,7 @@ export class AddressMap {
   take(block: Prefix): void {
     if (!contains(this.#range, block)) return;
     const first = Math.floor((block.base - this.#range.base) / 2 ** (32 - this.#unitBits));
-    const end = first + this.#unitsOf(block.bits);
+    const end = first + this.#unitsPerBlock(block.bits);
     for (let unit = first; unit < end; unit += 1) {
       if (this.#taken[unit] === 0) this.#count += 1;
       this.#taken[unit] = 1;
@@ -36,7 +36,7 @@ export class AddressMap {
   /** A free block: the next one after the highest allocated block, else the first; undefined if there is none. */
   find(bits: number): Prefix | undefined {
     if (bits < this.#range.bits) return undefined;
-    const units = this.#unitsOf(bits);
+    const units = this.#unitsPerBlock(bits);
     const blockCount = this.#taken.length / units;
     const start = Math.ceil(this.#end / units);
     for (let step = 0; step < blockCount; step += 1) {
@@ -47,7 +47,7 @@ export class AddressMap {
     return undefined;
   }
 
-  #unitsOf(bits: number): number {
+  #unitsPerBlock(bits: number): number {
     return Math.max(1, 2 ** (this.#unitBits - bits));
   }
 }

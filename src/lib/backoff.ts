@@ -5,7 +5,7 @@ export interface BackoffLimits {
   readonly delayMsMax: number;
 }
 
-/** `delayMsMin` for `attempt` 0, doubled with each further attempt, and at most `delayMsMax`. */
+/** Returns an exponential delay: `delayMsMin` for attempt 0, doubled for each further one, at most `delayMsMax`. */
 export function doublingMs(limits: BackoffLimits, attempt: number): number {
   return Math.min(limits.delayMsMax, limits.delayMsMin * 2 ** Math.min(attempt, 30));
 }

@@ -28,8 +28,8 @@ export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 }
 
 /**
- * Like `Clock.after`, for a timeout. After this process was stalled, timers fire before waiting answers are read. So
- * the second half of the timeout starts only when the process runs again.
+ * Starts a timeout, and returns a function that cancels it. It runs as two timers in a row: after a stall of this
+ * process, replies that are already waiting are then read before the timeout fires.
  */
 export function deadline(clock: Clock, limitMs: number, action: () => void): () => void {
   let isCancelled = false;
@@ -60,6 +60,6 @@ export const pulseMs = 4_000 / 3;
  */
 export function untilNext(clock: Pick<Clock, "monotonicMs">, everyMs: number): number {
   const restMs = everyMs - (clock.monotonicMs() % everyMs);
-  // Rounding may put a timer that has just fired right before its multiple.
+  // Because of rounding, a timer may fire just before its multiple. Skip to the next one then.
   return restMs < 0.01 ? restMs + everyMs : restMs;
 }

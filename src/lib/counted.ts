@@ -1,5 +1,5 @@
 /** Passes the chunks on, and calls `onChunk` before each one with the bytes so far. */
-export async function* counted(
+export async function* countBytes(
   chunks: AsyncIterable<Uint8Array>,
   onChunk: (sum: number, chunk: Uint8Array) => void,
 ): AsyncIterable<Uint8Array> {

@@ -1,7 +1,7 @@
 /** Adds the remedy to errors of a disk that is read-only, full or failing. */
 import { hasErrorCode, messageOf } from "./errors.ts";
 
-/** LevelDB's errors have no errno code, so they are recognized by `words`. */
+/** The known disk errors. LevelDB's errors have no errno code, so they are recognized by their text. */
 const faults = [
   {
     code: "EROFS",

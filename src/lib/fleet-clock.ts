@@ -16,7 +16,7 @@ export class FleetClock implements Clock {
   #isMachineTrusted = false;
   #isSure = false;
 
-  /** `floorMs` is the last certain time before this start. */
+  /** `floorMs` is the last time known to be correct before this start. The clock never starts earlier. */
   constructor(machine: Clock, floorMs: number) {
     this.#machine = machine;
     this.#floorMs = floorMs;
@@ -42,7 +42,7 @@ export class FleetClock implements Clock {
     return this.#isMachineTrusted ? this.nowMs() : undefined;
   }
 
-  /** The time to store for the next start; undefined until a better time than the floor is known. */
+  /** The time to store for the next start; undefined until the machine's clock is trusted or a voter has sent the time. */
   get certainMs(): number | undefined {
     return this.#isSure ? this.nowMs() : undefined;
   }

@@ -3,7 +3,7 @@
 export interface Prefix {
   /** The first address, as an unsigned 32-bit number. */
   readonly base: number;
-  /** 0 to 32. */
+  /** The prefix length, 0 to 32. */
   readonly bits: number;
 }
 
@@ -27,7 +27,7 @@ export function parsePrefix(text: string): Prefix | undefined {
   if (match === null) return undefined;
   const base = parseAddress(match[1] ?? "");
   const bits = Number(match[2]);
-  if (base === undefined || bits > 32 || base % sizeOf(bits) !== 0) return undefined;
+  if (base === undefined || bits > 32 || base % addressCount(bits) !== 0) return undefined;
   return { base, bits };
 }
 
@@ -37,7 +37,7 @@ export function parseNetwork(text: string): Prefix | undefined {
   const base = parseAddress(address);
   const bits = Number(length);
   if (base === undefined || rest.length > 0 || !/^\d{1,2}$/.test(length) || bits > 32) return undefined;
-  return { base: base - (base % sizeOf(bits)), bits };
+  return { base: base - (base % addressCount(bits)), bits };
 }
 
 /** Writes an address as `10.42.1.7`. */
@@ -52,7 +52,7 @@ export function formatPrefix({ base, bits }: Prefix): string {
 
 /** Whether every address of `inner` is one of `outer`. */
 export function contains(outer: Prefix, inner: Prefix): boolean {
-  return inner.bits >= outer.bits && inner.base - (inner.base % sizeOf(outer.bits)) === outer.base;
+  return inner.bits >= outer.bits && inner.base - (inner.base % addressCount(outer.bits)) === outer.base;
 }
 
 /** Whether `address`, such as `10.42.1.7`, is one of the prefix; false for anything but an IPv4 address. */
@@ -81,6 +81,6 @@ export function addressAt(prefix: Prefix, index: number): string {
   return formatAddress(prefix.base + index);
 }
 
-function sizeOf(bits: number): number {
+function addressCount(bits: number): number {
   return 2 ** (32 - bits);
 }

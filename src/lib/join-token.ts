@@ -28,12 +28,12 @@ export function newTokenCredential(random: Random): TokenCredential {
   return { id: letters(idLength), secret: letters(secretLength) };
 }
 
-/** `<id>.<secret>`, sent only after the CA has been checked. */
+/** Formats the credential as `<id>.<secret>`. Send it only after the CA has been checked. */
 export function formatTokenCredential({ id, secret }: TokenCredential): string {
   return `${id}.${secret}`;
 }
 
-/** The inverse of `formatTokenCredential`; undefined for anything else. */
+/** Parses `<id>.<secret>`; undefined for any other text. */
 export function parseTokenCredential(text: string): TokenCredential | undefined {
   const [, id, secret] = credentialPattern.exec(text) ?? [];
   return id === undefined || secret === undefined ? undefined : { id, secret };

@@ -1,4 +1,4 @@
-/** Work whose code is loaded when it is first needed, so that a board without such work keeps none of it in memory. */
+/** A service whose code is loaded on first use, so that a board that never needs it saves the memory. */
 export class Lazy<T> {
   readonly #load: () => Promise<T>;
   #work: Promise<T> | undefined;
@@ -9,7 +9,7 @@ export class Lazy<T> {
     this.#load = load;
   }
 
-  /** The loaded work; undefined until it is first needed. */
+  /** The loaded service; undefined until it is first needed. */
   get started(): Promise<T> | undefined {
     return this.#work;
   }
@@ -19,12 +19,12 @@ export class Lazy<T> {
     return this.#work;
   }
 
-  /** Starts the work without waiting for it. Does nothing if it has started or stopped. */
+  /** Starts the service without waiting for it. Does nothing if it has started or stopped. */
   start(onError: (error: unknown) => void): void {
     if (this.#work === undefined && !this.#isStopped) this.get().catch(onError);
   }
 
-  /** Stops the work, if it has started. A failure to start was reported to the caller of `get` or `start`. */
+  /** Stops the service, if it has started. Ignores a failed start, which was already reported. */
   async stop(this: Lazy<{ stop(): Promise<void> | void }>): Promise<void> {
     this.#isStopped = true;
     const work = await this.#work?.catch(() => undefined);

@@ -94,11 +94,10 @@ export class MetricRegistry {
 
   histogram(name: string, help: string, bounds: readonly number[], labels: Labels = {}): Histogram {
     const histogram = new Histogram(bounds);
-    this.#add(name, help, "histogram", labels, () => samplesOf(histogram, labels));
+    this.#add(name, help, "histogram", labels, () => histogramSamples(histogram, labels));
     return histogram;
   }
 
-  /** The current values. */
   get families(): readonly MetricFamily[] {
     return [...this.#families].map(([name, { help, type, series }]) => ({
       name,
@@ -118,7 +117,7 @@ export class MetricRegistry {
   }
 }
 
-function samplesOf(histogram: Histogram, labels: Labels): Sample[] {
+function histogramSamples(histogram: Histogram, labels: Labels): Sample[] {
   const { bounds, cumulative, sum } = histogram;
   const buckets = cumulative.map((value, index) => ({
     suffix: "_bucket",

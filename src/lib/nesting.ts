@@ -1,9 +1,9 @@
 /** The limit on nested values, which keeps every recursive reader within its stack. */
 
-/** Far deeper than any schema. */
+/** The maximum nesting depth of parsed input. It is far deeper than any schema. */
 export const nestingMax = 100;
 
-/** The words with which every reader refuses deep nesting. */
-export function nestedTooDeep(levelsMax = nestingMax): string {
+/** Returns the error message for input that is nested too deeply. */
+export function tooDeepMessage(levelsMax = nestingMax): string {
   return `nested too deep: the limit is ${levelsMax} levels`;
 }

@@ -1,7 +1,7 @@
 export interface CacheLimits {
   /** The maximum number of entries. A full cache is cleared completely. */
   readonly keptMax: number;
-  /** The results for longer texts are not kept. Without it, a text may have any length. */
+  /** The maximum length of a text whose result is cached. By default there is no limit. */
   readonly lengthMax?: number;
 }
 

@@ -26,7 +26,7 @@ export function parseResolvConf(text: string): ResolvConf {
     else if (keyword === "domain") searches = values.slice(0, 1);
     else if (keyword === "options") options.push(...values);
   }
-  // systemd-resolved writes `search .` for no domain. With that dot in a longer list, musl resolves no outside name.
+  // Drops the `.` that systemd-resolved writes for "no domain": in a longer list, it breaks external lookups with musl.
   const domains = searches.map((domain) => domain.replace(/\.+$/, "").toLowerCase()).filter(isDomain);
   return { nameservers: [...new Set(nameservers)], searches: [...new Set(domains)], options };
 }

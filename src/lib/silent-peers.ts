@@ -22,7 +22,7 @@ const lateMs = 100;
 const checkEveryMs = 100;
 /** The retransmissions after which a peer counts as down. On a LAN the third comes after 1.6 s; on slow links later. */
 const repeatsMin = 3;
-/** A lower limit for the other peers, because they were probed a little later. */
+/** The lower retransmission limit for other peers once one is down, because they were probed a little later. */
 const repeatsOfOthersMin = 2;
 /** A peer without retransmissions after this time has answered. */
 const answerMsMax = 2_000;

@@ -24,8 +24,8 @@ import {
 } from "./ports.ts";
 import { PathWatch } from "./reachability/path-watch.ts";
 import { reconcileBridge, reconcileTunnel } from "./reconcile-mesh.ts";
-import { type Mesh, type MeshNode, type MeshPeer, meshFacts, planMesh } from "./render/mesh.ts";
-import { renderGreetings } from "./render/peer-changes.ts";
+import { type Mesh, type MeshNode, type MeshPeer, meshFingerprint, planMesh } from "./render/mesh.ts";
+import { renderKeepalives } from "./render/peer-changes.ts";
 import { readPathReport, writePathReport } from "./render/relays.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./render/rule-table.ts";
 
@@ -72,7 +72,7 @@ const meshFailed: Fault = {
 
 /** Interval of checks of the tunnel's peers and routes, for changes that the probe does not see. */
 const checkMs = 60_000;
-/** Most checks skip the bridge and the rules: other parts notice damage first, and a listing starts a process. */
+/** Only every fifth check covers the bridge and the rules: listing them starts a process, and probes find damage sooner. */
 const checksPerFullCheck = 5;
 /** Interval of checks while a new peer has made no handshake. */
 const newPeerCheckMs = 5_000;
@@ -152,9 +152,9 @@ export class BoardMesh {
     return this.#publicKey;
   }
 
-  /** Sets the fleet's Nodes and voters. This method and the next three are documented in `BoardNetwork`. */
+  /** Sets the fleet's Nodes and voters, and updates the mesh if a relevant field has changed. */
   update(nodes: readonly MeshNode[], voters: readonly string[]): void {
-    const facts = `${meshFacts(nodes)}\n${voters.join()}`;
+    const facts = `${meshFingerprint(nodes)}\n${voters.join()}`;
     // The slice changes with every pod, but the mesh depends only on a few fields of Nodes.
     if (facts === this.#knownFacts) return;
     this.#knownFacts = facts;
@@ -169,7 +169,7 @@ export class BoardMesh {
   }
 
   async greetPeers(): Promise<void> {
-    const args = renderGreetings(this.#peersByKey.keys(), this.#options.keepaliveSeconds);
+    const args = renderKeepalives(this.#peersByKey.keys(), this.#options.keepaliveSeconds);
     if (args.length === 0) return;
     await this.#ports.tunnel.setFromNewAddress(args).catch((error: unknown) => {
       this.#ports.log.warn("cannot send this board's address to its peers", { cause: messageOf(error) });
@@ -237,7 +237,7 @@ export class BoardMesh {
     // Runs the slow check first, so that the results of the fast ones are still current when they are reported.
     const hasRules = await probes.hasRules("mesh");
     const routes = probes.routeCounts();
-    // One route to the board's pods, and one to Services.
+    // The bridge needs two routes: one to the board's pods, and one to Services.
     if ((routes.get(bridgeName) ?? 0) < 2) return `the bridge ${bridgeName} was down or gone, or had lost a route`;
     if ((routes.get(tunnelName) ?? 0) < this.#peersByKey.size)
       return `the tunnel ${tunnelName} was down or gone, or had lost a route`;
@@ -326,11 +326,11 @@ export class BoardMesh {
     }
   }
 
-  /** Publishes changed paths. Returns whether every new peer has been heard. */
+  /** Publishes changes of the paths to other boards. Returns whether every new peer has answered. */
   async #checkPaths(mesh: Mesh, nodes: readonly MeshNode[], tunnelPeers: readonly TunnelPeer[]): Promise<boolean> {
     const nowMs = this.#ports.clock.monotonicMs();
     const { report, awaited } = this.#paths.check({ mesh, nodes, voters: this.#voters, tunnelPeers, nowMs });
-    if (awaited.length > 0) await this.#ports.tunnel.set(renderGreetings(awaited, this.#options.keepaliveSeconds));
+    if (awaited.length > 0) await this.#ports.tunnel.set(renderKeepalives(awaited, this.#options.keepaliveSeconds));
     if (report !== undefined) this.#options.onAnnotations?.(writePathReport(report));
     return awaited.length === 0;
   }

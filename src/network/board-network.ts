@@ -28,7 +28,7 @@ export interface BoardNetworkOptions extends BoardMeshOptions {
 }
 
 export interface BoardNetwork {
-  /** The first value of the annotation `bramble.io/wireguard-public-key`. */
+  /** The WireGuard public key at start-up, for the Node annotation `bramble.io/wireguard-public-key`. */
   readonly publicKey: string;
   /**
    * Takes the fleet's current Nodes, including the board's own, and the names of the voters. Never throws: failures are
@@ -66,7 +66,7 @@ export interface BoardNetwork {
   tearDown(): Promise<void>;
 }
 
-/** Creates the tunnel. The rest follows with the first `update` that contains the board's pod prefix. */
+/** Creates the WireGuard interface. Bridge, routes and rules follow once the board has a pod address range. */
 export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardNetworkOptions): Promise<BoardNetwork> {
   const forwarding = forwardingRules(options, options.keptPorts);
   const { onRefusal = () => {} } = options;

@@ -29,7 +29,7 @@ export class KeyRotation {
     this.#tunnel = tunnel;
   }
 
-  /** Takes one step. `own` has the annotations of the board's Node. */
+  /** Runs the next step of the key rotation. `own` has the annotations of the board's Node. */
   async step(own: Annotations, nowMs: number): Promise<RotationStep> {
     if (!this.#hasRead) this.#next = await this.#tunnel.nextKey({ isWanted: false });
     this.#hasRead = true;

@@ -19,9 +19,8 @@ export interface PodNetwork {
   attach(pod: AttachedPod): Promise<readonly number[]>;
   /** False if the pod's link is gone, down or off the bridge. */
   isAttached(podUid: string): boolean;
-  /** Removes what `attach` made. Does nothing if it is gone already. */
+  /** Disconnects the pod and removes its host ports. Does nothing if it is not connected. */
   detach(podUid: string): Promise<void>;
-  /** Disconnects all pods of the board. */
   detachAll(): Promise<void>;
 }
 
@@ -66,7 +65,7 @@ async function deleteLinks(links: PodLinks, names: readonly string[]): Promise<v
     try {
       await links.batch([`link del ${name}`]);
     } catch (error) {
-      // The link was deleted together with its sandbox.
+      // Ignores the error if the link is gone: it was deleted together with its sandbox.
       if ((await links.linksNamed(name)).length > 0) throw error;
     }
   }

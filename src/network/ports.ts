@@ -19,14 +19,14 @@ export const rulesProbeMs = pulseMs;
 export interface TunnelPeer {
   readonly publicKey: string;
   /**
-   * `10.99.0.2:51820`; undefined if unknown. May differ from the configured one, because WireGuard follows a peer that
-   * moves.
+   * The peer's address, such as `10.99.0.2:51820`; undefined if unknown. May differ from the configured one, because
+   * WireGuard follows a peer that moves.
    */
   readonly endpoint: string | undefined;
   /** The prefixes routed to the peer, such as `10.42.2.0/24`. */
   readonly allowedIps: readonly string[];
   readonly keepaliveSeconds: number | undefined;
-  /** Seconds since 1970; undefined before the first handshake. */
+  /** The time of the last handshake, in seconds since 1970; undefined before the first one. */
   readonly handshakeSeconds: number | undefined;
   readonly receivedBytes: number;
 }
@@ -35,7 +35,7 @@ export interface TunnelPeer {
 export interface TunnelTraffic {
   readonly publicKey: string;
   readonly endpoint: string | undefined;
-  /** Seconds since 1970; undefined before the first handshake. */
+  /** The time of the last handshake, in seconds since 1970; undefined before the first one. */
   readonly handshakeSeconds: number | undefined;
   readonly receivedBytes: number;
   readonly sentBytes: number;
@@ -54,13 +54,13 @@ export interface Tunnel {
   nextKey(options: { readonly isWanted: boolean }): Promise<string | undefined>;
   /** Replaces the board's key by the next one, and returns its public part. Sessions with all peers begin anew. */
   adoptNextKey(): Promise<string>;
-  /** The current peers; undefined if there is no interface, or if it is not as `open` left it. */
+  /** Returns the current peers; undefined if the interface is missing, or its settings were changed. */
   peers(): Promise<readonly TunnelPeer[] | undefined>;
   /** The counters of all peers since the interface was created. */
   traffic(): Promise<readonly TunnelTraffic[]>;
   /** Runs `wg set bramble-wg` with these arguments. */
   set(args: readonly string[]): Promise<void>;
-  /** Like `set`, after the board's address has changed. The tunnel then sends nothing more from the old address. */
+  /** Runs `wg set` after the board's address has changed, so that the tunnel sends nothing more from the old one. */
   setFromNewAddress(args: readonly string[]): Promise<void>;
   close(): Promise<void>;
 }
@@ -120,7 +120,7 @@ export interface ForwardFilter {
    * chain. If a rule is refused, it adds the others and throws an error with cause and remedy.
    */
   accept(options: { readonly relays: boolean }): Promise<void>;
-  /** Like `accept`: adds or removes the rule for connections to Services and host ports from outside the fleet. */
+  /** Adds or removes the rule that accepts connections to Services and host ports from outside the fleet. */
   acceptExposed(isWanted: boolean): Promise<void>;
   withdraw(): Promise<void>;
 }
@@ -136,7 +136,7 @@ export interface NetworkProbes {
   isTunnelFrozen(): Promise<boolean>;
 }
 
-/** The state of both ends of a pod's link, for `PodLinks.state`. */
+/** The state of both ends of a pod's veth link. */
 export interface PodLinkState {
   readonly hostLinkExists: boolean;
   readonly sandboxAddresses: readonly string[];

@@ -3,7 +3,7 @@ import { assert } from "../lib/assert.ts";
 import type { Entry, Peer, PeerId } from "./message.ts";
 
 export interface ConfigurationAt {
-  /** Index of its entry, or of the snapshot that contained it. */
+  /** The log index of the configuration's entry, or of the snapshot that contained it. */
   readonly index: number;
   readonly peers: readonly Peer[];
 }

@@ -8,7 +8,7 @@ import { appendOwn, broadcastAppend } from "./replication.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./role.ts";
 import { send } from "./send.ts";
 
-/** The time between two followers' turns in `suspectLeader`: how long an election takes on a slow disk. */
+/** The delay between the campaigns of two followers after their leader died: the time of an election on a slow disk. */
 const turnTicks = 3;
 
 /**
@@ -46,7 +46,7 @@ export function seekLeader(raft: Raft): void {
   else if (peers.some(({ id }) => id === raft.id)) askForPreVotes(raft);
 }
 
-/** A peer refuses its vote to a shorter log. A peer without a configuration gives no vote at all. */
+/** Whether this peer may vote for the candidate: it needs a configuration, and the candidate's log must be up to date. */
 function mayVoteFor(raft: Raft, message: MessageOf<"preVote"> | MessageOf<"requestVote">): boolean {
   // A peer without a configuration has lost its disk (new peers are not asked), and may have voted in this term.
   return peersOf(raft).length > 0 && isUpToDate(raft.log, message.lastIndex, message.lastTerm);
@@ -119,9 +119,9 @@ function startLeading(raft: Raft): void {
 }
 
 /**
- * Campaigns soon if `id` leads, because the transport reports that its process has ended. The report may be wrong: then
- * the others still hear their leader and grant no pre-vote, and the next heartbeat ends the campaign. All followers get
- * the report at nearly the same time, so they campaign in turns.
+ * Starts an election soon if `id` is the leader, whose process the transport reports as ended. If that is wrong, the
+ * others grant no pre-vote, and the next heartbeat ends the campaign. All followers get the report at nearly the same
+ * time, so they campaign one after another.
  */
 export function suspectLeader(raft: Raft, id: PeerId): void {
   if (raft.role !== "follower" || raft.leader !== id || !hearsLeader(raft)) return;

@@ -1,12 +1,12 @@
 /** Log replication on the follower: accepts the leader's entries, commit index and snapshots. */
 import { assert } from "../lib/assert.ts";
 import { dropOldConfigurations, recordConfigurations } from "./configuration.ts";
-import { entriesBetween, lastAgreement, lastIndex, replaceFrom, resetTo, termAt } from "./log.ts";
+import { entriesBetween, lastIndex, lastPossibleMatch, replaceFrom, resetTo, termAt } from "./log.ts";
 import { type Entry, type MessageOf, type PeerId, type Snapshot, totalBytes } from "./message.ts";
 import type { Raft } from "./raft.ts";
 import { becomeFollower } from "./role.ts";
 import { send } from "./send.ts";
-import { isWhole, takeChunk } from "./snapshot-assembly.ts";
+import { addSnapshotChunk, isSnapshotComplete } from "./snapshot-assembly.ts";
 
 /** Accepts the sender as the leader of the current term; only a leader sends such messages. */
 function followLeader(raft: Raft, from: PeerId): void {
@@ -25,7 +25,7 @@ export function handleAppendEntries(raft: Raft, message: MessageOf<"appendEntrie
     return;
   }
   if (termAt(raft.log, previousIndex) !== previousTerm) {
-    const hint = lastAgreement(raft.log, previousIndex, previousTerm);
+    const hint = lastPossibleMatch(raft.log, previousIndex, previousTerm);
     send(raft, message.from, {
       type: "appendRejected",
       previousIndex,
@@ -41,7 +41,7 @@ export function handleAppendEntries(raft: Raft, message: MessageOf<"appendEntrie
   const committed = Math.min(message.commitIndex, matchIndex);
   const isCommitOnly = entries.length === 0 && committed > raft.commitIndex;
   advanceCommit(raft, committed);
-  // The entries themselves were acknowledged earlier. If that answer was lost, the leader asks again.
+  // A message that only raises the commit index needs no reply. If an earlier reply was lost, the leader asks again.
   if (isCommitOnly) return;
   send(raft, message.from, { type: "appendAccepted", matchIndex });
 }
@@ -54,7 +54,7 @@ function replaceTail(raft: Raft, entries: readonly Entry[]): void {
 
 export function handleHeartbeat(raft: Raft, message: MessageOf<"heartbeat">): void {
   followLeader(raft, message.from);
-  // The index is never above the entries that we have acknowledged, unless our disk has lost some.
+  // The leader's commit index is beyond our log only if our disk has lost acknowledged entries.
   if (message.commitIndex <= lastIndex(raft.log)) advanceCommit(raft, message.commitIndex);
   send(raft, message.from, { type: "heartbeatResponse", round: message.round });
 }
@@ -66,9 +66,9 @@ export function handleInstallSnapshot(raft: Raft, message: MessageOf<"installSna
   if (raft.pendingSnapshot !== undefined) return;
   if (index > raft.commitIndex && termAt(raft.log, index) === term) advanceCommit(raft, index);
   if (index > raft.commitIndex) {
-    const assembly = takeChunk(raft.assembly, message);
+    const assembly = addSnapshotChunk(raft.assembly, message);
     raft.assembly = assembly;
-    if (assembly.index !== index || !isWhole(assembly)) {
+    if (assembly.index !== index || !isSnapshotComplete(assembly)) {
       send(raft, message.from, { type: "snapshotWanted", index: assembly.index, offset: assembly.receivedBytes });
       return;
     }
@@ -95,7 +95,7 @@ export function advanceCommit(raft: Raft, index: number): void {
     raft.uncommittedBytes -= totalBytes(entriesBetween(raft.log, raft.commitIndex + 1, index));
   }
   raft.commitIndex = index;
-  // A snapshot that the log has overtaken is no longer needed.
+  // Drops a partly received snapshot once the log is committed up to its index.
   if (raft.assembly !== undefined && raft.assembly.index <= index) raft.assembly = undefined;
   dropOldConfigurations(raft.configurations, index);
 }

@@ -7,9 +7,9 @@ export interface RaftLog {
   base: EntryPosition;
   /** Contiguous from `base.index + 1`. */
   entries: Entry[];
-  /** The disk holds exactly these entries up to this index. */
+  /** The log is on disk up to this index. */
   stableIndex: number;
-  /** The write in progress covers exactly these entries up to this index; equals `stableIndex` without a write. */
+  /** The last index of the disk write in progress; equals `stableIndex` if there is none. */
   persistingIndex: number;
 }
 
@@ -90,10 +90,10 @@ export function isUpToDate(log: RaftLog, index: number, term: number): boolean {
 }
 
 /**
- * The last index up to `index` whose term is not above `term`: the last place where two logs can agree. Conflicts so
- * skip whole terms instead of single entries. Returns `base` if the log in memory does not reach back far enough.
+ * Returns the last position up to `index` whose term is at most `term`: the last one at which two logs can match. This
+ * skips whole terms after a conflict. Returns `base` if the log in memory does not reach back far enough.
  */
-export function lastAgreement(log: RaftLog, index: number, term: number): EntryPosition {
+export function lastPossibleMatch(log: RaftLog, index: number, term: number): EntryPosition {
   let candidate = Math.min(index, lastIndex(log));
   while (candidate > log.base.index && (termAt(log, candidate) ?? 0) > term) candidate -= 1;
   return { index: candidate, term: termAt(log, candidate) ?? 0 };

@@ -24,7 +24,7 @@ export type Entry = EntryPosition &
     | { readonly type: "configuration"; readonly peers: readonly Peer[] }
   );
 
-/** Survives a crash, like the log, so that no peer votes twice in a term. */
+/** The term and the vote. They are kept on disk, so that no peer votes twice in a term after a crash. */
 export interface HardState {
   readonly term: number;
   readonly vote: PeerId | undefined;
@@ -45,9 +45,9 @@ export interface SnapshotManifest extends EntryPosition {
 export type MessageBody =
   /** Asks whether a vote would be granted, without raising any term (thesis §9.6). `term` is the term of the vote. */
   | { readonly type: "preVote"; readonly lastIndex: number; readonly lastTerm: number }
-  /** If granted, it carries the requested term, else the voter's own term. */
+  /** The reply to a pre-vote. It carries the requested term if granted, otherwise the voter's own term. */
   | { readonly type: "preVoteResponse"; readonly granted: boolean }
-  /** `isHandover`: the leader itself started this election, so voters do not protect it (thesis §3.10). */
+  /** Requests a vote. With `isHandover` the leader started the election, so voters do not ignore it (thesis §3.10). */
   | {
       readonly type: "requestVote";
       readonly lastIndex: number;

@@ -12,7 +12,7 @@ export interface Progress {
   matchIndex: number;
   /** The next entry to send. Always above `matchIndex`. */
   nextIndex: number;
-  /** The commit index last sent in an appendEntries; heartbeats make up for a lost one. */
+  /** The commit index last sent in an appendEntries. If that message is lost, heartbeats repeat the index. */
   commitIndexSent: number;
   /**
    * `probe`: one message a heartbeat, until it is known where the logs agree. `replicate`: a stream of messages.
@@ -25,7 +25,7 @@ export interface Progress {
   inFlight: InFlight[];
   /** In `snapshot`: ticks since the snapshot was requested, or since the peer last accepted a part. */
   snapshotTicks: number;
-  /** In `snapshot`, once the snapshot has been made. */
+  /** The snapshot transfer; set only in state `snapshot`, once the snapshot has been created. */
   transfer: SnapshotTransfer | undefined;
   /** The peer has answered since the last quorum check. */
   recentlyActive: boolean;
@@ -37,7 +37,7 @@ export interface SnapshotTransfer {
   readonly snapshot: Snapshot;
   /** The peer has received the bytes before this offset. */
   offset: number;
-  /** The checksum of those bytes. */
+  /** The checksum of the snapshot bytes that the peer has received. */
   checksum: number;
   /** Ticks since the last part was sent. */
   unansweredTicks: number;
@@ -127,8 +127,7 @@ export function noteAccepted(progress: Progress, matchIndex: number): boolean {
  * outdated answer.
  */
 export function noteRejected(progress: Progress, previousIndex: number, agreeIndex: number): boolean {
-  // A late answer, or a peer whose disk has lost acknowledged entries. Sending them again at once helps in neither
-  // case.
+  // Ignores a late reply, or one from a peer whose disk lost acknowledged entries: resending at once would not help.
   if (previousIndex <= progress.matchIndex) return false;
   if (progress.state === "replicate") {
     becomeProbe(progress);

@@ -75,7 +75,7 @@ export interface Raft {
   readonly id: PeerId;
   readonly tuning: RaftTuning;
   readonly random: Random;
-  /** Voters known from elsewhere, for a new peer whose log names none yet. */
+  /** Voters to contact at first, for a new peer whose log has no configuration yet. */
   readonly contacts: readonly PeerId[];
 
   term: number;
@@ -111,7 +111,7 @@ export interface Raft {
   pendingSnapshot: Snapshot | undefined;
   /** Messages that must wait until this peer's disk is written. */
   outbox: Message[];
-  /** Messages that need not wait. */
+  /** Messages that may be sent without waiting for the disk write. */
   urgent: Message[];
   reads: ReadReady[];
   readonly snapshotsWanted: Set<PeerId>;

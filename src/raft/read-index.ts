@@ -5,7 +5,7 @@ import { majorityOf, quorumValue } from "./quorum.ts";
 import { type PendingRead, type Raft, votersOf } from "./raft.ts";
 import { send } from "./send.ts";
 
-/** A new leader knows the fleet's commit index only once an entry of its own term is committed (thesis §3.6.2). */
+/** Whether an entry of the current term is committed. Only then is a new leader's commit index current (thesis §3.6.2). */
 export function hasCommittedOwnTerm(raft: Raft): boolean {
   return termAt(raft.log, raft.commitIndex) === raft.term;
 }
@@ -39,8 +39,8 @@ function startRound(raft: Raft, reads: readonly PendingRead[]): void {
 }
 
 /**
- * Asks only as many voters as a majority needs, the most recently active first. If one is silent, the next tick asks
- * all.
+ * Sends heartbeats to only as many voters as a majority needs, the most recently active first. If one does not answer,
+ * the next tick sends to all.
  */
 function askMajority(raft: Raft): void {
   const voters = votersOf(raft);
@@ -52,12 +52,12 @@ function askMajority(raft: Raft): void {
   for (const id of others.slice(0, needed)) sendHeartbeat(raft, id);
 }
 
-/** Before the first round of a term, the voters that accepted the term's first entry count as active. */
+/** Sorts peers by `matchIndex`, highest first. Before a term's first heartbeat round, this shows which are active. */
 function compareByMatchIndex({ progress }: Raft, one: PeerId, other: PeerId): number {
   return (progress.get(other)?.matchIndex ?? 0) - (progress.get(one)?.matchIndex ?? 0);
 }
 
-export function awaitsRound(raft: Raft): boolean {
+export function hasUnconfirmedRead(raft: Raft): boolean {
   return raft.pendingReads.some(({ index }) => index >= 0);
 }
 

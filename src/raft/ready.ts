@@ -13,9 +13,9 @@ export interface Ready {
   readonly snapshot: Snapshot | undefined;
   /** The entry before the first of `entries`; without entries, the last one on disk. */
   readonly previous: EntryPosition;
-  /** Replace the log from the first one's index on. */
+  /** The entries to write. They replace the log from the first one's index on. */
   readonly entries: readonly Entry[];
-  /** Send these once all of the above is durable. */
+  /** The messages to send once the hard state, the snapshot and the entries are on disk. */
   readonly messages: readonly Message[];
 }
 
@@ -48,7 +48,7 @@ export function persisted(raft: Raft, ready: Ready): void {
   assert(raft.persisting, "one write at a time");
   raft.persisting = false;
   raft.durable = ready.hardState;
-  // Lower than the written entries if a new leader has replaced some meanwhile.
+  // This index is below the last written entry if a new leader replaced entries during the write.
   raft.log.stableIndex = raft.log.persistingIndex;
   if (ready.snapshot !== undefined) {
     raft.appliedIndex = ready.snapshot.index;

@@ -1,13 +1,13 @@
 /** Log replication on the leader: sends entries and handles the answers (thesis §3.5, §10.2). */
 import { assert } from "../lib/assert.ts";
 import { recordConfigurations } from "./configuration.ts";
-import { entriesBetween, lastAgreement, lastIndex, replaceFrom, termAt } from "./log.ts";
+import { entriesBetween, lastIndex, lastPossibleMatch, replaceFrom, termAt } from "./log.ts";
 import { type Entry, type MessageOf, type PeerId, type Snapshot, totalBytes } from "./message.ts";
 import { becomeReplicate, becomeSnapshot, isPaused, noteAccepted, noteRejected, noteSent } from "./progress.ts";
 import type { Raft } from "./raft.ts";
 import { trackPeers } from "./role.ts";
 import { send } from "./send.ts";
-import { repeatIfUnanswered, startTransfer, transferredSnapshot } from "./snapshot-transfer.ts";
+import { repeatIfUnanswered, reusableSnapshot, startTransfer } from "./snapshot-transfer.ts";
 
 /** Appends entries to the leader's own log. A configuration among them is in effect at once. */
 export function appendOwn(raft: Raft, entries: readonly Entry[]): void {
@@ -42,7 +42,7 @@ function sendAppend(raft: Raft, to: PeerId, when: "ifEntries" | "ifNews" | "even
     // The entry is no longer in memory, so the peer needs a snapshot. One is made only if the peer is reachable.
     if (!progress.recentlyActive) return false;
     becomeSnapshot(progress);
-    const snapshot = transferredSnapshot(raft);
+    const snapshot = reusableSnapshot(raft);
     if (snapshot === undefined) raft.snapshotsWanted.add(to);
     else startTransfer(raft, to, snapshot);
     return false;
@@ -68,7 +68,7 @@ export function handleAppendAccepted(raft: Raft, message: MessageOf<"appendAccep
   progress.recentlyActive = true;
   const isNews = noteAccepted(progress, message.matchIndex);
   const found = isNews || message.matchIndex === progress.matchIndex;
-  // After a snapshot the entries in memory may again start too late for the peer, which then gets another snapshot.
+  // Resumes replication. If the log was compacted further during a snapshot transfer, the peer gets another snapshot.
   if (progress.state === "probe" && found) becomeReplicate(progress);
   else if (progress.state === "snapshot" && isNews) becomeReplicate(progress);
   while (sendAppend(raft, message.from, "ifEntries"));
@@ -79,7 +79,7 @@ export function handleAppendRejected(raft: Raft, message: MessageOf<"appendRejec
   if (progress === undefined) return;
   progress.recentlyActive = true;
   // Our entries of higher terms cannot match the peer's entry either, so whole terms are skipped here, too.
-  const agreement = lastAgreement(raft.log, message.hintIndex, message.hintTerm);
+  const agreement = lastPossibleMatch(raft.log, message.hintIndex, message.hintTerm);
   if (noteRejected(progress, message.previousIndex, agreement.index)) sendAppend(raft, message.from, "evenIfEmpty");
 }
 

@@ -9,8 +9,8 @@ export function send(raft: Raft, to: PeerId, body: MessageBody, term = raft.term
 }
 
 /**
- * Pre-votes are not binding. A leader's messages need its term on disk but not its entries: it replicates them while
- * its own write is in progress, and counts its own copy only afterwards (thesis §10.2.1).
+ * Whether a message may be sent before the disk write ends. Pre-votes are not binding. A leader needs only its term on
+ * disk: it replicates entries while writing them, and counts its own copy afterwards (thesis §10.2.1).
  */
 function isUrgent(message: Message): boolean {
   switch (message.type) {

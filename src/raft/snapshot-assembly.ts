@@ -12,10 +12,10 @@ export interface SnapshotAssembly extends EntryPosition {
 }
 
 /**
- * The assembly after `message`. An unfinished snapshot is replaced by a newer one, or by a different one of a later
- * leader. Equal states make equal snapshots, so a later leader may also finish the transfer that an earlier one began.
+ * Adds a received chunk to the partial snapshot, and returns it. A newer snapshot, or a different one of a later
+ * leader, replaces it. Equal states give equal snapshots, so a later leader may finish an earlier one's transfer.
  */
-export function takeChunk(
+export function addSnapshotChunk(
   assembly: SnapshotAssembly | undefined,
   message: MessageOf<"installSnapshot">,
 ): SnapshotAssembly {
@@ -30,7 +30,7 @@ export function takeChunk(
   return current;
 }
 
-export function isWhole({ bytes, receivedBytes }: SnapshotAssembly): boolean {
+export function isSnapshotComplete({ bytes, receivedBytes }: SnapshotAssembly): boolean {
   return receivedBytes === bytes.byteLength;
 }
 

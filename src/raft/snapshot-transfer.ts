@@ -14,8 +14,8 @@ export function startTransfer(raft: Raft, to: PeerId, snapshot: Snapshot): void 
   sendChunk(raft, to, progress.transfer);
 }
 
-/** A snapshot that is being sent to another peer, if the log in memory continues from it. It saves making a new one. */
-export function transferredSnapshot(raft: Raft): Snapshot | undefined {
+/** Finds a snapshot that is being sent to another peer and can be reused, because the log in memory continues from it. */
+export function reusableSnapshot(raft: Raft): Snapshot | undefined {
   const snapshots = raft.progress.values().map(({ transfer }) => transfer?.snapshot);
   return snapshots.find((snapshot) => snapshot !== undefined && snapshot.index >= raft.log.base.index);
 }

@@ -21,7 +21,7 @@ import { sendTimeoutNow } from "./transfer.ts";
 export function step(raft: Raft, message: Message): void {
   if (message.to !== raft.id || message.from === raft.id) return;
   if (message.term < raft.term) {
-    answerStale(raft, message);
+    replyToOldTerm(raft, message);
     return;
   }
   // A peer back from isolation must not depose a leader we still hear (thesis §4.2.3).
@@ -39,7 +39,7 @@ function hasPreVoteTerm(message: Message): boolean {
 }
 
 /** Replies with the current term to a deposed leader or a stale pre-vote; ignores other old messages. */
-function answerStale(raft: Raft, message: Message): void {
+function replyToOldTerm(raft: Raft, message: Message): void {
   switch (message.type) {
     case "appendEntries":
     case "heartbeat":

@@ -3,7 +3,7 @@ import { campaign, mayCampaign, seekLeader } from "./election.ts";
 import { becomeProbe, type Progress } from "./progress.ts";
 import { majorityOf } from "./quorum.ts";
 import { type Raft, votersOf } from "./raft.ts";
-import { awaitsRound, broadcastHeartbeat } from "./read-index.ts";
+import { broadcastHeartbeat, hasUnconfirmedRead } from "./read-index.ts";
 import { becomeFollower } from "./role.ts";
 import { tickHandover } from "./transfer.ts";
 
@@ -26,7 +26,7 @@ export function ticksToEffect(raft: Raft): number {
   const { electionTicksMin, heartbeatTicks } = raft.tuning;
   if (raft.role === "follower" && raft.leader !== undefined)
     return Math.max(1, electionTicksMin - heartbeatTicks - raft.electionElapsedTicks);
-  const isAtRest = raft.handover === undefined && !awaitsRound(raft);
+  const isAtRest = raft.handover === undefined && !hasUnconfirmedRead(raft);
   if (raft.role !== "leader" || !isAtRest || raft.progress.values().some(({ state }) => state === "snapshot")) return 1;
   if (raft.progress.size === 0) return aloneTicks;
   const toQuorumCheck = electionTicksMin - raft.electionElapsedTicks;
@@ -48,7 +48,7 @@ function tickLeader(raft: Raft): void {
     }
   }
   raft.heartbeatElapsedTicks += 1;
-  if (raft.heartbeatElapsedTicks < raft.tuning.heartbeatTicks && !awaitsRound(raft)) return;
+  if (raft.heartbeatElapsedTicks < raft.tuning.heartbeatTicks && !hasUnconfirmedRead(raft)) return;
   raft.heartbeatElapsedTicks = 0;
   broadcastHeartbeat(raft);
 }

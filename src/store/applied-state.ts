@@ -38,7 +38,7 @@ export class AppliedState {
     this.#cache.clear();
   }
 
-  /** The backend holds the values of `versions`, so they leave the overlay. */
+  /** Moves the values of `versions` from the write buffer to the cache, once they are on disk. */
   releaseValues(versions: readonly Version[]): void {
     const released = new Map<Version, string>();
     for (const version of versions) {

@@ -107,7 +107,7 @@ export class Checkpoints {
   }
 }
 
-/** `version` must carry its value in `overlay`. */
+/** Returns the database operations that store a version. A put must still have its value in `overlay`. */
 export function putOperations(generation: number, version: Version): BackendOperation[] {
   const header = { type: "put", key: headerKey(generation, version), value: headerText(version) } as const;
   if (version.overlay === undefined) return [header];

@@ -16,7 +16,7 @@ export function encodeCommand(command: Command): Uint8Array {
   return Buffer.from(JSON.stringify(command));
 }
 
-/** Undefined for anything that is not a valid command. Every replica then skips the entry. */
+/** Decodes a log entry's command. Returns undefined if it is invalid; every replica then skips the entry. */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   try {
     const value: unknown = JSON.parse(decoder.decode(bytes));
@@ -62,7 +62,7 @@ function isKey(value: unknown): boolean {
   return isText(value) && value !== "" && value.length <= keyLengthMax;
 }
 
-/** The disk and the log store UTF-8, in which half a surrogate pair would become another character. */
+/** Whether the value is a string without lone surrogates, which would change when stored as UTF-8. */
 function isText(value: unknown): value is string {
   return typeof value === "string" && value.isWellFormed();
 }

@@ -9,7 +9,7 @@ export interface TxnDecision {
   readonly versions: readonly Version[];
 }
 
-/** `term` is the term of the transaction's log entry. */
+/** Decides whether a transaction commits, and which versions it creates. `term` is that of its log entry. */
 export function decideTxn(index: VersionIndex, term: number, txn: Txn): TxnDecision {
   if (txn.fence !== undefined && txn.fence !== term) return { result: { kind: "fenced", term }, versions: [] };
   for (const { key, modRevision: expected } of txn.compares) {
@@ -26,7 +26,7 @@ export function decideTxn(index: VersionIndex, term: number, txn: Txn): TxnDecis
   return { result: { kind: "committed", revision: reached }, versions };
 }
 
-/** Undefined if there is nothing to delete. */
+/** Returns the version that a mutation creates; undefined for the deletion of a missing key. */
 function nextVersion(index: VersionIndex, mutation: Mutation, ordinal: number): Version | undefined {
   const existing = index.visible(mutation.key);
   if (mutation.type === "delete" && existing === undefined) return undefined;

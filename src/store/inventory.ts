@@ -17,20 +17,20 @@ export function takeInventory(versions: Iterable<Version>): Inventory {
   let checksum = 0;
   for (const version of versions) {
     count += 1;
-    checksum = (checksum + checksumOf(version)) >>> 0;
+    checksum = (checksum + headerChecksum(version)) >>> 0;
   }
   return { versions: count, checksum };
 }
 
-/** Cached, because the index and the checkpoints each add and remove a version, which never changes. */
-function checksumOf(version: Version): number {
+/** Returns the checksum of a version's header. It is cached, because both the index and the checkpoints need it. */
+function headerChecksum(version: Version): number {
   version.inventoryChecksum ??= crc32(headerText(version), crc32(formatPosition(version)));
   return version.inventoryChecksum;
 }
 
 /** Adds one version. Every commit calls this, so it creates a single object. */
 export function addToInventory({ versions, checksum }: Inventory, version: Version): Inventory {
-  return { versions: versions + 1, checksum: (checksum + checksumOf(version)) >>> 0 };
+  return { versions: versions + 1, checksum: (checksum + headerChecksum(version)) >>> 0 };
 }
 
 export function changeInventory(before: Inventory, added: Inventory, removed: Inventory): Inventory {

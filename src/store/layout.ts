@@ -36,7 +36,7 @@ export function stateOperation(record: StateRecord): BackendOperation {
   return { type: "put", key: stateKey, value: JSON.stringify(record) };
 }
 
-/** Throws `TerminalError`. */
+/** Parses the stored state record; undefined gives the empty state. Throws `TerminalError` if it is damaged. */
 export function parseState(text: string | undefined): StateRecord {
   const inventory = { versions: 0, checksum: 0 };
   const nothing = { format: 1, generation: 0, appliedIndex: 0, revision: 0, compacted: 0, inventory };
@@ -55,7 +55,7 @@ export function headerText(version: Version): string {
   return JSON.stringify([version.key, version.type, version.createRevision, version.size, version.checksum]);
 }
 
-/** Throws `TerminalError`. */
+/** Parses the stored header of a version. Throws `TerminalError` if it is damaged. */
 export function parseHeader(entry: BackendEntry): Version {
   const position = /\/h\/(\d+)\.(\d+)$/.exec(entry.key);
   const [key, type, createRevision, size, checksum] = parseOrThrowDamaged(headerSchema, jsonOf(entry.value), entry.key);

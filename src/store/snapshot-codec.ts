@@ -27,7 +27,7 @@ const versionSchema = z.tuple([z.string(), z.enum(["put", "delete"]), revisionSc
 
 export interface DecodedSnapshot {
   readonly contents: SnapshotContents;
-  /** In order; a put carries its value in `overlay`. */
+  /** All versions, oldest first. A put has its value in `overlay`. */
   readonly versions: readonly Version[];
 }
 
@@ -40,7 +40,7 @@ export function encodeContents(contents: SnapshotContents): Uint8Array {
   return frame(JSON.stringify(contents));
 }
 
-/** `value` is given for a put only. */
+/** Encodes one version for a snapshot. `value` is undefined for a delete. */
 export function encodeVersion(version: Version, value: string | undefined): Uint8Array {
   const { key, type, modRevision, ordinal, createRevision } = version;
   const header = frame(JSON.stringify([key, type, modRevision, ordinal, createRevision]));
@@ -60,7 +60,7 @@ export class SnapshotHash {
   }
 }
 
-/** Throws `SnapshotRefusedError`. */
+/** Verifies and decodes a snapshot. Throws `SnapshotRefusedError` if it is damaged or has an unknown format. */
 export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
   const body = Buffer.from(bytes.buffer, bytes.byteOffset, Math.max(0, bytes.byteLength - digestBytes));
   const digest = createHash("sha256").update(body).digest();

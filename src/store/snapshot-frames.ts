@@ -8,8 +8,8 @@ const pieceSizeMax = 500_000;
 const pieceVersionsMax = 500;
 
 /**
- * The state as of the first step. Its values must stay in the backend until the last step. Throws if a restored
- * snapshot replaces the state meanwhile.
+ * Yields a snapshot of the state as of the first iteration. The caller must suspend deletions from the database until
+ * the last. Throws if a restored snapshot replaces the state meanwhile.
  */
 export async function* snapshotFrames(state: AppliedState, appliedIndex: number): AsyncGenerator<Uint8Array> {
   const { index, generation } = state;

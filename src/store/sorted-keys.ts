@@ -1,6 +1,6 @@
 /** A sorted set of keys, in UTF-16 order, for fast prefix ranges. */
 
-/** An insert shifts all later keys in its block. With 20,000 keys in one block, that is a tenth of a commit's time. */
+/** The maximum keys per block. An insert shifts the block's later keys: with 20,000, that takes 10% of a commit's time. */
 const blockKeysMax = 256;
 
 /** Invariants: no block is empty; keys ascend within each block, and from block to block. */
@@ -47,19 +47,17 @@ export class SortedKeys {
     return between - start.at + end.at;
   }
 
-  /**
-   * The position of the first key where `holds` is true, else the last block's end. `holds` must stay true after it.
-   */
+  /** Finds the first key for which `holds` is true (it must stay true for later keys), or else the last block's end. */
   #findFirst(holds: (key: string) => boolean): { readonly block: number; readonly at: number } {
     const blocks = this.#blocks;
-    const block = firstIndex(blocks.length - 1, (index) => holds(blocks[index]?.at(-1) ?? ""));
+    const block = binarySearch(blocks.length - 1, (index) => holds(blocks[index]?.at(-1) ?? ""));
     const keys = blocks[block] ?? [];
-    return { block, at: firstIndex(keys.length, (index) => holds(keys[index] ?? "")) };
+    return { block, at: binarySearch(keys.length, (index) => holds(keys[index] ?? "")) };
   }
 }
 
-/** The first index below `end` where `holds` is true; else `end`, or at least 0. `holds` must stay true after it. */
-export function firstIndex(end: number, holds: (index: number) => boolean): number {
+/** Binary search for the first index below `end` where `holds` is true (as for all later ones); else `end`, at least 0. */
+export function binarySearch(end: number, holds: (index: number) => boolean): number {
   let low = 0;
   let high = end;
   while (low < high) {

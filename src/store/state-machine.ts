@@ -77,7 +77,7 @@ export class StateMachine {
     return this.#checkpoints.durable.appliedIndex;
   }
 
-  /** The `meta` of the last finished checkpoint or restore. */
+  /** The caller's metadata (Raft's term and configuration) that was saved with the last checkpoint or restore. */
   get meta(): string | undefined {
     return this.#checkpoints.durable.meta;
   }
@@ -135,13 +135,13 @@ export class StateMachine {
   async dump(): Promise<StateDump> {
     const appliedIndex = this.#appliedIndex;
     const parts: Uint8Array[] = [];
-    const digest = await this.#readWhole((frames) => parts.push(frames));
+    const digest = await this.#streamSnapshot((frames) => parts.push(frames));
     return { appliedIndex, bytes: Buffer.concat([...parts, digest]) };
   }
 
   /** SHA-256 in hex over the state as of this call; equal on replicas that have applied the same entries. */
   async hash(): Promise<string> {
-    return (await this.#readWhole(() => {})).toString("hex");
+    return (await this.#streamSnapshot(() => {})).toString("hex");
   }
 
   /**
@@ -196,7 +196,7 @@ export class StateMachine {
   }
 
   /** Passes the frames of a snapshot as of this call to `take`, and resolves with their digest. */
-  async #readWhole(take: (frames: Uint8Array) => void): Promise<Buffer> {
+  async #streamSnapshot(take: (frames: Uint8Array) => void): Promise<Buffer> {
     const release = this.#checkpoints.hold();
     try {
       const hash = new SnapshotHash();

@@ -14,7 +14,7 @@ export type StoreKey = string;
 
 export interface KeyValue {
   readonly key: StoreKey;
-  /** JSON text. */
+  /** The value, as JSON text. */
   readonly value: string;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
@@ -129,7 +129,7 @@ export interface StoreReader {
   /** The last applied revision. */
   readonly revision: Revision;
   get(key: StoreKey): Promise<KeyValue | undefined>;
-  /** Throws `RevisionUnavailableError`. */
+  /** Lists the keys under a prefix. Throws `RevisionUnavailableError` if the revision is compacted or not reached yet. */
   range(request: RangeRequest): Promise<RangeResult>;
   /** Ends when the signal aborts; throws `RevisionUnavailableError` or `SlowWatcherError`. */
   watch(request: WatchRequest): AsyncIterable<WatchBatch>;

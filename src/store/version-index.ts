@@ -1,7 +1,7 @@
 /** The index of all versions of all keys, without their values. The state machine keeps it in memory. */
 import { assert } from "../lib/assert.ts";
 import { addToInventory, changeInventory, type Inventory, takeInventory } from "./inventory.ts";
-import { firstIndex, SortedKeys } from "./sorted-keys.ts";
+import { binarySearch, SortedKeys } from "./sorted-keys.ts";
 import { type Revision, RevisionUnavailableError, revision, type StoreKey } from "./types.ts";
 import { compareVersions, type Version } from "./version.ts";
 
@@ -40,7 +40,7 @@ export class VersionIndex {
     return this.#compacted;
   }
 
-  /** The inventory of all versions; equal on all replicas, like the histories. */
+  /** The count and checksum of all versions; equal on all replicas. */
   get inventory(): Inventory {
     return this.#inventory;
   }
@@ -74,7 +74,7 @@ export class VersionIndex {
     if (reached <= this.#compacted) return [];
     this.#compacted = reached;
     const end = this.#logPosition(reached);
-    // A key that loses a version has changed since the last compaction, so it occurs in this part of the log.
+    // Only keys in this part of the log can lose a version, as no others have changed since the last compaction.
     const changed = new Set(this.#log.slice(0, end).map((version) => version.key));
     this.#log = this.#log.slice(end);
     const dropped: Version[] = [];
@@ -83,9 +83,9 @@ export class VersionIndex {
     return dropped;
   }
 
-  /** The current put of `key` at revision `at`; undefined if the key does not exist there. */
+  /** Returns the version of `key` that was current at revision `at`; undefined if the key did not exist then. */
   visible(key: StoreKey, at: Revision = this.#revision): Version | undefined {
-    return visibleIn(this.#histories.get(key), at);
+    return versionAtRevision(this.#histories.get(key), at);
   }
 
   /** The put that `version` replaced or deleted. */
@@ -141,11 +141,11 @@ export class VersionIndex {
 
   /** The position of the first version after `after`. */
   #logPosition(after: Revision): number {
-    return firstIndex(this.#log.length, (at) => (this.#log[at]?.modRevision ?? after) > after);
+    return binarySearch(this.#log.length, (at) => (this.#log[at]?.modRevision ?? after) > after);
   }
 }
 
-function visibleIn(history: readonly Version[] | undefined, at: Revision): Version | undefined {
+function versionAtRevision(history: readonly Version[] | undefined, at: Revision): Version | undefined {
   const last = history?.findLast((version) => version.modRevision <= at);
   return last?.type === "put" ? last : undefined;
 }

@@ -16,22 +16,22 @@ export interface Version {
   readonly checksum: number;
   /** The value of a put, until a checkpoint has made it durable. All these values together are the overlay. */
   overlay: string | undefined;
-  /** Its part of an inventory's checksum, once computed. */
+  /** The cached checksum of this version's header; undefined until first needed. */
   inventoryChecksum: number | undefined;
 }
 
 export type VersionPlace = Pick<Version, "key" | "modRevision" | "ordinal" | "createRevision">;
 
 export function putVersion(place: VersionPlace, value: string): Version {
-  return versionOf(place, "put", value);
+  return createVersion(place, "put", value);
 }
 
 export function deleteVersion(place: VersionPlace): Version {
-  return versionOf(place, "delete", undefined);
+  return createVersion(place, "delete", undefined);
 }
 
-/** Names each field: an object that begins as a copy of another one takes more memory, and almost twice the time. */
-function versionOf(
+/** Creates a version. Lists each field, because object spread takes more memory and almost twice the time. */
+function createVersion(
   { key, modRevision, ordinal, createRevision }: VersionPlace,
   type: Version["type"],
   overlay: string | undefined,

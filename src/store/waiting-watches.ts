@@ -37,10 +37,10 @@ export class WaitingWatches {
   readonly #recent = new Set<Waiter>();
   /** All watches affected by changes up to this revision have been woken. */
   #announced = revision(0);
-  /** No waiter has reported an earlier revision. */
+  /** A lower bound of the revisions that the waiting watches have last reported. */
   #reportedMin = Number.POSITIVE_INFINITY;
 
-  /** `versions` are all changes of the newest revision in `index`. */
+  /** Wakes the watches that the newest revision concerns. `versions` are all changes of that revision. */
   announce(versions: readonly Version[], index: VersionIndex): void {
     for (const { key } of versions) this.#wakeAffected(key);
     this.#announced = index.revision;

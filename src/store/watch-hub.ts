@@ -28,7 +28,7 @@ interface Batch {
   readonly events: Promise<readonly StoreEvent[]>;
 }
 
-/** The largest batch that watches share. Larger ones belong to watches that catch up from different revisions. */
+/** The maximum number of changes in a batch that watches share. Larger ones occur only when a watch is catching up. */
 const sharedChangesMax = 50;
 const sharedBatchesMax = 50;
 /**
@@ -60,7 +60,6 @@ export class WatchHub {
     this.#waiting.wakeAll();
   }
 
-  /** Ends every watch. */
   close(): void {
     this.#closed = true;
     this.wakeAll();

@@ -69,7 +69,7 @@ function findRefusal(
       reason: "AppArmor",
       message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}`,
     };
-  // The pod waits instead of failing when the board lacks resources: a replacement pod would be refused too.
+  // A pod that lacks one of Bramble's board resources waits instead of failing: its replacement would be refused too.
   const shortage = findShortages(pod, node, others).find(
     ({ name }) => !isUnknownDevice(name, node) && !isBoardResource(name),
   );

@@ -22,7 +22,7 @@ export class PodAdmission {
   readonly #taken = new Set<string>();
   readonly #refused = new Set<string>();
   /** Monotonic times at which pods were first found not to fit. */
-  readonly #doubtedMs = new Map<string, number>();
+  readonly #unfitSinceMs = new Map<string, number>();
   #cancelSecondCheck = () => {};
 
   /** `onSecondCheck` must call `consider`. */
@@ -46,12 +46,12 @@ export class PodAdmission {
    * unknown, every pod is admitted. `isOnBoard` tests whether containers or files of a pod exist.
    */
   consider(pods: ReadonlyMap<string, Pod>, node: Node | undefined, isOnBoard: (uid: string) => boolean): void {
-    for (const known of [this.#taken, this.#refused, this.#doubtedMs])
+    for (const known of [this.#taken, this.#refused, this.#unfitSinceMs])
       for (const uid of known.keys()) if (!pods.has(uid)) known.delete(uid);
     const arrived: Pod[] = [];
     for (const [uid, pod] of pods) {
       if (this.#taken.has(uid)) continue;
-      if (node === undefined || isOnBoard(uid) || hasBegun(pod)) this.#taken.add(uid);
+      if (node === undefined || isOnBoard(uid) || hasStarted(pod)) this.#taken.add(uid);
       else if (!this.#refused.has(uid)) arrived.push(pod);
     }
     if (node === undefined || arrived.length === 0) return;
@@ -68,12 +68,12 @@ export class PodAdmission {
   #admitOrRefuse(pod: Pod, refusal: Refusal | undefined): void {
     const uid = uidOf(pod);
     const nowMs = this.#context.clock.monotonicMs();
-    const sinceMs = this.#doubtedMs.get(uid) ?? nowMs;
+    const sinceMs = this.#unfitSinceMs.get(uid) ?? nowMs;
     if (refusal !== undefined && nowMs - sinceMs < secondCheckMs) {
-      this.#doubtedMs.set(uid, sinceMs);
+      this.#unfitSinceMs.set(uid, sinceMs);
       return;
     }
-    this.#doubtedMs.delete(uid);
+    this.#unfitSinceMs.delete(uid);
     if (refusal === undefined) this.#taken.add(uid);
     else this.#refuse(pod, refusal);
   }
@@ -97,16 +97,16 @@ export class PodAdmission {
 
   #scheduleSecondCheck(): void {
     this.#cancelSecondCheck();
-    if (this.#doubtedMs.size === 0) return;
+    if (this.#unfitSinceMs.size === 0) return;
     const { clock } = this.#context;
-    const dueMs = Math.min(...this.#doubtedMs.values()) + secondCheckMs;
+    const dueMs = Math.min(...this.#unfitSinceMs.values()) + secondCheckMs;
     this.#cancelSecondCheck = clock.after(Math.max(0, dueMs - clock.monotonicMs()), this.#onSecondCheck);
   }
 }
 
 const uidOf = ({ metadata }: Pod): string => metadata.uid ?? "";
 
-/** Whether the board has reported the pod before, or has nothing to start. */
-function hasBegun(pod: Pod): boolean {
+/** Whether the pod has a start time, has finished or is terminating. Such a pod skips admission. */
+function hasStarted(pod: Pod): boolean {
   return pod.status.startTime !== undefined || isPodFinished(pod) || isTerminating(pod);
 }

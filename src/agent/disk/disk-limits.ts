@@ -22,10 +22,10 @@ export function emptyDirsOnDisk({ spec }: Pod): readonly { readonly name: string
   );
 }
 
-/** Which parts of the pod must be measured. */
+/** Returns whether the disk usage of the pod's emptyDir volumes, and of its containers, must be measured. */
 export function partsWithDiskLimits(pod: Pod): { readonly emptyDirs: boolean; readonly containers: boolean } {
   const containers = containerStorageLimits(pod).length > 0;
-  // A limit of all containers together also counts the pod's empty directories.
+  // The containers' total limit also covers the pod's emptyDir volumes.
   return { emptyDirs: containers || emptyDirsOnDisk(pod).some(({ sizeLimit }) => isLimit(sizeLimit)), containers };
 }
 

@@ -42,7 +42,6 @@ export interface DiskSpaceOptions {
   readonly marks?: Marks;
   /** Whether the Node has the condition `DiskPressure`. */
   readonly isPressed: () => boolean;
-  /** Called after images were removed. */
   readonly onRemoved?: () => void;
 }
 
@@ -158,7 +157,7 @@ async function removeUnusedImages(
 ): Promise<DiskSpace> {
   const { runtime, clock, log, neededImages, onRemoved, marks, history = runtime } = options;
   let room = before;
-  // Listed first, so that images pulled from now on are not in the list.
+  // Lists the images before reading which are needed, so that an image pulled meanwhile is not removed.
   const stored = await history.images();
   const names = neededImages();
   if (names === undefined) return room;
@@ -169,7 +168,7 @@ async function removeUnusedImages(
   }
   const { older, previous } = findRemovableImages(stored, needed, clock.nowMs());
   for (const image of [...older, ...previous]) {
-    // A previous version is removed only while the disk is too full, not to gain a margin.
+    // An application's previous image is removed only while the disk is too full, not to gain extra free space.
     const wantsMargin = isUrgent || options.isPressed() || older.includes(image);
     if (signal.aborted || !needsSpace(room, wantsMargin, marks)) break;
     await runtime.removeImage(image);

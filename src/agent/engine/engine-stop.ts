@@ -38,7 +38,7 @@ export class EngineStop {
     this.#options = options;
   }
 
-  /** While true, pods run no steps. It becomes false when the engine is back. */
+  /** True from when the pods start terminating until the engine is back. Pod workers do nothing meanwhile. */
   get isUnderWay(): boolean {
     return this.#ending !== undefined || this.#isAwaited;
   }

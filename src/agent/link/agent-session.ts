@@ -44,7 +44,7 @@ export interface SessionOptions {
   readonly onInStep?: () => void;
   /** Called with the time in milliseconds since 1970, from a voter that has a reliable clock. */
   readonly onTime?: (timeMs: number) => void;
-  /** The board's copy of the fleet part. */
+  /** Returns the digest and revisions of the Services and endpoints that the board has. */
   readonly fleetHeld: () => FleetHeld;
 }
 
@@ -139,7 +139,7 @@ export class AgentSession {
     // One message at a time: a slice is on disk before the next message is processed.
     this.#pending = this.#pending.then(async () => {
       try {
-        const text = kind === "part" ? this.#takePart(payload) : new TextDecoder().decode(payload);
+        const text = kind === "part" ? this.#receivePart(payload) : new TextDecoder().decode(payload);
         if (text === undefined) return;
         const body: unknown = JSON.parse(text);
         if (kind === "ack") this.#onAck(ackSchema.parse(body));
@@ -153,8 +153,8 @@ export class AgentSession {
     });
   }
 
-  /** The text of a complete message, once its last part has arrived. */
-  #takePart(payload: Uint8Array): string | undefined {
+  /** Adds one part of a split message. Returns the full text after the last part, otherwise undefined. */
+  #receivePart(payload: Uint8Array): string | undefined {
     const collected = this.#parts.take(payload, this.#session);
     if (collected.type === "outOfTurn") return undefined;
     this.#cancelPartTimer();

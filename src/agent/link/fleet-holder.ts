@@ -22,7 +22,7 @@ export class FleetHolder {
   #revisions: Readonly<Record<string, string>> = {};
   /** The position in the voter's stream; undefined until a voter has sent one. */
   #position: { readonly epoch: string; readonly sequence: number } | undefined;
-  /** The ranges in which the entries differ from the voter's. */
+  /** The hash ranges in which the board's objects differ from the voter's. */
   #missing: readonly RingRange[] = [];
   #question: FleetQuestion | undefined;
 
@@ -39,7 +39,7 @@ export class FleetHolder {
     return this.#apply({ upserts: objects.filter((object) => !isRevisions(object)), removes: [] });
   }
 
-  /** The request for missing entries. The same object until an answer has arrived. */
+  /** The pending request for missing objects. Its identity stays the same until the voter answers. */
   get question(): FleetQuestion | undefined {
     return this.#question;
   }

@@ -1,4 +1,4 @@
-/** The board's side of the fleet part: applies the home voter's messages in order, and requests missing entries. */
+/** Keeps the board's Services and endpoints current: applies the voter's messages in order, and requests missing ones. */
 import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -18,7 +18,7 @@ export interface FleetSessionOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly onChange: (change: FleetChange) => void;
-  /** Called when the board has everything that its voter has. Comes after `onChange`, and may be repeated. */
+  /** Called when the board has all Services and endpoints of its voter. Follows `onChange`, and may be repeated. */
   readonly onInStep?: () => void;
 }
 
@@ -41,7 +41,7 @@ export class FleetSession {
     });
   }
 
-  /** Returns the state to send in `hello`. Older voters ignore it and never send the fleet part. */
+  /** Returns the state to send in the `hello` message. Voters of older releases ignore it and send no Services. */
   stateForHello(): FleetHeld {
     this.end();
     this.#isOpen = true;

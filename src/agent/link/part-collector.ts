@@ -13,7 +13,7 @@ export class PartCollector {
   #decoder = new TextDecoder();
   #text = "";
 
-  /** Accepts only parts of `session`. Throws if `payload` is not a part. */
+  /** Adds one part of a split message, ignoring parts of other sessions. Throws if `payload` cannot be decoded. */
   take(payload: Uint8Array, session: string): Collected {
     const { head, bytes } = decodePart(payload);
     const { sequence, index, count } = head;

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 
 export class SliceInventory {
-  /** In the format of `sliceInventory`, sorted. */
+  /** One line per object, with its key and resource version. Sorted, as in `sliceInventory`. */
   readonly #lines: string[];
 
   constructor(objects: Iterable<SliceObject>) {

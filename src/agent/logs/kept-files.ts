@@ -20,7 +20,7 @@ export interface KeptFile extends BoardRun {
 
 export interface SizedFile extends KeptFile {
   readonly bytes: number;
-  /** When its container was removed. */
+  /** The time at which the log's container was removed. */
   readonly keptMs: number;
 }
 
@@ -44,7 +44,7 @@ export async function keepFile(source: string, target: string): Promise<number> 
   return size + overheadBytes;
 }
 
-/** Lists the kept files of one namespace, or of all. The parts of a run are in order. */
+/** Lists the saved logs of one namespace, or of all. The files of one container run are listed oldest first. */
 export async function listKeptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
   if (!/^[a-z0-9-]*$/.test(namespace)) return [];
   const entries =
@@ -53,7 +53,7 @@ export async function listKeptFiles(root: string, namespace = ""): Promise<KeptF
   return paths.sort().flatMap((path) => parsePath(root, path) ?? []);
 }
 
-export async function withSizes(files: readonly KeptFile[]): Promise<SizedFile[]> {
+export async function addFileSizes(files: readonly KeptFile[]): Promise<SizedFile[]> {
   const sized: SizedFile[] = [];
   for (const file of files) {
     const found = await stat(file.path).catch(() => undefined);

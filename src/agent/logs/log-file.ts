@@ -11,7 +11,7 @@ const entryLengthMax = 128 * 1024;
 const lineLengthMax = 1024 * 1024;
 /** An encoding with one character per byte. An entry may end inside a character, and a log need not be UTF-8. */
 const bytewise = "latin1";
-/** `2026-01-02T08:49:05.123456789+05:45 stdout F text`, with `P` for a piece that does not end its line. */
+/** Matches a CRI log entry: `2026-01-02T08:49:05.123456789+05:45 stdout F text`. `P` marks a partial line. */
 const textEntry = /^\0*(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)) (stdout|stderr) ([FP]) /;
 
 type Options = Omit<RuntimeLogOptions, "follow">;
@@ -65,7 +65,7 @@ export async function* asJsonLog(chunks: Chunks): AsyncGenerator<string> {
   }
 }
 
-/** Yields the complete lines after each chunk. */
+/** Yields the log lines that each chunk completes. */
 async function* parseLogLines(chunks: Chunks, { sinceMs }: Options): AsyncGenerator<readonly Line[]> {
   /** The unfinished line of each stream. */
   const begun = new Map<unknown, Line>();
@@ -98,7 +98,7 @@ function parseEntry(text: string): (Line & { readonly stream: unknown }) | undef
   }
 }
 
-/** Uses nine fraction digits, so that times sort as text. Docker omits trailing zeros, and Podman writes local time. */
+/** Formats a time so that it sorts as text: in UTC (Podman uses local time), with nine digits (Docker trims zeros). */
 function toUtcTimestamp(time: string): string {
   const [, digits = ""] = /\.(\d+)/.exec(time) ?? [];
   const whole = new Date(time.replace(/\.\d+/, "")).toJSON() ?? time;

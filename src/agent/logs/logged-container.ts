@@ -15,11 +15,11 @@ export interface LoggedContainer extends BoardRun {
   readonly logFile: string | undefined;
 }
 
-/** No name that the API accepts has a slash or an underscore, or begins with a dot. */
+/** Matches names that are safe in log paths. Valid API names have no slash, underscore or leading dot. */
 const fileName = /^[a-z0-9][a-z0-9.-]*$/i;
 
-/** Reads the facts from a container. Undefined for a sandbox, a container that never ran, or invalid labels. */
-export function loggedContainer(container: RuntimeContainer): LoggedContainer | undefined {
+/** Reads a container's log metadata. Undefined for a sandbox, a container that never ran, or invalid labels. */
+export function readLogMetadata(container: RuntimeContainer): LoggedContainer | undefined {
   const { id, labels, state, startedAtMs: startMs, finishedAtMs, exitCode, logFile } = container;
   const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [
     ...[label.namespace, label.pod, label.uid, label.container, label.attempt],

@@ -11,9 +11,9 @@ import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { Runtime } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
-import { keepFile, keptPath, listKeptFiles, withSizes } from "./kept-files.ts";
+import { addFileSizes, keepFile, keptPath, listKeptFiles } from "./kept-files.ts";
 import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";
-import { type LoggedContainer, loggedContainer } from "./logged-container.ts";
+import { type LoggedContainer, readLogMetadata } from "./logged-container.ts";
 import { filesOverBudget } from "./plan.ts";
 import { truncatePartialEntry } from "./torn-log.ts";
 
@@ -29,7 +29,7 @@ export interface PodLogsOptions extends PartContext {
 /** Scanning all kept files is slow on an SD card, so old files are removed in batches. */
 const sweepMsMin = 60 * 60_000;
 const sweepMsMax = 24 * 60 * 60_000;
-/** The share of the budget that a sweep frees in advance, so that not every new log needs a sweep. */
+/** The share of the log size limit that each clean-up frees in advance, so that not every new log needs one. */
 const spareShare = 0.1;
 const copyMsMax = 30_000;
 
@@ -93,7 +93,7 @@ export class PodLogs {
     const outcome = await this.#removeLogsOverBudget();
     if (this.#areLinked) return outcome;
     await this.#turns.run(async () => {
-      const all = (await runtime.list(label.uid)).flatMap((container) => loggedContainer(container) ?? []);
+      const all = (await runtime.list(label.uid)).flatMap((container) => readLogMetadata(container) ?? []);
       await removeDeadLinks(linkDirectory);
       for (const container of all) await linkLog(linkDirectory, container);
       for (const { logFile, endMs } of all)
@@ -107,7 +107,7 @@ export class PodLogs {
     const { budget, clock } = this.#options;
     const root = await this.keptDirectory();
     const before = this.#keptBytes;
-    const files = await withSizes(await listKeptFiles(root));
+    const files = await addFileSizes(await listKeptFiles(root));
     const surplus = new Set(
       filesOverBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
     );
@@ -116,7 +116,7 @@ export class PodLogs {
       await this.#turns.run(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), levels)));
     }
     const left = files.filter((file) => !surplus.has(file));
-    // Logs that were kept meanwhile may count twice, until the next sweep.
+    // Logs saved during this clean-up may be counted twice until the next one.
     this.#keptBytes = left.reduce((sum, { bytes }) => sum + bytes, Math.max(0, this.#keptBytes - before));
     const dueMs = left.reduce(
       (first, { keptMs }) => Math.min(first, keptMs + budget.ageMsMax - clock.nowMs()),
@@ -164,7 +164,7 @@ export class PodLogs {
       this.#keptBytes += (await keepFile(`${logFile}.1`, pathOf(0))) + (await keepFile(logFile, pathOf(1)));
       return;
     }
-    // Containers of an earlier release have a format that only the engine reads.
+    // Containers created by an older Bramble release have a log format that only the engine can read.
     const { asJsonLog } = await import("./log-file.ts");
     const path = pathOf(1);
     const all = { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined };
@@ -176,6 +176,6 @@ export class PodLogs {
 
   async #findContainer(id: string): Promise<LoggedContainer | undefined> {
     const container = await this.#options.runtime.inspect(id);
-    return container && loggedContainer(container);
+    return container && readLogMetadata(container);
   }
 }

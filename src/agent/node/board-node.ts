@@ -14,10 +14,10 @@ export interface BoardState {
   readonly facts: BoardFacts;
   /** The board's address on the fleet's network. */
   readonly address: string | undefined;
-  /** `10.42.1.0/24`; undefined until the leader has assigned a range to the board. */
+  /** The pod address range, such as `10.42.1.0/24`; undefined until the leader has assigned one. */
   readonly podCidr: string | undefined;
   readonly version: string;
-  /** `docker://20.10.24`; undefined until the engine has answered once. */
+  /** The container engine and its version, such as `docker://20.10.24`; undefined until it has answered once. */
   readonly engine: string | undefined;
   readonly health: readonly HealthRow[];
   /** The settings that reserve resources for the board's own programs. */
@@ -41,7 +41,7 @@ export interface BoardNode {
 }
 
 /** The Node to report. `previous` provides the transition times of unchanged conditions. */
-export function boardNode(state: BoardState, previous: readonly NodeCondition[], nowMs: number): BoardNode {
+export function buildNode(state: BoardState, previous: readonly NodeCondition[], nowMs: number): BoardNode {
   const { node, facts, address, podCidr, annotations } = state;
   const capacity = {
     cpu: `${facts.cpuCount}`,

@@ -7,12 +7,12 @@ import { PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardContext } from "../board-context.ts";
 import { describeOtherAddress, formatTokens, judgeIdentityTokens, noTokens } from "./identity-token.ts";
 
-/** How long the fault is shown. A refused clone never reconnects, so the board cannot detect that it was fixed. */
+/** How long the cloned-card fault is shown. A refused clone never reconnects, so a fix cannot be detected. */
 const shownMs = 120_000;
-/** After this time a clone has stopped, and its last reports are written. */
+/** The time that a refused clone of this board needs to stop and to have its last reports written. */
 const cloneEndsMs = 5_000;
 
-/** If this board is the clone, `onRefused` gets the original's address, and must close the link at once. */
+/** Detects cloned SD cards. On the clone, `onRefused` gets the original's address and must close the link at once. */
 export function startIdentityPart(
   context: BoardContext,
   ownAddress: string,

@@ -17,7 +17,7 @@ export interface IdentityTokens {
 export const noTokens: IdentityTokens = { own: undefined, refused: [], earlier: undefined };
 
 export interface ShownTokens {
-  /** The annotation; empty if there is none. */
+  /** The Node's identity token annotation; empty if there is none. */
   readonly text: string;
   readonly resourceVersion: string;
 }
@@ -40,8 +40,8 @@ export function judgeIdentityTokens(tokens: IdentityTokens, shown: ShownTokens, 
     return { tokens: { ...first, earlier: holder }, finding: "none" };
   }
   if (holder === own) return { tokens, finding: "none" };
-  if (refused.includes(own) && isBefore(holder, own)) return { tokens, finding: "refused" };
-  if (holder === tokens.earlier || holder.endsWith(`/${bootId}`) || !isBefore(own, holder))
+  if (refused.includes(own) && isOlderToken(holder, own)) return { tokens, finding: "refused" };
+  if (holder === tokens.earlier || holder.endsWith(`/${bootId}`) || !isOlderToken(own, holder))
     return { tokens, finding: "overwritten" };
   const others = tokens.refused.filter((token) => token !== holder);
   return { tokens: { ...tokens, refused: [holder, ...others].slice(0, refusedMax) }, finding: "copyFound" };
@@ -51,14 +51,14 @@ export function formatTokens({ own, refused }: IdentityTokens): string {
   return [own, ...refused].join(" ");
 }
 
-/** The other machine's address for messages, from the Node's endpoint. A voter's clone announces `ownAddress` too. */
+/** Returns the other machine's IP address for messages. "Unknown" if it is `ownAddress`, which a voter's clone reuses. */
 export function describeOtherAddress(endpoint: string | undefined, ownAddress?: string): string {
   const address = endpoint?.split(":")[0];
   return address === undefined || address === ownAddress ? "an unknown address" : address;
 }
 
 /** Whether token `one` is older; false if either is invalid. At equal revisions, the boot id decides. */
-function isBefore(one: string, other: string): boolean {
+function isOlderToken(one: string, other: string): boolean {
   const difference = Number.parseInt(one, 10) - Number.parseInt(other, 10);
   return difference < 0 || (difference === 0 && one < other);
 }

@@ -78,7 +78,7 @@ export function nodeImages(stored: readonly StoredImage[]): NodeImages {
     .map(({ names, sizeBytes }) => ({ names: publicNames(names).slice(0, namesMax), sizeBytes }));
 }
 
-/** Replaces the agent's internal tags with their digests, which come first. Images being loaded have no names. */
+/** Returns an image's names for the Node: digests (in place of internal tags) first, without names of unfinished loads. */
 function publicNames(names: readonly string[]): string[] {
   const builds = names.flatMap((name) => {
     const build = readBuildTag(name);

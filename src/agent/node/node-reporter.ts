@@ -11,7 +11,7 @@ import type { HealthTable } from "../../lib/parts/health-table.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { ReportItem } from "../../protocol/board-link.ts";
 import type { BoardSlice } from "../desired-state.ts";
-import { type BoardNode, type BoardState, boardNode } from "./board-node.ts";
+import { type BoardNode, type BoardState, buildNode } from "./board-node.ts";
 import type { NodeImages } from "./image-list.ts";
 
 export interface NodeReporterOptions extends Pick<BoardState, "node" | "facts" | "address" | "version" | "upkeep"> {
@@ -102,7 +102,7 @@ export class NodeReporter {
         this.#resources ??
         Object.fromEntries(Object.entries(status?.capacity ?? {}).filter(([name]) => isBoardResource(name))),
     };
-    const next = boardNode(state, this.#conditions, clock.nowMs());
+    const next = buildNode(state, this.#conditions, clock.nowMs());
     if (sameJson(next, this.#reported)) return;
     this.#reported = next;
     this.repeat();

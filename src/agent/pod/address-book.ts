@@ -26,7 +26,7 @@ export class AddressBook {
   assign(podUid: string, podCidr: string): string | undefined {
     const known = this.#byPod.get(podUid);
     if (known !== undefined) return known;
-    const address = freeAddress(podCidr, new Set(this.#byPod.values()), this.#latest);
+    const address = findFreeAddress(podCidr, new Set(this.#byPod.values()), this.#latest);
     if (address === undefined) return undefined;
     this.#latest = address;
     this.#byPod.set(podUid, address);
@@ -38,9 +38,9 @@ export class AddressBook {
   }
 }
 
-/** The network address and the address of the board's bridge. */
+/** The number of reserved addresses at the start of a pod range: the network address and the bridge's address. */
 const reservedFirst = 2;
-/** The broadcast address. */
+/** The number of reserved addresses at the end of a pod range: the broadcast address. */
 const reservedLast = 1;
 
 /** Number of pods for which `podCidr` has addresses; 0 if it is invalid. */
@@ -53,13 +53,13 @@ export function addressCount(podCidr: string): number {
  * The first free address of `podCidr` (`10.42.1.0/24`) after `latest`, starting again from `.2` at the end. Undefined
  * if all addresses are in `taken` or the range is invalid.
  */
-export function freeAddress(podCidr: string, taken: ReadonlySet<string>, latest?: string): string | undefined {
+export function findFreeAddress(podCidr: string, taken: ReadonlySet<string>, latest?: string): string | undefined {
   const prefix = parsePrefix(podCidr);
   if (prefix === undefined) return undefined;
   const count = addressCount(podCidr);
   const begin = (parseAddress(latest ?? "") ?? prefix.base + 1) + 1 - prefix.base - reservedFirst;
   for (let step = 0; step < count; step += 1) {
-    // `latest` may belong to another range.
+    // The double modulo avoids a negative offset if `latest` belongs to another range.
     const address = addressAt(prefix, reservedFirst + ((((begin + step) % count) + count) % count));
     if (!taken.has(address)) return address;
   }

@@ -13,7 +13,7 @@ const cpuSharesPerCpu = 1024;
 export const cpuSharesMin = 2;
 const cpuSharesMax = 262_144;
 
-/** The sandbox container is ended last, because the whole pod ends with it. */
+/** Makes the OOM killer choose the sandbox container last, because the whole pod ends with it. */
 export const sandboxOomScoreAdjust = -998;
 
 export function containerLimits(

@@ -16,7 +16,7 @@ export interface Resize {
 }
 
 export class ContainerResizes {
-  /** The `limitsText` of running containers by id, as they were last changed. */
+  /** The most recently applied CPU and memory settings of running containers, by container id. */
   readonly #limits = new Map<string, string>();
 
   pending(pod: Pod, observed: ObservedPod): readonly Resize[] {
@@ -31,7 +31,7 @@ export class ContainerResizes {
       if (target === undefined || !running.has(target.id)) return [];
       const wanted = limitsText(pod, container);
       const current = this.#limits.get(target.id) ?? target.limits;
-      // Containers of earlier releases have no such label, and are taken as they are.
+      // Containers of older releases have no label with their limits, so assume that the limits are current.
       if (current === "") this.#limits.set(target.id, wanted);
       if (current === "" || current === wanted) return [];
       return { target, container, way: mustRestart(container, current, wanted) ? "restart" : "inPlace" };

@@ -58,7 +58,7 @@ export function containerSecurity(
 
 /** The name of the container's AppArmor profile, or `unconfined`; undefined for the engine's own. */
 export function appArmorOf({ metadata, spec }: Pod, { name, securityContext }: Container): string | undefined {
-  // Manifests from before Kubernetes 1.30 name it in an annotation: `localhost/<name>`.
+  // Before Kubernetes 1.30, manifests set the AppArmor profile in an annotation: `localhost/<name>`.
   const annotation = ownValue(metadata.annotations, `${appArmorAnnotation}${name}`);
   if (securityContext?.appArmorProfile === undefined && annotation !== undefined)
     return annotation === "runtime/default" ? undefined : annotation.replace(/^localhost\//, "");

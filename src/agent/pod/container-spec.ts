@@ -101,7 +101,7 @@ export interface ContainerContext {
   /** The profile that `localSeccompProfile` names, as JSON. */
   readonly seccompProfile: string | undefined;
   readonly boardMemoryBytes: number;
-  /** The pod's cgroup, from `Runtime.limitTogether`. */
+  /** The cgroup that limits the whole pod. */
   readonly group?: string | undefined;
   readonly bootId: string;
   readonly logFileBytesMax?: number | undefined;

@@ -24,7 +24,7 @@ export interface Problem {
 
 export interface ContainerFacts {
   readonly observed: ObservedPod;
-  /** By container name; the empty name stands for the pod. */
+  /** The reasons of failed steps, by container name; the empty name stands for the pod. */
   readonly problems: ReadonlyMap<string, Problem>;
   readonly starting: ReadonlySet<string>;
   /** Containers whose readiness probe has not succeeded. */

@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { containerSchema } from "../../api/kinds/container.ts";
 import { podSchema } from "../../api/kinds/pod.ts";
 import { podObject } from "../testing/test-board.ts";
-import { freeAddress } from "./address-book.ts";
+import { findFreeAddress } from "./address-book.ts";
 import { appArmorOf } from "./container-security.ts";
 import { containerSpec, sandboxSpec } from "./container-spec.ts";
-import { fieldValue, resourceValue } from "./downward-api.ts";
+import { resolveFieldRef, resourceValue } from "./downward-api.ts";
 import { expandVariables, missingVariable } from "./expand.ts";
 import { observePod } from "./observed-pod.ts";
 import { describeOmittedEntries, hostsFile, podHostname, resolvConf } from "./pod-files.ts";
@@ -44,7 +44,7 @@ describe("the downward fields", () => {
     ["status.podIP", "10.42.1.2"],
     ["spec.nodeName", "b1"],
     ["spec.containers", undefined],
-  ])("%s is %s", (path, expected) => expect(fieldValue(pod, place, path)).toBe(expected));
+  ])("%s is %s", (path, expected) => expect(resolveFieldRef(pod, place, path)).toBe(expected));
 
   it("rounds resources up to the divisor, and falls back on what the board has", () => {
     const [container] = aPod({ containers: [{ name: "main", resources: { limits: { cpu: "1500m" } } }] }).spec
@@ -60,10 +60,10 @@ describe("the downward fields", () => {
 
 describe("freeAddress", () => {
   it("takes the lowest from .2 up, and never the broadcast address", () => {
-    expect(freeAddress("10.42.1.0/24", new Set())).toBe("10.42.1.2");
-    expect(freeAddress("10.42.1.0/24", new Set(["10.42.1.2", "10.42.1.4"]))).toBe("10.42.1.3");
-    expect(freeAddress("10.42.1.0/30", new Set(["10.42.1.2"]))).toBeUndefined();
-    expect(freeAddress("nonsense", new Set())).toBeUndefined();
+    expect(findFreeAddress("10.42.1.0/24", new Set())).toBe("10.42.1.2");
+    expect(findFreeAddress("10.42.1.0/24", new Set(["10.42.1.2", "10.42.1.4"]))).toBe("10.42.1.3");
+    expect(findFreeAddress("10.42.1.0/30", new Set(["10.42.1.2"]))).toBeUndefined();
+    expect(findFreeAddress("nonsense", new Set())).toBeUndefined();
   });
 });
 

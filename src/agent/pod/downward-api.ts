@@ -14,7 +14,7 @@ export interface PodPlace {
 }
 
 /** The value of `fieldPath` (`metadata.labels['app']`, `status.podIP`); undefined if there is no such field. */
-export function fieldValue(pod: Pod, place: PodPlace, fieldPath: string): string | undefined {
+export function resolveFieldRef(pod: Pod, place: PodPlace, fieldPath: string): string | undefined {
   const { metadata, spec } = pod;
   const subscript = /^metadata\.(labels|annotations)\['([^']+)'\]$/.exec(fieldPath);
   if (subscript !== null) {

@@ -7,7 +7,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { SliceView } from "../slice/slice-view.ts";
-import { fieldValue, type PodPlace, resourceValue } from "./downward-api.ts";
+import { type PodPlace, resolveFieldRef, resourceValue } from "./downward-api.ts";
 import { expandVariables } from "./expand.ts";
 import { serviceVariables } from "./service-environment.ts";
 import { configError } from "./step-error.ts";
@@ -71,7 +71,7 @@ function variableValue(
     return requireKeyValue("secret", secretKeyRef, from !== undefined, found);
   }
   if (fieldRef !== undefined) {
-    const found = fieldValue(pod, place, fieldRef.fieldPath);
+    const found = resolveFieldRef(pod, place, fieldRef.fieldPath);
     if (found === undefined) throw configError(`variable ${name}: a pod has no field ${fieldRef.fieldPath}`);
     return found;
   }

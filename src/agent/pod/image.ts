@@ -30,7 +30,7 @@ export interface ImageRequest {
   readonly onBytes?: () => void;
   /** Set if the images are pulled in advance, before the pod starts. */
   readonly ahead?: {
-    /** The version of a pod that is announced but does not exist yet. */
+    /** The version of the pod that a rollout will create next. */
     readonly nextVersion: string | undefined;
     /** May throw to prevent the pull. */
     beforePull(): void;
@@ -47,13 +47,13 @@ export interface PullOptions {
   readonly makeSpace: () => Promise<void>;
   /** The container has run in this pod before. */
   readonly isRestart?: boolean;
-  /** Returns the build that the fleet wants, if any. `named` is the engine's image with that name. */
+  /** Returns the image build that the pod should run, if any. `named` is the local image with the same name. */
   readonly chooseBuild?: ((named: EngineImage | undefined) => Promise<ImageBuild | undefined>) | undefined;
   /** The agent's own pull. If it is absent or cannot handle the image, the engine pulls. */
   readonly fetch?: ((build: ImageBuild | undefined) => Promise<FetchedImage>) | undefined;
-  /** Set for a pod that is only announced. Called before a pull; it may throw to prevent the pull. */
+  /** Set when pulling for a pod that does not exist yet. Called before the pull; may throw to prevent it. */
   readonly beforePullAhead?: (() => void) | undefined;
-  /** Called with the reason when the engine pulls instead. */
+  /** Called with the reason when the agent leaves the pull to the container engine. */
   readonly onFallback?: (why: string) => void;
 }
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import { leaveServices } from "./leave-services.ts";
+import { drainClients } from "./leave-services.ts";
 
 describe("a pod that is being deleted", () => {
   let clock: VirtualClock;
@@ -11,7 +11,7 @@ describe("a pod that is being deleted", () => {
   });
 
   const leave = (graceMs: number, left: Promise<void> | undefined) =>
-    void leaveServices("uid", graceMs, { clock, leavesServices: () => left }).then(() => {
+    void drainClients("uid", graceMs, { clock, leavesServices: () => left }).then(() => {
       mayEnd = true;
     });
   async function mayEndAfter(passedMs: number): Promise<boolean> {

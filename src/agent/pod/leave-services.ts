@@ -13,7 +13,7 @@ const otherBoardsMs = 2_000;
 const waitMsMax = 10_000;
 
 /** Waits until clients stop using the pod, for at most half the grace period. Returns at once if it is not an endpoint. */
-export async function leaveServices(
+export async function drainClients(
   uid: string,
   graceMs: number,
   { leavesServices, clock }: Pick<AgentContext, "leavesServices" | "clock">,

@@ -30,7 +30,7 @@ export const label = {
   shim: "bramble.io/shim",
 } as const;
 
-/** The value of `label.workload`. */
+/** Returns the pod's workload, such as `deployments/web`; undefined if it has none. */
 export function workloadOf(pod: Pod): string | undefined {
   const owner = podOwner(pod);
   return owner && `${owner.resource}/${owner.name}`;
@@ -55,7 +55,7 @@ export interface PodContainer extends RuntimeContainer {
   readonly graceSeconds: number;
   /** The boot id at the container's creation; empty if an earlier release created it. */
   readonly bootId: string;
-  /** The container's `limitsText` at its creation; empty if an earlier release created it. */
+  /** The container's CPU and memory settings at its creation; empty if an earlier release created it. */
   readonly limits: string;
   /** How many earlier attempts were ended by a restart of the board. */
   readonly boardRestarts: number;

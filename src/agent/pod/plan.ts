@@ -11,7 +11,7 @@ import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";
 import { findLatestContainer } from "./observed-pod.ts";
-import { initProgress, isOver } from "./progress.ts";
+import { hasFinished, initProgress } from "./progress.ts";
 import { nextBackoffLevel, restartAtMs, restartPolicyOf, shouldRestart } from "./restart.ts";
 
 export interface PodView {
@@ -20,7 +20,7 @@ export interface PodView {
   readonly observed: ObservedPod;
   readonly memory: PodMemory;
   readonly nowMs: number;
-  /** The board's current boot. */
+  /** The board's current boot id. */
   readonly bootId: string;
   /** The wall time after which the pod must not run. */
   readonly deadlineMs: number | undefined;
@@ -53,12 +53,12 @@ export interface PodMemory {
 /** An extension's decision about a container. */
 export type ContainerVerdict =
   | { readonly type: "wait"; readonly problem: Problem }
-  /** The next start skips the back-off. */
+  /** Starts the container next time without the restart back-off. */
   | { readonly type: "startAtOnce" }
-  /** `message` is the text of the event. */
+  /** Stops the container. `message` is the text of the event. */
   | { readonly type: "stop"; readonly message: string; readonly graceSeconds: number };
 
-/** By container name. */
+/** The extensions' decisions, by container name. */
 export type ContainerVerdicts = ReadonlyMap<string, ContainerVerdict>;
 
 export type PodStep =
@@ -117,7 +117,7 @@ export function planPod(view: PodView): PodPlan {
   const { pod, observed, nowMs, deadlineMs } = view;
   if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return planDeletion(view);
   if (view.eviction !== undefined) return planEviction(view, pod, view.eviction);
-  if (isOver(pod, observed)) return planFinished(pod, observed, "podFinished");
+  if (hasFinished(pod, observed)) return planFinished(pod, observed, "podFinished");
   if (deadlineMs !== undefined && nowMs >= deadlineMs) return planFinished(pod, observed, "deadlineExceeded");
   const plan = planLeftovers(observed, pod) ?? planSandbox(view, pod) ?? planContainers(view, pod);
   return plan.type === "wait" ? { ...plan, untilMs: earlierTime(plan.untilMs, deadlineMs) } : plan;
@@ -166,7 +166,7 @@ function planLeftovers(observed: ObservedPod, pod: Pod): PodPlan | undefined {
   const live = liveSandbox(observed);
   const orphans = observed.containers.filter(
     (container) =>
-      container.state === "running" && (container.sandboxId !== live?.id || isReplaced(container, observed)),
+      container.state === "running" && (container.sandboxId !== live?.id || hasNewerAttempt(container, observed)),
   );
   if (orphans.length > 0) {
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
@@ -187,7 +187,7 @@ function isObsoleteAttempt(container: PodContainer, observed: ObservedPod): bool
 }
 
 /** Whether a newer attempt exists. A user may have restarted the old container by hand. */
-function isReplaced(container: PodContainer, observed: ObservedPod): boolean {
+function hasNewerAttempt(container: PodContainer, observed: ObservedPod): boolean {
   return container !== findLatestContainer(observed, container.role, container.name);
 }
 

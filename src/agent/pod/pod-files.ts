@@ -99,7 +99,7 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
   const searches = [...new Set([...resolver.searches, ...singleLineEntries(dnsConfig?.searches)])];
   const lines = nameservers.slice(0, resolvConfNameserversMax).map((server) => `nameserver ${server}`);
   if (searches.length > 0) lines.push(`search ${searches.join(" ")}`);
-  const allOptions = withoutOverridden([...resolver.options, ...options]);
+  const allOptions = dedupeOptions([...resolver.options, ...options]);
   if (allOptions.length > 0) lines.push(`options ${allOptions.join(" ")}`);
   return `${lines.join("\n")}\n`;
 }
@@ -132,7 +132,7 @@ export function describeOmittedEntries(pod: Pod): string[] {
     );
 }
 
-/** A later option such as `ndots:2` replaces an earlier `ndots:5`. */
-function withoutOverridden(options: readonly string[]): string[] {
+/** Keeps only the last resolver option of each name: `ndots:2` replaces an earlier `ndots:5`. */
+function dedupeOptions(options: readonly string[]): string[] {
   return [...new Map(options.map((option) => [option.split(":")[0], option])).values()];
 }

@@ -14,7 +14,7 @@ import type { ImageRequest, PullOptions } from "./image.ts";
 import type { ContainerRole, ObservedPod } from "./observed-pod.ts";
 import type { ContainerVerdicts } from "./plan.ts";
 
-/** `Context` is the `AgentContext`, which itself contains the hooks. */
+/** Hooks on one pod. `Context` is always `AgentContext`, a type parameter because that type contains the hooks. */
 export interface PodHooks<Context> {
   /** The pod is planned again when one of the returned strings changes. */
   fingerprint?(pod: Pod, slice: SliceView): readonly string[];
@@ -24,7 +24,7 @@ export interface PodHooks<Context> {
   beginPull?(pull: PodPull): Pick<PullOptions, "chooseBuild" | "fetch"> & Disposable;
   isDownloading?(pod: Pod): boolean;
 
-  /** Called before each plan of a pod that is not ending. */
+  /** Decides which containers wait, stop or start at once. Called before each plan, unless the pod is terminating. */
   judge?(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> | undefined;
   /** Returns the container with other `volumeMounts`, and further mounts. Throws `StepError`. */
   changeMounts?(start: StartingContainer<Context>): Promise<ChangedMounts | undefined>;
@@ -73,7 +73,7 @@ export interface AddedCondition {
 }
 
 /** Calls the hooks in order, and returns the first result. */
-export function firstAnswer<Hooks, Answer>(
+export function firstHookResult<Hooks, Answer>(
   all: readonly Hooks[],
   ask: (hooks: Hooks) => Answer | undefined,
 ): Answer | undefined {

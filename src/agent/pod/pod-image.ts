@@ -8,7 +8,7 @@ import type { AgentContext } from "../agent-context.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";
 import { imageHolderSpec } from "./container-spec.ts";
 import { ensureImage, type ImageRequest, type LocalImage, namesOfBuild } from "./image.ts";
-import { firstAnswer } from "./pod-hooks.ts";
+import { firstHookResult } from "./pod-hooks.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
 /** Makes sure that a container's image is on the board. Throws `StepError` like `ensureImage`. */
@@ -33,7 +33,7 @@ export async function ensurePodImage(
   };
   const use = { image: reference, policy };
   const request = { ...occasion, pod, containerName: container.name, use, credentials, signal };
-  using pull = firstAnswer(context.hooks, (hooks) => hooks.beginPull?.(request));
+  using pull = firstHookResult(context.hooks, (hooks) => hooks.beginPull?.(request));
   const local = await ensureImage(container, runtime, {
     signal,
     credentials,
@@ -50,15 +50,15 @@ export async function ensurePodImage(
   return local;
 }
 
-/** The build that the slice assigns to the pod, if any. */
-export function buildOf(pod: Pod, use: ImageUse, context: AgentContext): ImageBuild | undefined {
-  return firstAnswer(context.hooks, (hooks) => hooks.buildOf?.(pod, use, context.slice()));
+/** Returns the image build that the pod is assigned to run, if any. */
+export function assignedBuild(pod: Pod, use: ImageUse, context: AgentContext): ImageBuild | undefined {
+  return firstHookResult(context.hooks, (hooks) => hooks.buildOf?.(pod, use, context.slice()));
 }
 
 /** The names under which the engine may have the builds that the pod is to run. */
 export function namesOfBuilds(pod: Pod, context: AgentContext): readonly string[] {
   return imageUsesOf(pod).flatMap((use) => {
-    const build = buildOf(pod, use, context);
+    const build = assignedBuild(pod, use, context);
     return build === undefined ? [] : namesOfBuild(use.image, build);
   });
 }
@@ -75,8 +75,8 @@ function pullSecretsOf(pod: Pod, context: AgentContext): readonly Secret[] {
   return names.flatMap((name) => context.slice().secret(namespace, name) ?? []);
 }
 
-/** The images of the pod's volumes. */
-export function podImages(pod: Pod, context: AgentContext, signal: AbortSignal): ImageSource {
+/** Returns functions to pull and read the images of the pod's image volumes. */
+export function volumeImageSource(pod: Pod, context: AgentContext, signal: AbortSignal): ImageSource {
   const { runtime, archiver, events } = context;
   return {
     archiver,

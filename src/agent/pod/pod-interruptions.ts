@@ -26,7 +26,7 @@ export class PodInterruptions {
     for (const { id } of observed.sandboxes) await this.#context.runtime.stop(id, 0);
   }
 
-  /** Returns whether any container was running. */
+  /** Stops the pod's containers before the engine stops. Returns whether any was running. */
   async stopForEngine(pod: Pod | undefined): Promise<boolean> {
     return this.#stopRunning(pod, await this.#observePod(), "engineStops");
   }

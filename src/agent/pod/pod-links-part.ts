@@ -4,7 +4,7 @@ import type { Part } from "../../lib/parts/part-loop.ts";
 import type { PodNetwork } from "../ports/network.ts";
 import type { PodWorker } from "./pod-worker.ts";
 
-/** A pod that cannot be reattached gets its own event. */
+/** Creates the loop that reconnects pods to the bridge. A pod that cannot be reconnected gets its own event. */
 export function podLinksPart(workers: ReadonlyMap<string, PodWorker>, network: PodNetwork): Part {
   const disconnected = () =>
     [...workers.values()].filter(({ uid, isAttached }) => isAttached && !network.isAttached(uid));

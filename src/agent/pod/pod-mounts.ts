@@ -13,7 +13,7 @@ import { clearSubPathMounts, containerSubPathDirectory, mountSubPath } from "../
 import type { PodPlace } from "./downward-api.ts";
 import { expandVariables, missingVariable } from "./expand.ts";
 import { hasOwnHostname, hasOwnHosts } from "./pod-files.ts";
-import { podImages } from "./pod-image.ts";
+import { volumeImageSource } from "./pod-image.ts";
 import { configError } from "./step-error.ts";
 import { mountTerminationMessage } from "./termination-messages.ts";
 
@@ -54,7 +54,7 @@ export async function prepareMounts(
       pod,
       volume,
       context.slice(),
-      podPlace(pod, context),
+      podFieldValues(pod, context),
       volumeContext(pod, context),
     );
     const missing = missingVariable(subPathExpr ?? "", variables);
@@ -75,7 +75,7 @@ export async function prepareMounts(
       ...mounted,
     });
   }
-  // A volume that the pod itself mounts there takes precedence.
+  // A volume of the pod replaces a generated file, such as `/etc/hosts`, at the same path.
   return [...new Map(mounts.map((mount) => [mount.target, mount])).values()];
 }
 
@@ -114,7 +114,7 @@ export function podDirectory(uid: string, context: AgentContext): string {
 export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSignal): VolumeContext {
   const { mounts, tokens, cloneRepository, claims, podsDirectory } = context;
   return {
-    images: podImages(pod, context, signal ?? new AbortController().signal),
+    images: volumeImageSource(pod, context, signal ?? new AbortController().signal),
     mounts,
     tokens,
     cloneRepository,
@@ -125,7 +125,7 @@ export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSig
 }
 
 /** The values of fields that depend on the board, for `fieldRef`. */
-export function podPlace(pod: Pod, context: AgentContext): PodPlace {
+export function podFieldValues(pod: Pod, context: AgentContext): PodPlace {
   const { hostAddress, apiAddress, allocatable } = context.board();
   const own = context.addresses.addressOf(pod.metadata.uid ?? "");
   return { hostAddress, apiAddress, allocatable, podAddress: pod.spec.hostNetwork === true ? hostAddress : own };

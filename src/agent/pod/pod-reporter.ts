@@ -80,7 +80,7 @@ export class PodReporter {
     return status;
   }
 
-  /** Records one event each time that a container starts to wait. */
+  /** Records an event each time that a container enters CrashLoopBackOff. */
   #recordBackOffs(pod: Pod, status: PodStatus, before: PodStatus): void {
     for (const { name, state, restartCount } of allContainerStatuses(status)) {
       if (state.waiting?.reason !== "CrashLoopBackOff") continue;

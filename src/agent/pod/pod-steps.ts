@@ -35,7 +35,7 @@ import {
 } from "./pod-files.ts";
 import type { StartingContainer } from "./pod-hooks.ts";
 import { ensurePodImage } from "./pod-image.ts";
-import { devicesOf, podDirectory, podPlace, prepareMounts, volumeContext } from "./pod-mounts.ts";
+import { devicesOf, podDirectory, podFieldValues, prepareMounts, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
 import { configError, StepError } from "./step-error.ts";
 
@@ -53,7 +53,7 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
       pod,
       volume,
       context.slice(),
-      podPlace(pod, context),
+      podFieldValues(pod, context),
       volumeContext(pod, context, signal),
     ).catch((thrown: unknown) => {
       const isOther = thrown instanceof StepError && thrown.reason !== "FailedMount";
@@ -122,7 +122,7 @@ export async function startContainer(
   const { container } = step;
   const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
-  const variables = buildEnvironment(pod, container, context.slice(), podPlace(pod, context), context.services());
+  const variables = buildEnvironment(pod, container, context.slice(), podFieldValues(pod, context), context.services());
   // Written here, not with the sandbox, because an earlier release may have started the sandbox without this file.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
@@ -240,7 +240,7 @@ export async function removeContainers(containers: readonly PodContainer[], cont
   for (const group of groups) await context.runtime.removeGroup(group);
 }
 
-/** `isLast`: no other sandbox of the pod uses its address. */
+/** Removes sandbox containers. If `isLast`, no other sandbox uses the pod's address, so its network is removed too. */
 export async function removeSandboxes(
   uid: string,
   sandboxes: readonly PodContainer[],

@@ -14,11 +14,11 @@ import type { Eviction } from "./eviction.ts";
 import { type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
 import { type ContainerVerdicts, type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
 import { PodContainers } from "./pod-containers.ts";
-import { firstAnswer } from "./pod-hooks.ts";
+import { firstHookResult } from "./pod-hooks.ts";
 import { PodInterruptions } from "./pod-interruptions.ts";
 import { PodReporter } from "./pod-reporter.ts";
 import { prepareFiles } from "./pod-steps.ts";
-import { deadlineMs } from "./progress.ts";
+import { activeDeadlineMs } from "./progress.ts";
 import { sliceFingerprint } from "./references.ts";
 import { isTeardown } from "./step-failure.ts";
 import { StepRunner } from "./step-runner.ts";
@@ -90,7 +90,6 @@ export class PodWorker {
     return this.#isGone;
   }
 
-  /** The pod in the current slice. */
   get pod(): Pod | undefined {
     return this.#context.slice().pods.get(this.uid);
   }
@@ -119,7 +118,7 @@ export class PodWorker {
     return this.#lastPod === undefined && this.pod === undefined;
   }
 
-  /** Whether the last plan made the pod wait for another pod to end. */
+  /** Whether the pod is waiting for another pod to end, such as an older one with the same name. */
   get isWaitingForName(): boolean {
     return this.#isWaitingForName;
   }
@@ -197,7 +196,7 @@ export class PodWorker {
     if (this.#containers.note(change)) this.wake();
   }
 
-  /** Compares the pod with all of its containers, because changes may have been missed. */
+  /** Reads all of the pod's containers from the engine again and reconciles, because events may have been missed. */
   compare(): void {
     this.#containers.forget();
     this.wake();
@@ -257,7 +256,7 @@ export class PodWorker {
     }
   }
 
-  /** Compares once and takes one step. Returns false if nothing more can be done for now. */
+  /** Compares the pod with its containers and runs one step. Returns false if nothing more can be done for now. */
   async #runNextStep(): Promise<boolean> {
     const { clock, addresses, hooks } = this.#context;
     const observed = this.#interruptions.mark(observePod(this.uid, await this.#containers.read()));
@@ -294,7 +293,7 @@ export class PodWorker {
 
   /** The reason why each container waits, by container name. */
   #containerProblems(pod: Pod): ReadonlyMap<string, Problem> {
-    const ofAll = firstAnswer(this.#context.hooks, (hooks) => hooks.waitReason?.(this.uid));
+    const ofAll = firstHookResult(this.#context.hooks, (hooks) => hooks.waitReason?.(this.uid));
     if (ofAll !== undefined) return new Map(containersOf(pod).map(({ name }) => [name, ofAll]));
     const problems = new Map(this.#steps.retries.problems);
     for (const [name, verdict] of this.#verdicts) if (verdict.type === "wait") problems.set(name, verdict.problem);
@@ -330,7 +329,7 @@ export class PodWorker {
       nowMs: clock.nowMs(),
       bootId: this.#context.board().bootId,
       eviction: this.#eviction,
-      deadlineMs: pod && deadlineMs(pod, this.#reporter.startMs(pod)),
+      deadlineMs: pod && activeDeadlineMs(pod, this.#reporter.startMs(pod)),
       memory: {
         ...this.#steps.done,
         unhealthy: this.#probes.unhealthy,
@@ -354,7 +353,7 @@ export class PodWorker {
     } catch (thrown) {
       this.#containers.forget();
       if (thrown instanceof RuntimeUnavailableError) throw thrown;
-      // The next agent continues from the engine's state, or this one when the engine is back.
+      // The agent or the engine is stopping. The work continues from the engine's state after the restart.
       const isHeldBack = this.#isEnded || this.#context.isEngineStopping();
       if (isHeldBack && this.#pull.signal.aborted) return false;
       // The pod's deletion or eviction has interrupted the step; the next plan continues from there.

@@ -47,7 +47,7 @@ function isInitContainerDone(
 }
 
 /** Whether no container of the pod will run again. */
-export function isOver(pod: Pod, observed: ObservedPod): boolean {
+export function hasFinished(pod: Pod, observed: ObservedPod): boolean {
   if (pod.status.phase === "Succeeded" || pod.status.phase === "Failed") return true;
   if (initFailed(pod, observed)) return true;
   return pod.spec.containers.every(({ name, image }) => {
@@ -61,11 +61,11 @@ export function isOver(pod: Pod, observed: ObservedPod): boolean {
  * The wall time after which the pod must not run; undefined without `activeDeadlineSeconds`. `startMs` is the
  * `startTime` in its status.
  */
-export function deadlineMs({ spec }: Pod, startMs: number): number | undefined {
+export function activeDeadlineMs({ spec }: Pod, startMs: number): number | undefined {
   return spec.activeDeadlineSeconds === undefined ? undefined : startMs + spec.activeDeadlineSeconds * 1_000;
 }
 
-/** Whether a pod that has ended has failed. */
+/** Whether a finished pod has failed. Do not call it for a pod that still runs. */
 export function hasFailed(pod: Pod, observed: ObservedPod): boolean {
   if (initFailed(pod, observed)) return true;
   return observed.containers.some(

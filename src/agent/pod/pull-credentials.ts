@@ -11,7 +11,7 @@ const dockerConfig = z.object({ auths: entries });
 
 interface Entry {
   /**
-   * The key under which `docker login` stored them: `registry.example.com:5000/farm`, `*.example.com`,
+   * The registry, as `docker login` stores it: `registry.example.com:5000/farm`, `*.example.com`,
    * `https://index.docker.io/v1/`.
    */
   readonly server: string;
@@ -42,7 +42,7 @@ function readLoginEntries({ metadata: { name }, data = {} }: Secret): readonly E
       config === undefined ? entries.parse(readJson(olderConfig)) : dockerConfig.parse(readJson(config)).auths;
     return Object.entries(found).map(([server, { username, password, auth }]) => ({
       server,
-      credential: auth === undefined || auth === "" ? { username, password } : readAuth(auth),
+      credential: auth === undefined || auth === "" ? { username, password } : decodeBasicAuth(auth),
     }));
   } catch (cause) {
     throw new Error(`the Secret ${name} is not what \`docker login\` writes (a Docker config.json)`, { cause });
@@ -54,7 +54,7 @@ function readJson(base64 = ""): unknown {
 }
 
 /** Decodes `user:password` from base64. The password may contain colons. */
-function readAuth(auth: string): RegistryCredential {
+function decodeBasicAuth(auth: string): RegistryCredential {
   const text = Buffer.from(auth, "base64").toString("utf8").replace(/\0+$/, "");
   const end = text.indexOf(":");
   if (end < 0) throw new Error("`auth` contains no colon");

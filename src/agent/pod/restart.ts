@@ -26,27 +26,23 @@ export function shouldRestart(policy: RestartPolicy, ended: PodContainer): boole
 
 /** The delay before a container is restarted after `ended`: none, then 10 s, doubling up to 5 min. */
 export function restartDelayMs(ended: PodContainer): number {
-  const level = effectiveLevel(ended);
+  const level = currentBackoffLevel(ended);
   return level === 0 ? 0 : doublingMs(delays, level - 1);
 }
 
-/**
- * The wall time from which the container may be restarted. It is in the past if the clock has jumped back behind the
- * end.
- */
+/** Returns the wall time from which the container may be restarted: now, if its end seems to lie in the future. */
 export function restartAtMs(ended: PodContainer, nowMs: number): number {
   const finishedAtMs = ended.finishedAtMs ?? 0;
-  // The clock of a board without a battery may have jumped back, so an end in the future says nothing about the elapsed
-  // time.
+  // A board without a clock battery may have jumped back in time, so the time since the exit is unknown.
   return finishedAtMs > nowMs ? nowMs : finishedAtMs + restartDelayMs(ended);
 }
 
 /** The back-off level for the label of the container that follows `ended`. */
 export function nextBackoffLevel(ended: PodContainer): number {
-  return effectiveLevel(ended) + 1;
+  return currentBackoffLevel(ended) + 1;
 }
 
-function effectiveLevel(ended: PodContainer): number {
+function currentBackoffLevel(ended: PodContainer): number {
   const { startedAtMs, finishedAtMs } = ended;
   const ranMs = startedAtMs === undefined || finishedAtMs === undefined ? 0 : finishedAtMs - startedAtMs;
   return ranMs >= wellAfterMs ? 0 : ended.backoffLevel;

@@ -5,9 +5,9 @@ import type { LifecycleHandler } from "../../api/kinds/probe.ts";
 import { delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
-import { httpStatus, runProbeAction } from "../probes/probe-action.ts";
+import { fetchHttpStatus, runProbeAction } from "../probes/probe-action.ts";
 import type { ProbeOutcome } from "../probes/probe-loop.ts";
-import { podPlace } from "./pod-mounts.ts";
+import { podFieldValues } from "./pod-mounts.ts";
 
 export interface HookLimits {
   /** Infinite for a hook without a time limit. */
@@ -27,7 +27,7 @@ export async function runHook(
   context: AgentContext,
 ): Promise<ProbeOutcome> {
   const { clock, runtime } = context;
-  const target = { container, containerId, address: podPlace(pod, context).podAddress };
+  const target = { container, containerId, address: podFieldValues(pod, context).podAddress };
   try {
     if (hook.sleep !== undefined) {
       await delay(clock, Math.min(hook.sleep.seconds * 1_000, timeoutMs), signal);
@@ -39,7 +39,7 @@ export async function runHook(
     }
     if (hook.httpGet !== undefined) {
       // Any answer counts as success, because the container has received the request.
-      await httpStatus(hook.httpGet, target, signalWithTimeout(timeoutMs, signal));
+      await fetchHttpStatus(hook.httpGet, target, signalWithTimeout(timeoutMs, signal));
       return well;
     }
   } catch (thrown) {

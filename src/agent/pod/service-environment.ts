@@ -16,16 +16,16 @@ export function serviceVariables(
   apiAddress = defaultServiceRange.apiAddress,
 ): readonly Variable[] {
   const https = { name: "https", protocol: "TCP", port: kubernetesServicePort } as const;
-  const variables = [...variablesOf("kubernetes", apiAddress, [https])];
+  const variables = [...buildServiceEnv("kubernetes", apiAddress, [https])];
   if (spec.enableServiceLinks === false) return variables;
   for (const { namespace, name, clusterIP, ports } of services) {
     if (namespace === metadata.namespace && clusterIP !== undefined)
-      variables.push(...variablesOf(name, clusterIP, ports));
+      variables.push(...buildServiceEnv(name, clusterIP, ports));
   }
   return variables;
 }
 
-function variablesOf(
+function buildServiceEnv(
   service: string,
   address: string,
   ports: readonly Pick<BoardServicePort, "name" | "protocol" | "port">[],

@@ -16,18 +16,18 @@ import { withResizeConditions, withResources } from "./container-resizes.ts";
 import { type ContainerFacts, containerStatus } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import { findLatestContainer, type ObservedPod } from "./observed-pod.ts";
-import { deadlineMs, hasFailed, initFailed, initProgress, isOver } from "./progress.ts";
+import { activeDeadlineMs, hasFailed, hasFinished, initFailed, initProgress } from "./progress.ts";
 
 export interface PodFacts extends ContainerFacts {
   readonly observed: ObservedPod;
-  /** The version of the pod that the status is about; undefined for static pods. */
+  /** The pod's `metadata.generation` that the status describes; undefined for static pods. */
   readonly generation: number | undefined;
   readonly hostAddress: string | undefined;
   /** The pod's address; on the host network, the board's. */
   readonly podAddress: string | undefined;
   /** When the board first received the pod. */
   readonly firstSeenMs: number;
-  /** The board's current boot. */
+  /** The board's current boot id. */
   readonly bootId: string;
   readonly eviction?: Eviction | undefined;
   /** The conditions that extensions add. */
@@ -40,7 +40,7 @@ export interface PodFacts extends ContainerFacts {
 export function podStatus(pod: Pod, facts: PodFacts, previous: PodStatus): PodStatus {
   const { observed, hostAddress, podAddress } = facts;
   const startTime = previous.startTime ?? formatTime(facts.firstSeenMs);
-  const over = isOver(pod, observed);
+  const over = hasFinished(pod, observed);
   const cut =
     evictedStatus(pod, facts) ?? (wasEndedByDeadline(pod, facts, startTime, over) ? deadlineExceeded : undefined);
   const sandbox = observed.sandboxes.find(({ state }) => state === "running");
@@ -64,7 +64,7 @@ export function podStatus(pod: Pod, facts: PodFacts, previous: PodStatus): PodSt
     ...(facts.generation !== undefined && { observedGeneration: facts.generation }),
     ...(previous.qosClass !== undefined && { qosClass: previous.qosClass }),
     phase,
-    ...(cut ?? (over && reasonOf(previous))),
+    ...(cut ?? (over && reasonAndMessage(previous))),
     conditions: conditionsOf(pod, facts, { phase, initDone, containerStatuses, initContainerStatuses }, previous),
     ...(hostAddress !== undefined && { hostIP: hostAddress, hostIPs: [{ ip: hostAddress }] }),
     ...(address !== undefined && { podIP: address, podIPs: [{ ip: address }] }),
@@ -89,7 +89,7 @@ function evictedStatus(pod: Pod, { eviction, observed }: PodFacts): Pick<PodStat
 
 /** Whether the pod's deadline has passed and all its containers have ended because of that, with any exit code. */
 function wasEndedByDeadline(pod: Pod, { observed, nowMs }: PodFacts, startTime: string, over: boolean): boolean {
-  const untilMs = deadlineMs(pod, Date.parse(startTime));
+  const untilMs = activeDeadlineMs(pod, Date.parse(startTime));
   if (untilMs === undefined || nowMs < untilMs || isFinished(pod.status.phase)) return false;
   const { containers } = observed;
   if (containers.some(({ state }) => state === "running")) return false;
@@ -100,8 +100,8 @@ function isFinished(phase: PodPhase | undefined): phase is "Succeeded" | "Failed
   return phase === "Succeeded" || phase === "Failed";
 }
 
-/** The reason of a failed pod is set once and stays. */
-function reasonOf({ reason, message }: PodStatus): Pick<PodStatus, "reason" | "message"> {
+/** Copies the reason and message from a status: those of a failed pod are set once and never change. */
+function reasonAndMessage({ reason, message }: PodStatus): Pick<PodStatus, "reason" | "message"> {
   return { ...(reason !== undefined && { reason }), ...(message !== undefined && { message }) };
 }
 

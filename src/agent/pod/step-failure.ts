@@ -33,7 +33,7 @@ const failureReasons: Readonly<Record<PodStep["type"], string>> = {
   removeFiles: "FailedKillPod",
 };
 
-/** Events name the failed action, and statuses name the resulting state. */
+/** Maps status reasons to event reasons. Events name the failed action, and statuses name the resulting state. */
 const eventReasons: Readonly<Record<string, string>> = {
   CreateContainerConfigError: "Failed",
   CreateContainerError: "Failed",

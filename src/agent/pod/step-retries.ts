@@ -30,7 +30,7 @@ export class StepRetries {
     this.#random = random;
   }
 
-  /** By container name; the empty name stands for the pod. */
+  /** The latest failure of each container, by name; the empty name stands for the pod. */
   get problems(): ReadonlyMap<string, Problem> {
     return this.#problems;
   }

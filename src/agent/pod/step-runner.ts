@@ -72,7 +72,7 @@ export class StepRunner {
     this.retries.succeeded(containerNameOf(step));
   }
 
-  /** Sets the time of the next attempt, and records events on `pod`. */
+  /** Records a failed step: schedules the retry, and adds events to `pod`. */
   failed(step: PodStep, thrown: unknown, pod: Pod | undefined): void {
     const { clock, events } = this.#context;
     const name = containerNameOf(step);
@@ -126,7 +126,7 @@ export class StepRunner {
       case "removeFiles":
         await removeFiles(this.#uid, context);
         this.#filesGone = true;
-        // The engine reports no container that was created but never started, as by an agent that was killed meanwhile.
+        // List all containers again: the engine sends no event for one that a killed agent created but never started.
         return this.#containers.forget();
       case "prepareFiles":
         await prepareFiles(requirePodInSlice(pod), context, signal);

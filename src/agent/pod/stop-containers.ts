@@ -6,7 +6,7 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
-import { leaveServices, settledWithin } from "./leave-services.ts";
+import { drainClients, settledWithin } from "./leave-services.ts";
 import type { PodContainer } from "./observed-pod.ts";
 import type { PodStep, StopReason } from "./plan.ts";
 import { runHook } from "./run-hook.ts";
@@ -29,7 +29,7 @@ export async function stopContainers(pod: Pod | undefined, step: StopStep, conte
     stopContainer(pod, container, step, { deadlineMs, turn }, context);
 
   const uid = step.why === "deleted" ? pod?.metadata.uid : undefined;
-  const clientsLeft = uid === undefined ? Promise.resolve() : leaveServices(uid, step.graceSeconds * 1_000, context);
+  const clientsLeft = uid === undefined ? Promise.resolve() : drainClients(uid, step.graceSeconds * 1_000, context);
   const others = step.containers.filter((container) => orderOf(container) < 0);
   const ends: Promise<unknown>[] = [Promise.all(others.map((container) => stop(container, clientsLeft)))];
   const last = step.containers.filter((container) => orderOf(container) >= 0).sort((a, b) => orderOf(b) - orderOf(a));

@@ -25,7 +25,7 @@ export async function mountTerminationMessage(
   container: Container,
   attempt: number,
 ): Promise<RuntimeMount> {
-  const directory = directoryOf(podDirectory, container.name);
+  const directory = messageDirectory(podDirectory, container.name);
   await makeDirectory(directory, 0o700);
   // The message of the previous start is kept, because the status still shows it in `lastState`.
   const kept = `${attempt - 1}`;
@@ -36,7 +36,7 @@ export async function mountTerminationMessage(
   return { source, target: container.terminationMessagePath, readOnly: false };
 }
 
-function directoryOf(podDirectory: string, containerName: string): string {
+function messageDirectory(podDirectory: string, containerName: string): string {
   return join(podDirectory, "termination-messages", containerName);
 }
 
@@ -48,7 +48,7 @@ export class TerminationMessages {
     this.#context = context;
   }
 
-  /** By container id. Containers without a message are omitted. */
+  /** The termination messages, by container id. */
   get byContainer(): ReadonlyMap<string, string> {
     return this.#byContainer;
   }
@@ -72,7 +72,7 @@ export class TerminationMessages {
     container: PodContainer,
     bytesMax: number,
   ): Promise<string> {
-    const directory = directoryOf(join(this.#context.podsDirectory, pod.metadata.uid ?? ""), container.name);
+    const directory = messageDirectory(join(this.#context.podsDirectory, pod.metadata.uid ?? ""), container.name);
     const written = await readFileEnd(join(directory, `${container.attempt}`), bytesMax);
     if (written !== "" || container.exitCode === 0) return written;
     return spec?.terminationMessagePolicy === "FallbackToLogsOnError"

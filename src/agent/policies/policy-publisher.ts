@@ -15,7 +15,7 @@ import type { SliceView } from "../slice/slice-view.ts";
 export interface PolicyPublisherOptions {
   /** The name of the board's own Node. */
   readonly node: string;
-  /** Undefined until the pod has an address. */
+  /** Returns the pod's IP address; undefined until it has one. */
   readonly addressOf: (podUid: string) => string | undefined;
   readonly publish: (change: BoardPolicyChange) => void;
 }
@@ -29,12 +29,12 @@ export class PolicyPublisher {
   readonly #options: PolicyPublisherOptions;
   /** Peers on other boards that are not published yet, by their keys in the fleet part. */
   readonly #unreported = new Map<string, PolicyPeer>();
-  /** By uid. A pod that has left the slice keeps its policies until nothing of it runs. */
+  /** This board's pods, by uid. A deleted pod keeps its policies until all of its containers have stopped. */
   readonly #ownPods = new Map<string, OwnPod>();
   #slice: Pick<SliceView, "pods" | "networkPolicies" | "namespace"> | undefined;
-  /** The peers that the slice's policies name. */
+  /** The peers that the NetworkPolicies of this board's pods refer to. */
   #named = collectAllPeers([]);
-  /** By uid: the addresses of pods that have been compared with the slice's policies. */
+  /** The addresses of pods that were already checked against the current policies, by pod uid. */
   readonly #compared = new Map<string, string>();
   #hasBegun = false;
   #isCurrent = false;

@@ -46,7 +46,7 @@ export interface Mounts {
    * it. Rejects if anything else would appear there.
    */
   mountOpened(descriptor: number, place: string): Promise<void>;
-  /** A path below `directory` where something is mounted, if there is one. `directory` is a real path. */
+  /** Returns a mount point below `directory`, if there is one. `directory` must contain no symbolic links. */
   mountBelow(directory: string): Promise<string | undefined>;
   /**
    * Unmounts everything below `directory`. Rejects if something is still mounted there: removing `directory` would then
@@ -73,14 +73,14 @@ export interface Archiver {
   /** Bytes that the directory takes on its disk. */
   sizeOf(directory: string): Promise<number>;
   /**
-   * Ends with an error if a file cannot be read. With `onProblem`, it is called instead for each such file, and the
-   * archive has the others.
+   * Packs a directory as a tar stream, which fails if a file is unreadable. If `onProblem` is given, it is called for
+   * each such file instead, and the other files are packed.
    */
   pack(
     directory: string,
     signal: AbortSignal,
     onProblem: ((message: string) => void) | undefined,
   ): AsyncIterable<Uint8Array>;
-  /** Resolves when everything is on the disk. Rejects if the archive is incomplete. */
+  /** Unpacks a tar stream, and resolves when all data is on disk. Rejects if the archive is incomplete. */
   unpack(archive: AsyncIterable<Uint8Array>, directory: string, signal: AbortSignal): Promise<void>;
 }

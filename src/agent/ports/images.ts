@@ -35,7 +35,7 @@ export class ImageRefusedError extends Error {
 }
 
 export interface FetchedImage {
-  /** The image's `buildTag` in the engine. */
+  /** The internal tag under which the engine stores this build of the image. */
   readonly tag: string;
   readonly digest: string;
   /** The bytes received, by source name. */

@@ -5,7 +5,7 @@ export interface BoardFacts {
   readonly hostname: string;
   /** The architecture as Go and Kubernetes name it: `amd64`, `arm64`, `arm`. */
   readonly arch: string;
-  /** `Raspberry Pi 4 Model B Rev 1.4`; undefined if the board does not report it. */
+  /** The hardware model, such as `Raspberry Pi 4 Model B Rev 1.4`; undefined if the board does not report it. */
   readonly model: string | undefined;
   readonly cpuCount: number;
   readonly memoryBytes: number;

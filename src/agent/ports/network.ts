@@ -15,7 +15,7 @@ export interface PodNetwork {
   }): Promise<readonly number[]>;
   /** False if the pod's link is gone, down or off the bridge. Cheap enough for a probe. */
   isAttached(podUid: string): boolean;
-  /** Removes what `attach` made. Does nothing if it is gone already. */
+  /** Disconnects the pod from the network. Does nothing if it is not connected. */
   detach(podUid: string): Promise<void>;
 }
 
@@ -35,8 +35,8 @@ export interface PodConnection {
  */
 export interface PodDialler {
   /**
-   * Tries 127.0.0.1, ::1 and the pod's own address in the network namespace of the sandbox; `undefined` stands for that
-   * of the board. Rejects with the first refusal.
+   * Connects to the port on 127.0.0.1, ::1 or the pod's address, in the sandbox's network namespace (the host's if
+   * `sandbox` is undefined). If all fail, rejects with the first error.
    */
   dial(
     sandbox: { readonly id: string; readonly pid: number } | undefined,

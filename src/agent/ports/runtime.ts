@@ -7,11 +7,11 @@ import type { DiskSpace, DiskUse, UsageReading } from "./machine.ts";
 export interface RuntimeContainer {
   readonly id: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** `exited` without `startedAtMs`: its program could not be started. */
+  /** The container's state. `exited` without `startedAtMs` means that its program could not be started. */
   readonly state: "created" | "running" | "exited";
   /** Running, but frozen by `Runtime.pause`. */
   readonly isPaused?: boolean;
-  /** The first process in the board's own PID namespace; 0 unless running. */
+  /** The host PID of the container's first process; 0 unless it is running. */
   readonly pid: number;
   /** Valid only after the container has exited. */
   readonly exitCode: number;
@@ -83,7 +83,7 @@ export interface RuntimeContainerSpec {
   /** Closes standard input when the first client detaches. */
   readonly stdinOnce: boolean;
   readonly tty: boolean;
-  /** `own`: only loopback until `PodNetwork.attach`. `{ sandbox }`: the network namespace of that container. */
+  /** The network namespace: a new one (only loopback until the pod is attached), the host's, or the sandbox's. */
   readonly network: "own" | "host" | { readonly sandbox: string };
   readonly ipc: "own" | "host" | { readonly sandbox: string };
   readonly pid: "own" | "host" | { readonly sandbox: string };
@@ -105,7 +105,7 @@ export interface RuntimeContainerSpec {
     /** -1000 to 1000. When memory runs out, the kernel first ends the process with the highest value. */
     readonly oomScoreAdjust?: number;
   };
-  /** The pod's cgroup, from `limitTogether`. */
+  /** The cgroup that limits the whole pod. */
   readonly group?: string;
   /** Containers with the same value share one shim process, if the engine supports that. */
   readonly shim?: string;
@@ -165,9 +165,9 @@ export interface RuntimeSessionOptions {
  */
 export interface Runtime {
   readonly engine: EngineName;
-  /** Returns e.g. `docker`, `20.10.24`; `problem` has the fix if that is too old. Called first on each connection. */
+  /** Returns the engine's name and version, and advice in `problem` if it is too old. Called first on each connection. */
   version(): Promise<{ readonly name: string; readonly version: string; readonly problem?: string | undefined }>;
-  /** The cheapest request. It stays unanswered while the engine is frozen, until `signal` aborts. */
+  /** Pings the engine. If the engine is frozen, the call hangs until `signal` aborts. */
   ping(signal: AbortSignal): Promise<void>;
   /** Tries to recover an engine that has not answered pings for `silentMs`. Never throws. */
   revive(silentMs: number): void;
@@ -186,7 +186,7 @@ export interface Runtime {
    * process of its running sandbox. A repeated call changes the limits.
    */
   limitTogether(podUid: string, sandboxPid: number, resources: RuntimeContainerSpec["resources"]): Promise<string>;
-  /** Removes the group unless something runs in it. */
+  /** Removes the pod's cgroup, unless a process still runs in it. */
   removeGroup(group: string): Promise<void>;
   /** Changes the CPU and memory of a running container. Rejects if the container uses more memory already. */
   resize(id: string, resources: RuntimeContainerSpec["resources"]): Promise<void>;
@@ -210,7 +210,6 @@ export interface Runtime {
     timeoutMs: number,
     signal?: AbortSignal,
   ): Promise<{ exitCode: number; output: string }>;
-  /** Starts an interactive command in the container. */
   openExec(id: string, command: readonly string[], options: RuntimeSessionOptions): Promise<RuntimeSession>;
   /** Attaches to the output and input of the container's first process. */
   attach(id: string, options: RuntimeSessionOptions): Promise<RuntimeSession>;
@@ -218,9 +217,7 @@ export interface Runtime {
   logs(id: string, options: RuntimeLogOptions, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** Resources that a running container has used since its start; undefined if it does not run. */
   usage(id: string): Promise<UsageReading | undefined>;
-  /**
-   * Undefined if the board does not have the image. Rejects with `InvalidImageNameError` if no image can have that name.
-   */
+  /** Inspects a local image; undefined if it is missing. Rejects with `InvalidImageNameError` for an invalid name. */
   image(reference: string): Promise<EngineImage | undefined>;
   pull(reference: string, signal: AbortSignal, credential?: RegistryCredential): Promise<void>;
   /** Whether containers can mount the files of other images. */
@@ -230,9 +227,8 @@ export interface Runtime {
    * `NoSuchPathError` if that is no directory.
    */
   files(id: string, signal: AbortSignal, directory?: string): AsyncIterable<Uint8Array>;
-  /** All images of the engine. */
   images(): Promise<readonly StoredImage[]>;
-  /** Does nothing if the image is gone, or if a container uses it meanwhile. */
+  /** Removes the image. Does nothing if it is already gone, or if a container now uses it. */
   removeImage(image: StoredImage): Promise<void>;
   /** Free space of the file system with the images. */
   imageSpace(): Promise<DiskSpace>;
@@ -264,7 +260,7 @@ export interface EngineImage {
 
 export interface StoredImage {
   readonly id: string;
-  /** `nginx:1.27`, `nginx@sha256:…`; empty if newer images have taken all of its names. */
+  /** The image's tags and digests, such as `nginx:1.27` or `nginx@sha256:…`; empty for a dangling image. */
   readonly names: readonly string[];
   readonly sizeBytes: number;
   /** Whether any container uses the image, running or not. */
@@ -274,7 +270,7 @@ export interface StoredImage {
   /** When the image came to the board or got its latest name; 0 if that is unknown. */
   readonly taggedAtMs: number;
   readonly builtAtMs?: number;
-  /** When a container last used it. Engines do not record this; `ImageHistory` does. */
+  /** When a container last used the image. Engines do not record this, so the agent does. */
   readonly usedAtMs?: number;
 }
 

@@ -1,28 +1,28 @@
 import type { SliceObject } from "../../protocol/board-link.ts";
 import type { FleetChange } from "../../protocol/fleet-part.ts";
 
-/** The fleet part on the board's disk (`protocol/fleet-part.ts`). */
+/** Stores the fleet's Services and endpoints on the board's disk (`protocol/fleet-part.ts`). */
 export interface FleetStore {
   loadFleet(): Promise<readonly SliceObject[]>;
-  /** Stores the change with the next write of anything, or when the store is closed. */
+  /** Buffers a change. It is written with the store's next write, or when the store is closed. */
   keepFleet(change: FleetChange): void;
-  /** Writes the stored changes; they are durable once it resolves. */
+  /** Writes the buffered changes, and resolves once they are on disk. */
   writeFleet(): Promise<void>;
 }
 
 /** Stores the board's own data beside its slice: the last good pods of DaemonSets. It may contain Secrets. */
 export interface KeptStore {
   loadKept(): Promise<readonly SliceObject[]>;
-  /** Like `SliceStore.change`. */
+  /** Stores and removes objects atomically, and resolves once the change is on disk. */
   changeKept(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void>;
 }
 
 /** The slice on the board's disk, from which the board runs while no voter is reachable. */
 export interface SliceStore extends FleetStore, KeptStore {
-  /** Undefined if the board has never received a slice: then nothing may be removed. */
+  /** Loads the board's desired state. Undefined if it has never received one: then no pod may be removed. */
   load(): Promise<readonly SliceObject[] | undefined>;
   /** Applies the change completely or not at all; durable once it resolves. `removes` are `sliceKey`s. */
   change(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void>;
-  /** Like `change`, but replaces all objects. */
+  /** Replaces all objects atomically, and resolves once they are on disk. */
   replace(objects: readonly SliceObject[]): Promise<void>;
 }

@@ -3,7 +3,7 @@ import { podSchema } from "../../api/kinds/pod.ts";
 import { defaultUpkeep, parseEvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { podObject } from "../testing/test-board.ts";
 import { evictionMessage, evictionOrder, type PodUse } from "./rank-pods.ts";
-import { shortagesOf } from "./shortages.ts";
+import { checkThresholds } from "./shortages.ts";
 
 const mebibyte = 1024 ** 2;
 
@@ -61,7 +61,7 @@ describe("pods that a board evicts", () => {
   });
 
   it("say what was short, and by how much they exceeded their requests", () => {
-    const [shortage] = shortagesOf(
+    const [shortage] = checkThresholds(
       { memory: { total: 512 * mebibyte, free: 43.5 * mebibyte }, data: undefined, images: undefined },
       defaultUpkeep.evictionHard,
     );
@@ -75,12 +75,12 @@ describe("pods that a board evicts", () => {
 it("a board is short of nothing that the kernel does not show", () => {
   const none = { total: 0, free: 0 };
   const rooms = { memory: none, processes: none, data: undefined, images: undefined };
-  expect(shortagesOf(rooms, defaultUpkeep.evictionHard)).toEqual([]);
+  expect(checkThresholds(rooms, defaultUpkeep.evictionHard)).toEqual([]);
 });
 
 it("only files on the disk that is short count, if the engine has a disk of its own", () => {
   const files = (imageDevice: number) =>
-    shortagesOf(
+    checkThresholds(
       {
         data: { device: 1, sizeBytes: 100, freeBytes: 4 },
         images: { device: imageDevice, sizeBytes: 100, freeBytes: 4 },
@@ -105,7 +105,7 @@ it("a board is short of what is below its threshold, memory first", () => {
     data: disk,
     images: { ...disk, freeBytes: 50, inodes: { total: 100, free: 4 } },
   };
-  const signals = (text: string) => shortagesOf(rooms, parseEvictionThresholds(text)).map(({ signal }) => signal);
+  const signals = (text: string) => checkThresholds(rooms, parseEvictionThresholds(text)).map(({ signal }) => signal);
   expect(signals("memory.available<50Mi")).toEqual(["nodefs.available", "imagefs.inodesFree", "pid.available"]);
   expect(signals("memory.available<20%,nodefs.available<0,pid.available<0")).toEqual([
     "memory.available",

@@ -60,10 +60,10 @@ function totalUsage({ containers, volumes }: PodUse): number {
 
 /** Sums the requests of the pod's containers. Always 0 for processes and inodes, which cannot be requested. */
 function totalRequest(pod: Pod, resource: PressureResource): number {
-  return pod.spec.containers.reduce((sum, { name }) => sum + requestOf(pod, name, resource), 0);
+  return pod.spec.containers.reduce((sum, { name }) => sum + containerRequest(pod, name, resource), 0);
 }
 
-function requestOf({ spec }: Pod, container: string, resource: PressureResource): number {
+function containerRequest({ spec }: Pod, container: string, resource: PressureResource): number {
   const requests = spec.containers.find(({ name }) => name === container)?.resources.requests;
   return quantityValue(ownValue(requests, resource) ?? "0");
 }
@@ -72,7 +72,7 @@ function requestOf({ spec }: Pod, container: string, resource: PressureResource)
 export function evictionMessage({ pod, containers }: PodUse, { resource, available, threshold }: Shortage): string {
   const text = (amount: number) => formatAmount(resource, amount);
   const above = containers
-    .map(({ name, amount }) => ({ name, amount, request: requestOf(pod, name, resource) }))
+    .map(({ name, amount }) => ({ name, amount, request: containerRequest(pod, name, resource) }))
     .filter(({ amount, request }) => amount > request)
     .map(
       ({ name, amount, request }) =>

@@ -15,7 +15,7 @@ import type { BoardCapacity, DiskSpace } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";
 import { measurePods, type PodMeter } from "./measure-pods.ts";
 import { evictionMessage, evictionOrder, worthShareMin } from "./rank-pods.ts";
-import { type Capacities, isDiskResource, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";
+import { type Capacities, checkThresholds, isDiskResource, type PressureResource, type Shortage } from "./shortages.ts";
 
 const checkMs = 10_000;
 /** As in Kubernetes: pressure is over only after this time without any, so that pods do not come and go. */
@@ -99,11 +99,11 @@ function pressureFault(condition: Pressure): Fault {
 }
 
 async function findShortages(options: PressureOptions): Promise<readonly Shortage[]> {
-  const short = shortagesOf(await readCapacities(options), options.thresholds);
+  const short = checkThresholds(await readCapacities(options), options.thresholds);
   if (!short.some(({ resource }) => isDiskResource(resource))) return short;
   await options.freeDisk();
   await freeSpareSpace(options);
-  return shortagesOf(await readCapacities(options), options.thresholds);
+  return checkThresholds(await readCapacities(options), options.thresholds);
 }
 
 /** Removes spare data from disks that are below a threshold, so that no pod is evicted while such data exists. */
@@ -111,7 +111,7 @@ async function freeSpareSpace(options: PressureOptions): Promise<void> {
   const { spareSpace, thresholds } = options;
   const { data, images } = await readCapacities(options);
   const isShort = (disks: Partial<Capacities>) =>
-    shortagesOf({ data: undefined, images: undefined, ...disks }, thresholds).length > 0;
+    checkThresholds({ data: undefined, images: undefined, ...disks }, thresholds).length > 0;
   // Data that cannot be removed must not prevent an eviction.
   await spareSpace?.removeWhile(data?.device, (space) => isShort({ data: space })).catch(() => {});
   await spareSpace?.removeWhile(images?.device, (space) => isShort({ images: space })).catch(() => {});

@@ -28,7 +28,7 @@ export interface Shortage {
   readonly resource: PressureResource;
   readonly available: number;
   readonly threshold: number;
-  /** Which files of a pod are on the disk that is short. */
+  /** The group of each pod's files that is on the disk with too little space. */
   readonly files: PodFiles;
 }
 
@@ -36,10 +36,10 @@ export interface Shortage {
 type PodFiles = "all" | "ofContainers" | "ofVolumes";
 
 /** Returns the resources that are below their eviction thresholds, the most urgent first. */
-export function shortagesOf(rooms: Capacities, thresholds: EvictionThresholds): readonly Shortage[] {
+export function checkThresholds(rooms: Capacities, thresholds: EvictionThresholds): readonly Shortage[] {
   return evictionSignals.flatMap((signal) => {
     const room = capacityOf(signal, rooms);
-    // The kernel shows nothing while the process has too many open files.
+    // The total reads as 0 while this process has too many open files.
     if (room === undefined || room.total <= 0) return [];
     const threshold = resolveThreshold(thresholds[signal], room.total);
     return room.free < threshold

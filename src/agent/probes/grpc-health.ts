@@ -8,7 +8,7 @@ const nameField = 0x0a;
 const statusField = 0x08;
 const nameBytesMax = 127;
 
-/** Rejects if no gRPC server answers. An empty `service` asks for the whole server. */
+/** Runs a gRPC health check; an empty `service` means the whole server. Rejects if no gRPC server answers. */
 export function askGrpcHealth(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeOutcome> {
   const name = Buffer.from(service);
   if (name.length > nameBytesMax) throw new Error(`the service's name is longer than ${nameBytesMax} bytes`);

@@ -66,7 +66,7 @@ export class PodProbes {
     // After a restart of the agent, a ready container stays ready until a probe fails.
     if (spec.readinessProbe !== undefined && !wasReady) this.unready.add(id);
     const first = spec.startupProbe ?? spec.readinessProbe;
-    const isAsked = first !== undefined && this.#ranMs(container) >= (first.initialDelaySeconds ?? 0) * 1000;
+    const isAsked = first !== undefined && this.#uptimeMs(container) >= (first.initialDelaySeconds ?? 0) * 1000;
     if (!this.#hasChecked && !wasReady && isAsked) this.undecided.add(id);
     if (spec.startupProbe === undefined || wasReady) {
       this.#startLivenessAndReadiness(container, spec);
@@ -105,7 +105,7 @@ export class PodProbes {
     const end = startProbeLoop({
       probe,
       clock,
-      ranMs: this.#ranMs(container),
+      ranMs: this.#uptimeMs(container),
       sparesStart: kind !== "Readiness",
       ask: (timeoutMs) => ask(probe, spec, container.id, timeoutMs),
       onFailure: (message) => onFailure(spec.name, kind, message),
@@ -120,7 +120,7 @@ export class PodProbes {
     this.#ends.get(container.id)?.push(end);
   }
 
-  #ranMs({ startedAtMs }: PodContainer): number {
+  #uptimeMs({ startedAtMs }: PodContainer): number {
     const nowMs = this.#options.clock.nowMs();
     return Math.max(0, nowMs - (startedAtMs ?? nowMs));
   }

@@ -17,7 +17,7 @@ export interface ProbeTarget {
   readonly address: string | undefined;
 }
 
-/** Never rejects: a probe that cannot run counts as failed, unless the engine does not answer. */
+/** Runs one probe, and never rejects. A probe that cannot run counts as failed, unless the engine is down. */
 export async function runProbeAction(
   action: ProbeAction,
   target: ProbeTarget,
@@ -31,7 +31,7 @@ export async function runProbeAction(
     }
     const { httpGet, tcpSocket, grpc } = action;
     if (httpGet !== undefined) {
-      const status = await httpStatus(httpGet, target, AbortSignal.timeout(timeoutMs));
+      const status = await fetchHttpStatus(httpGet, target, AbortSignal.timeout(timeoutMs));
       return { ok: status >= 200 && status < 400, message: `HTTP status ${status}` };
     }
     const { host, port } = resolveHostAndPort({ host: tcpSocket?.host, port: tcpSocket?.port ?? grpc?.port }, target);
@@ -65,8 +65,8 @@ function portNumber(port: number | string | undefined, container: Container): nu
   return container.ports?.find(({ name }) => name === port)?.containerPort;
 }
 
-/** The status of the response. Rejects if there is none. */
-export function httpStatus(
+/** Sends an HTTP GET request and returns the status code. Rejects if there is no response. */
+export function fetchHttpStatus(
   { scheme, path, httpHeaders = [], ...asked }: NonNullable<ProbeAction["httpGet"]>,
   target: ProbeTarget,
   signal: AbortSignal,

@@ -21,7 +21,7 @@ export interface ProbeLoopOptions {
    */
   readonly sparesStart: boolean;
   readonly ask: (timeoutMs: number) => Promise<ProbeOutcome>;
-  /** Called for every failure, for events. */
+  /** Called for every failed probe, so that an event can be recorded. */
   readonly onFailure: (message: string) => void;
   /** Called with a new result once as many probes in a row agree as the thresholds require. */
   readonly onVerdict: (ok: boolean) => void;

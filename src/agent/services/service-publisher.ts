@@ -30,7 +30,7 @@ export class ServicePublisher {
     this.#publish = publish;
   }
 
-  /** The current Services, whether reported or not. */
+  /** The current Services, including changes that are not published yet. */
   get services(): Iterable<BoardService> {
     return this.#book.services;
   }
@@ -71,7 +71,7 @@ export class ServicePublisher {
     this.#leaving.delete(uid);
   }
 
-  /** Called once the engine has listed the pods. With `isFleetDue`, nothing is published before `fleetIsCurrent`. */
+  /** Called once the engine has listed the pods. If `isFleetDue`, publishing waits until a voter has sent the Services. */
   engineWasRead({ isFleetDue = false } = {}): void {
     this.#engineWasRead = true;
     this.#isFleetDue = isFleetDue && !this.#isFleetCurrent;
@@ -95,8 +95,8 @@ export class ServicePublisher {
   }
 
   /**
-   * Until every pod of the board has been compared and the fleet's Services have arrived, the rules of an earlier
-   * process stay. So a restart of the agent neither removes endpoints nor brings back old ones.
+   * Publishes a change, but not before all local pods are checked and the Services have arrived. Until then the
+   * previous process's rules stay, so that an agent restart neither removes endpoints nor restores old ones.
    */
   #publishWhenReady(change: BoardServiceChange): void {
     if (this.#hasBegun) {
@@ -110,7 +110,7 @@ export class ServicePublisher {
 
 /** The board's own pods: their specifications from the slice, with the statuses that their workers last reported. */
 class OwnPods {
-  /** By uid, for every pod that a worker has compared; undefined if nothing of the pod runs. */
+  /** The status of each pod that was checked against the engine, by uid; undefined if no container runs. */
   readonly #statuses = new Map<string, PodStatus | undefined>();
   #joined = new Map<string, Pod>();
 
@@ -125,7 +125,7 @@ class OwnPods {
     this.#statuses.delete(uid);
   }
 
-  /** Whether a worker has compared each of these pods. */
+  /** Whether each of these pods has been checked against the engine at least once. */
   knowsAll(uids: Iterable<string>): boolean {
     return Array.from(uids).every((uid) => this.#statuses.has(uid));
   }

@@ -26,7 +26,7 @@ const serviceNameLabel = "kubernetes.io/service-name";
 export interface FleetServices {
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
-  /** `Service <namespace>/<name>` or `EndpointSlice <namespace>/<name>`. */
+  /** The keys of removed objects: `Service <namespace>/<name>` or `EndpointSlice <namespace>/<name>`. */
   readonly removes: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export class ServiceView {
   readonly #node: string;
   readonly #services = new Map<string, Service>();
   readonly #slices = new Map<string, EndpointSlice>();
-  /** Keys of slices by the key of their Service. */
+  /** The keys of each Service's EndpointSlices. */
   readonly #slicesOf = new Map<string, Set<string>>();
   #ownPods: readonly Pod[] = [];
   #unreachable: ReadonlySet<string> = new Set();
@@ -66,7 +66,7 @@ export class ServiceView {
     }
     for (const slice of slices) {
       const key = keyOf(slice);
-      // The slice's label may name another Service now.
+      // Removes the old entry first, because the EndpointSlice may now belong to another Service.
       this.#forgetSlice(key, touched);
       const service = serviceKeyOf(slice);
       if (service === undefined) continue;
@@ -91,7 +91,7 @@ export class ServiceView {
     return this.#recomputeServices(touched);
   }
 
-  /** Nodes that this board cannot reach, whatever their state in the API. */
+  /** Sets the nodes that this board cannot reach, even if they are Ready in the API. Returns the changed Services. */
   setUnreachable(nodes: ReadonlySet<string>): BoardServiceChange {
     const changed = new Set(
       [...nodes, ...this.#unreachable].filter((node) => nodes.has(node) !== this.#unreachable.has(node)),
@@ -148,7 +148,7 @@ export class ServiceView {
         if (this.#shown.delete(key)) removes.push(key);
         continue;
       }
-      const next = boardService(service, this.#endpointsOf(key, service));
+      const next = toBoardService(service, this.#endpointsOf(key, service));
       if (shown !== undefined && sameJson(shown, next)) continue;
       this.#shown.set(key, next);
       upserts.push(next);
@@ -207,7 +207,7 @@ function endpointsOfSlice({ endpoints, ports, addressType }: EndpointSlice, self
   );
 }
 
-function boardService(service: Service, endpoints: readonly BoardServiceEndpoint[]): BoardService {
+function toBoardService(service: Service, endpoints: readonly BoardServiceEndpoint[]): BoardService {
   const { metadata, spec, status } = service;
   const lanAddress = lanAddressOf(service);
   return {

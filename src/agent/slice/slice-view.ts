@@ -12,7 +12,7 @@ import { type Secret, secretSchema } from "../../api/kinds/secret.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 
 export interface SliceView {
-  /** By uid. */
+  /** The pods that are bound to this board, by uid. */
   readonly pods: ReadonlyMap<string, Pod>;
   /** The API's copies of the board's static pods, which the board does not run. */
   readonly mirrorPods: readonly Pod[];
@@ -30,7 +30,7 @@ export interface SliceView {
   readonly hasPeers: boolean;
   /** Finds an object of a kind that is not built into the agent. Always read a kind with the same schema. */
   find<Parsed>(schema: z.ZodType<Parsed>, kind: string, namespace: string, name: string): Parsed | undefined;
-  /** Like `find`, for all objects of the kind. */
+  /** Lists all objects of a kind that is not built into the agent. */
   list<Parsed>(schema: z.ZodType<Parsed>, kind: string): readonly Parsed[];
 }
 
@@ -45,7 +45,7 @@ const known = new WeakMap<SliceObject, unknown>();
  */
 export function viewSlice(objects: SliceObjects, node: string, onBad: (key: string, error: Error) => void): SliceView {
   const parse = <Schema extends z.ZodType>(schema: Schema, object: SliceObject): z.output<Schema> | undefined => {
-    // Each kind has one schema.
+    // The cast is safe, because each kind is always parsed with the same schema.
     const before = known.get(object) as z.output<Schema> | undefined;
     if (before !== undefined) return before;
     const parsed = schema.safeParse(object);

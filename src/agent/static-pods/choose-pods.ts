@@ -8,7 +8,7 @@ export interface ManifestWithPods {
 }
 
 export interface ChosenPods {
-  /** By uid. */
+  /** The static pods to run, by uid. */
   readonly pods: ReadonlyMap<string, Pod>;
   /** The path of the manifest by `<namespace>/<name>` of the pod. */
   readonly owners: ReadonlyMap<string, string>;
@@ -16,7 +16,7 @@ export interface ChosenPods {
   readonly problems: ReadonlyMap<string, string>;
 }
 
-/** `before`: the `owners` of the previous choice. */
+/** Merges the pods of all manifests. In a name conflict, the manifest that had the name `before` wins. */
 export function choosePods(manifests: readonly ManifestWithPods[], before: ChosenPods["owners"]): ChosenPods {
   const pods = new Map<string, Pod>();
   const owners = new Map<string, string>();

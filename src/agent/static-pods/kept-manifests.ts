@@ -29,13 +29,13 @@ export async function readKeptManifests(dataDir: string): Promise<KeptManifests>
   }
 }
 
-/** `<path>: <reason>` of each manifest with a problem. */
+/** Returns a line `<path>: <reason>` for each static pod manifest that has a problem. */
 export async function staticPodProblems(dataDir: string): Promise<readonly string[]> {
   const { problems } = await readKeptManifests(dataDir);
   return problems.map(({ path, reason }) => `${path}: ${reason}`);
 }
 
-/** Only root can read the file, because manifests may hold passwords. */
+/** Saves the manifests in a file that only root can read, because they may hold passwords. */
 export async function writeKeptManifests(dataDir: string, kept: KeptManifests): Promise<void> {
   const path = keptManifestsPath(dataDir);
   await makeDirectories(dirname(path));

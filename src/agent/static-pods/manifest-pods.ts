@@ -25,13 +25,13 @@ export interface ManifestPlace {
  * The pods of all documents, lists included. Each pod's uid follows from its document as it was typed: a change makes a
  * new pod, but a new release with other defaults does not. Throws `ManifestError`.
  */
-export function manifestPods(documents: readonly unknown[], place: ManifestPlace): readonly Pod[] {
+export function parseStaticPods(documents: readonly unknown[], place: ManifestPlace): readonly Pod[] {
   return documents.flatMap((document, index) => {
     if (document === null) return [];
     const items = isPlainObject(document) && Array.isArray(document["items"]) ? document["items"] : [document];
     return items.map((item: unknown) => {
       try {
-        return staticPod(item, place);
+        return parseStaticPod(item, place);
       } catch (thrown) {
         if (!(thrown instanceof ManifestError) || documents.length + items.length === 2) throw thrown;
         throw new ManifestError(`document ${index + 1}: ${thrown.message}`, { cause: thrown });
@@ -40,7 +40,7 @@ export function manifestPods(documents: readonly unknown[], place: ManifestPlace
   });
 }
 
-function staticPod(document: unknown, { node, type }: ManifestPlace): Pod {
+function parseStaticPod(document: unknown, { node, type }: ManifestPlace): Pod {
   if (!isPlainObject(document))
     throw new ManifestError("it is not an object: begin with `apiVersion: v1` and `kind: Pod`");
   const kind = document["kind"];

@@ -17,7 +17,7 @@ const againMs = 60_000;
 export interface MirrorPodsOptions {
   readonly clock: Clock;
   readonly report: (item: ReportItem) => void;
-  /** By uid. */
+  /** Returns the board's static pods, by uid. */
   readonly staticPods: () => ReadonlyMap<string, Pod>;
 }
 
@@ -46,8 +46,8 @@ export class MirrorPods {
   }
 
   /**
-   * Creates missing mirrors again, and removes those that people delete and those of pods that have ended. `isOnBoard`:
-   * something of the pod still exists.
+   * Recreates missing mirror pods, and removes those that a user deleted or whose static pod is gone. `isOnBoard` tests
+   * whether containers or files of a pod still exist.
    */
   compare(mirrors: readonly Pod[], isOnBoard: (uid: string) => boolean): void {
     const { clock, report, staticPods } = this.#options;
@@ -72,8 +72,8 @@ export class MirrorPods {
 }
 
 /**
- * The view with the board's static pods in the place of their mirrors. What the API adds to a mirror's status, such as
- * conditions for readiness gates, counts for the pod.
+ * Returns the view with the board's static pods in place of their mirror pods. Each pod takes its mirror's status,
+ * including conditions that were set through the API, such as readiness gates.
  */
 export function withStaticPods(view: SliceView, staticPods: ReadonlyMap<string, Pod>): SliceView {
   if (staticPods.size === 0) return view;

@@ -11,7 +11,7 @@ import { sameJson } from "../../lib/same-json.ts";
 import type { Manifest, ManifestSource } from "../ports/manifests.ts";
 import { type ChosenPods, choosePods, type ManifestWithPods } from "./choose-pods.ts";
 import { type KeptManifests, readKeptManifests, writeKeptManifests } from "./kept-manifests.ts";
-import { manifestPods } from "./manifest-pods.ts";
+import { parseStaticPods } from "./manifest-pods.ts";
 
 export interface StaticPodsOptions {
   readonly node: string;
@@ -35,7 +35,7 @@ export class StaticPods {
   readonly #accepted = new Map<string, readonly Accepted[]>();
   /** The problems found in the last read of each source, by manifest path. */
   readonly #refused = new Map<string, ReadonlyMap<string, string>>();
-  /** Why sources cannot be read, by place. */
+  /** The error of each unreadable source, by its folder or URL. */
   readonly #unreadable = new Map<string, string>();
   #chosen: ChosenPods = { pods: new Map(), owners: new Map(), problems: new Map() };
   #problems: ReadonlyMap<string, string> = new Map();
@@ -45,7 +45,7 @@ export class StaticPods {
     this.#options = options;
   }
 
-  /** By uid. */
+  /** The static pods to run, by uid. */
   get pods(): ReadonlyMap<string, Pod> {
     return this.#chosen.pods;
   }
@@ -71,7 +71,7 @@ export class StaticPods {
   get parts(): readonly Part[] {
     const { clock, sources, onChange } = this.#options;
     return sources.map((source) => {
-      // The folders have just been read.
+      // Folders skip the first poll, because `load` has just read them.
       let isDue = source.type === "http";
       return {
         name: `static-pods-${source.type}`,
@@ -96,7 +96,7 @@ export class StaticPods {
       this.#parseManifests(source, await source.read(signal));
       this.#unreadable.delete(source.place);
     } catch (thrown) {
-      // The first reason stays. A lost network gives several in turn, and each new one is written to the disk.
+      // Keeps the first error: a network outage causes several different ones, and each would be written to disk.
       const reason = this.#unreadable.get(source.place) ?? messageOf(thrown);
       this.#unreadable.set(source.place, reason);
       this.#refused.set(source.place, new Map([[source.place, reason]]));
@@ -117,7 +117,7 @@ export class StaticPods {
       try {
         if (documents === undefined) throw new Error(problem);
         if (last !== undefined && sameJson(last.documents, documents)) return [last];
-        return [{ name, path, documents, pods: manifestPods(documents, { node: this.#options.node, type }) }];
+        return [{ name, path, documents, pods: parseStaticPods(documents, { node: this.#options.node, type }) }];
       } catch (thrown) {
         const meanwhile = last === undefined ? "" : "; the pods of its last good version go on";
         refused.set(path, `${messageOf(thrown)}${meanwhile}`);

@@ -6,7 +6,7 @@ import { type BoardRun, isOfWorkload, isRunOfNamespace, runsMax } from "../../pr
 import { isEngineAway } from "../engine/engine-away.ts";
 import { listKeptFiles } from "../logs/kept-files.ts";
 import { readLogFiles } from "../logs/log-file.ts";
-import { loggedContainer } from "../logs/logged-container.ts";
+import { readLogMetadata } from "../logs/logged-container.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
@@ -44,9 +44,9 @@ export async function serveRun(
   request: Request<"logRun">,
   signal: AbortSignal,
 ): Promise<void> {
-  // Only the first bytes prove that there is a log, and an accepted stream can no longer be refused.
+  // Accepts the stream only when the first log bytes arrive, because an accepted stream can no longer be refused.
   let isAccepted = false;
-  for await (const bytes of readRun(context, request, signal)) {
+  for await (const bytes of readRunLog(context, request, signal)) {
     if (!isAccepted) stream.accept();
     isAccepted = true;
     await stream.write(1, bytes);
@@ -56,7 +56,7 @@ export async function serveRun(
 }
 
 /** Reads a run's log from the engine, or else from the kept files: a container being removed has no log in the engine. */
-async function* readRun(
+async function* readRunLog(
   context: StreamContext,
   { namespace, namespaceCreatedMs, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
   signal: AbortSignal,
@@ -87,11 +87,11 @@ async function* readRun(
 }
 
 async function listRunsInEngine({ runtime }: StreamContext, selector: string, namespace: string) {
-  const runs = (await runtime.list(selector)).flatMap((container) => loggedContainer(container) ?? []);
+  const runs = (await runtime.list(selector)).flatMap((container) => readLogMetadata(container) ?? []);
   return runs.filter((run) => run.namespace === namespace);
 }
 
-/** Call it after listing the engine: a log is kept before its container is removed, so no run is missed. */
+/** Lists the saved logs of removed containers. Call it after listing the engine, so that no run is missed. */
 async function listKeptRuns({ keptLogs }: StreamContext, namespace: string) {
   const runs = keptLogs === undefined ? [] : await listKeptFiles(await keptLogs(), namespace);
   return runs.filter((run) => run.namespace === namespace);

@@ -5,8 +5,8 @@ import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoin
 export type RequestOf<Type extends StreamRequest["type"]> = Extract<StreamRequest, { readonly type: Type }>;
 
 /**
- * Calls `accept` and serves the stream, or throws `StreamRefusal`. The stream is closed when it resolves. `signal` aborts
- * when the stream has ended on either side.
+ * Serves one stream: calls `accept` and sends data, or throws `StreamRefusal`. The stream is closed when the promise
+ * resolves. `signal` aborts when either side ends the stream.
  */
 export type StreamServer<Request = StreamRequest> = (
   stream: StreamEndpoint,

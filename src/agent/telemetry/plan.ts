@@ -2,7 +2,7 @@
 import type { NodeMesh, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { BoardReading, PeerTraffic } from "./ports.ts";
 
-/** In a fleet of hundreds, a board only lists the peers that it heard last. */
+/** The maximum number of WireGuard peers in a report. Those with the latest handshakes are listed. */
 const peersMax = 32;
 
 /** Computes the Node's metrics. `before` is the previous reading, needed for the CPU usage. */
@@ -29,7 +29,7 @@ export function nodeMetrics(
   };
 }
 
-export function nodeMesh(peers: readonly PeerTraffic[], nowMs: number): NodeMesh {
+export function meshMetrics(peers: readonly PeerTraffic[], nowMs: number): NodeMesh {
   const latest = [...peers].sort((one, other) => (other.handshakeMs ?? 0) - (one.handshakeMs ?? 0)).slice(0, peersMax);
   return {
     measured: new Date(nowMs).toISOString(),

@@ -6,7 +6,7 @@ import type { Environment } from "../../client/controller.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier, VolumeUse } from "../../protocol/telemetry/carriers.ts";
 import type { UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
-import { nodeMesh, nodeMetrics } from "./plan.ts";
+import { meshMetrics, nodeMetrics } from "./plan.ts";
 import type { BoardGauge, BoardReading, MeshGauge } from "./ports.ts";
 
 export interface MeasurementSenderOptions extends Environment {
@@ -80,7 +80,7 @@ export class MeasurementSender {
     const volumes = (await this.#options.volumes?.()) ?? [];
     return {
       metrics,
-      ...(peers !== undefined && { mesh: nodeMesh(peers, clock.nowMs()) }),
+      ...(peers !== undefined && { mesh: meshMetrics(peers, clock.nowMs()) }),
       ...(uplink !== undefined && { uplink }),
       ...(volumes.length > 0 && { volumes: [...volumes] }),
     };

@@ -6,7 +6,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import { freshForMs, newTokenFreshMs, signingKeyId } from "./token-life.ts";
+import { msUntilRenewal, newTokenFreshMs, signingKeyId } from "./token-life.ts";
 import type { TokenRequester } from "./token-requester.ts";
 
 /** The delay before a failed token request is retried. */
@@ -37,7 +37,7 @@ export interface PodTokensOptions {
 
 export class PodTokens {
   readonly #options: PodTokensOptions;
-  /** By pod uid, then by volume and path. After a restart, the tokens are read from the pods' files. */
+  /** The tokens by pod uid, then by volume and path. After a restart, they are read from the pods' files. */
   readonly #held = new Map<string, Map<string, Held>>();
 
   constructor(options: PodTokensOptions) {
@@ -103,7 +103,7 @@ export class PodTokens {
   #adoptPublishedToken(published: string | undefined): Held {
     const { clock, keyId } = this.#options;
     const isUsable = published !== undefined && (keyId === undefined || signingKeyId(published) === keyId);
-    const freshMs = isUsable ? freshForMs(published, clock.nowMs()) : 0;
+    const freshMs = isUsable ? msUntilRenewal(published, clock.nowMs()) : 0;
     return { token: published, renewAtMs: clock.monotonicMs() + freshMs };
   }
 

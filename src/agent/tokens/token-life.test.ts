@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { freshForMs, newTokenFreshMs } from "./token-life.ts";
+import { msUntilRenewal, newTokenFreshMs } from "./token-life.ts";
 
 const issuedMs = 1_700_000_000_000;
 const token = (seconds: number) => {
@@ -14,7 +14,7 @@ it.each([
   ["is replaced once a day however long it holds", 30 * 86_400, 0, 86_400_000],
   ["is replaced where the board's clock is behind", 1000, -1, 0],
 ])("a token %s", (_, seconds, sinceMs, expected) => {
-  expect(freshForMs(token(seconds), issuedMs + sinceMs)).toBe(expected);
+  expect(msUntilRenewal(token(seconds), issuedMs + sinceMs)).toBe(expected);
 });
 
 it("a token that was just issued is good by its own claims, whatever the board's clock says", () => {
@@ -22,6 +22,6 @@ it("a token that was just issued is good by its own claims, whatever the board's
 });
 
 it.each(["", "a.b.c", "a", `h.${Buffer.from("{}").toString("base64url")}.s`])("%j is no token to keep", (text) => {
-  expect(freshForMs(text, issuedMs)).toBe(0);
+  expect(msUntilRenewal(text, issuedMs)).toBe(0);
   expect(newTokenFreshMs(text)).toBe(0);
 });

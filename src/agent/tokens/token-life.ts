@@ -13,8 +13,8 @@ const claimsSchema = z.object({ iat: z.number(), exp: z.number() });
  * How long the token can still be used. 0 if it must be replaced now: also if it is invalid, or if the board's clock is
  * before the start of its validity.
  */
-export function freshForMs(token: string, nowMs: number): number {
-  const claims = claimsOf(token);
+export function msUntilRenewal(token: string, nowMs: number): number {
+  const claims = decodeJwtClaims(token);
   if (claims === undefined) return 0;
   const issuedMs = claims.iat * 1000;
   if (nowMs < issuedMs) return 0;
@@ -23,7 +23,7 @@ export function freshForMs(token: string, nowMs: number): number {
 
 /** How long a new token can be used, independent of the board's clock. */
 export function newTokenFreshMs(token: string): number {
-  const claims = claimsOf(token);
+  const claims = decodeJwtClaims(token);
   return claims === undefined ? 0 : renewAfterMs(claims);
 }
 
@@ -38,7 +38,7 @@ function renewAfterMs({ iat, exp }: z.infer<typeof claimsSchema>): number {
 }
 
 /** The claims of a JSON Web Token (RFC 7519). Its signature is not verified, because the token came from the fleet. */
-function claimsOf(token: string): z.infer<typeof claimsSchema> | undefined {
+function decodeJwtClaims(token: string): z.infer<typeof claimsSchema> | undefined {
   const [, payload = ""] = token.split(".");
   return jsonAs(claimsSchema, Buffer.from(payload, "base64url").toString());
 }

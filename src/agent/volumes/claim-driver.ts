@@ -17,8 +17,8 @@ export interface ClaimDriver {
   /** Called with the engine's containers when the engine connects. */
   engineReady(containers: readonly RuntimeContainer[]): void;
   /**
-   * `pods`: the pods of the slice that have not left the board. `areAllKnown` is false while the board also has a pod
-   * whose volumes are unknown. Also called when a voter confirms the slice, and every few minutes.
+   * Called when the board's pods change, when a voter confirms them, and every few minutes. `pods` omits those that
+   * have left the board. `areAllKnown` is false while the board also has a pod with unknown volumes.
    */
   podsChanged(pods: readonly Pod[], areAllKnown: boolean): void;
   /** Called when the pod has been completely removed from the board. */

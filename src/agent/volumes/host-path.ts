@@ -28,7 +28,7 @@ export async function prepareHostPath(
   if (!isRight(found)) throw failedMount(`${source} type check failed: ${path} is not a ${typeNames[type]}`);
 }
 
-/** See `Mounts.requireAnswer`. Throws `StepError` (`FailedMount`). */
+/** Throws `StepError` (`FailedMount`) if `path` is on a network file system whose server does not answer. */
 export async function requireAnswer(path: string, mounts: Mounts): Promise<void> {
   await mounts.requireAnswer(path).catch((thrown: unknown) => {
     throw failedMount(messageOf(thrown), thrown);

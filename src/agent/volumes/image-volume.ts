@@ -65,7 +65,7 @@ async function isPrepared(directory: string, images: ImageSource): Promise<boole
   return (await images.canMount()) && (await recordedImage(directory, images)) !== undefined;
 }
 
-/** The id in the volume's file, if the engine still has that image. */
+/** Reads the image id from the volume's file. Undefined if the file or the image no longer exists. */
 async function recordedImage(file: string, images: ImageSource): Promise<string | undefined> {
   if (!(await isThere(file))) return undefined;
   const imageId = await readFile(file, "utf8");

@@ -7,6 +7,6 @@ export async function isThere(path: string): Promise<boolean> {
 }
 
 /** Lists a directory. Returns an empty list if it does not exist, and rejects if it cannot be read. */
-export async function namesIn(directory: string): Promise<string[]> {
+export async function listDirectory(directory: string): Promise<string[]> {
   return (await readdir(directory).catch(ignoreMissingPath)) ?? [];
 }

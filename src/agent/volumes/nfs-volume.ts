@@ -3,7 +3,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Mounts } from "../ports/files.ts";
 import { failedMount } from "./volume-files.ts";
 
-/** Mounts a directory of an NFS server at `place` and returns that. */
+/** Mounts a directory of an NFS server at `place`, and returns `place`. */
 export async function mountNfsVolume(
   { server, path, readOnly }: NonNullable<Volume["nfs"]>,
   options: readonly string[],

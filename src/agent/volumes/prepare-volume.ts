@@ -27,7 +27,7 @@ export interface VolumeContext {
   readonly cloneRepository?: CloneRepository | undefined;
   /** Provides images. If undefined, `image` volumes are refused. */
   readonly images?: ImageSource;
-  /** `<data directory>/pods/<uid>/volumes`, which exists. */
+  /** The existing directory for the pod's volumes: `<data directory>/pods/<uid>/volumes`. */
   readonly podVolumes: string;
 }
 

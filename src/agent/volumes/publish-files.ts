@@ -27,7 +27,7 @@ const directoryMode = 0o755;
 /** Writes nothing if `directory` already holds exactly `files`. `group` becomes the owning group if it is given. */
 export async function publishFiles(directory: string, files: VolumeFiles, group: number | undefined): Promise<void> {
   const before = await readlink(join(directory, current)).catch(() => undefined);
-  if (before !== undefined && (await holdsExactly(join(directory, before), files, group))) return;
+  if (before !== undefined && (await hasSameFiles(join(directory, before), files, group))) return;
   const next = await mkdtemp(join(directory, "..set-"));
   try {
     await writeFileSet(next, files, group);
@@ -70,7 +70,7 @@ async function updateTopLevelLinks(directory: string, files: VolumeFiles): Promi
   for (const name of present) if (!wanted.has(name)) await rm(join(directory, name), { recursive: true, force: true });
 }
 
-async function holdsExactly(directory: string, files: VolumeFiles, group: number | undefined): Promise<boolean> {
+async function hasSameFiles(directory: string, files: VolumeFiles, group: number | undefined): Promise<boolean> {
   const found = await readdir(directory, { recursive: true, withFileTypes: true }).catch(() => []);
   if (found.filter((entry) => entry.isFile()).length !== files.size) return false;
   for (const { parentPath, name } of found.filter((entry) => entry.isDirectory())) {

@@ -2,7 +2,7 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { DownwardApiFile, Volume, VolumeProjection } from "../../api/kinds/volume.ts";
 import { ownValue } from "../../lib/own-value.ts";
-import { fieldValue, type PodPlace, resourceValue } from "../pod/downward-api.ts";
+import { type PodPlace, resolveFieldRef, resourceValue } from "../pod/downward-api.ts";
 import { StepError } from "../pod/step-error.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 
@@ -76,8 +76,8 @@ function addProjection(
 }
 
 /**
- * A board without a connection to the fleet starts its pods without tokens, because most pods never use them. As in
- * Kubernetes, only the user and the group of the pod may read the token if the pod names one of them.
+ * Adds a service account token file. Without a token (the board is offline) the pod starts anyway: most never use it.
+ * As in Kubernetes, only the pod's user and group may read the file if the pod sets one of them.
  */
 function addToken(
   files: Map<string, VolumeFile>,
@@ -145,7 +145,7 @@ function addFile(files: Map<string, VolumeFile>, path: string, bytes: Uint8Array
 function downwardText(item: DownwardApiFile, pod: Pod, place: PodPlace): string {
   const { fieldRef, resourceFieldRef } = item;
   if (fieldRef !== undefined) {
-    const value = fieldValue(pod, place, fieldRef.fieldPath);
+    const value = resolveFieldRef(pod, place, fieldRef.fieldPath);
     if (value === undefined) throw failedMount(`a pod has no field ${fieldRef.fieldPath}`);
     return value;
   }

@@ -65,7 +65,7 @@ class Giving {
     this.#bits = bits;
   }
 
-  /** `skipIfRootDone`: if the volume's root directory already has the group, the whole volume counts as done. */
+  /** Sets the group of all files in a volume. With `skipIfRootDone`, does nothing if the root directory has the group. */
   async giveVolume(path: string, skipIfRootDone: boolean): Promise<void> {
     const root = await open(path, pathOnly | constants.O_DIRECTORY);
     try {
@@ -105,19 +105,19 @@ class Giving {
     if (this.#hasGroup(found)) return;
     try {
       await chown(descriptorPath(held), -1, this.#group);
-      // After the group, because changing the group clears the setuid and setgid bits.
-      await chmod(descriptorPath(held), (found.mode & 0o7777) | this.#bitsOf(found));
+      // Sets the mode after the group, because changing the group clears the setuid and setgid bits.
+      await chmod(descriptorPath(held), (found.mode & 0o7777) | this.#requiredModeBits(found));
     } catch (thrown) {
       this.failure ??= messageOf(thrown);
     }
   }
 
   #hasGroup(found: Found): boolean {
-    const bits = this.#bitsOf(found);
+    const bits = this.#requiredModeBits(found);
     return found.gid === this.#group && (found.mode & bits) === bits;
   }
 
-  #bitsOf(found: Found): number {
+  #requiredModeBits(found: Found): number {
     return found.isDirectory() ? this.#bits.directory : this.#bits.file;
   }
 }

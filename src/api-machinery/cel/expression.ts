@@ -2,7 +2,7 @@
 
 import { type ASTNode, type Environment, Optional, type ParsedExpression } from "@marcbachmann/cel-js";
 import { messageOf } from "../../lib/errors.ts";
-import { nestedTooDeep } from "../../lib/nesting.ts";
+import { tooDeepMessage } from "../../lib/nesting.ts";
 import { remembered } from "../../lib/remembered.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
@@ -44,7 +44,7 @@ export function compileExpression(text: string, variables: Variables, result: Re
   try {
     parsed = parseExpression(environmentWith(variables), rewriteTypedLiterals(text));
   } catch (thrown) {
-    const why = firstLine(thrown).replace(/^Exceeded maxDepth \((\d+)\)/u, (_, max) => nestedTooDeep(Number(max)));
+    const why = firstLine(thrown).replace(/^Exceeded maxDepth \((\d+)\)/u, (_, max) => tooDeepMessage(Number(max)));
     throw new CompileError(`compilation failed: ${why}`);
   }
   findNode(parsed.ast, useLinearMatching);

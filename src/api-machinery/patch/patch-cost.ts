@@ -2,7 +2,7 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
-import { nestedTooDeep } from "../../lib/nesting.ts";
+import { tooDeepMessage } from "../../lib/nesting.ts";
 
 /** The number of bytes that all copy operations of one patch may add. */
 const copiedBytesMax = 3 * 1024 * 1024;
@@ -26,7 +26,7 @@ export class PatchCost {
 /** Returns a deep copy, and charges the work to `cost` if given. Throws `ApiError` (413). */
 export function copyJson(value: unknown, cost?: PatchCost, nesting = 0): unknown {
   cost?.spend(1, typeof value === "string" ? value.length : 0);
-  if (nesting > nestingMax) throw ApiError.badRequest(`the patched object is ${nestedTooDeep(nestingMax)}`);
+  if (nesting > nestingMax) throw ApiError.badRequest(`the patched object is ${tooDeepMessage(nestingMax)}`);
   if (Array.isArray(value)) return value.map((element) => copyJson(element, cost, nesting + 1));
   if (!isPlainObject(value)) return value;
   const copy: Record<string, unknown> = {};

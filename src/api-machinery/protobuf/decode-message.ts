@@ -5,7 +5,7 @@
 
 import type { z } from "zod";
 import { fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
+import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
 import { fieldNumbers } from "./field-numbers.ts";
 import { numberedFields } from "./numbered-fields.ts";
 import { readBase64, readNumber, readRawJson, readText, type ValueReader, wellKnownReaders } from "./value-readers.ts";
@@ -49,7 +49,7 @@ function readMessage(schema: Unwrapped, message: Uint8Array, reading: Reading): 
 
 function decodeFields(plan: Plan, found: Found, message: Uint8Array, reading: Reading): void {
   reading.depth += 1;
-  if (reading.depth > nestingMax) throw new MalformedProtobufError(`it is ${nestedTooDeep()}`);
+  if (reading.depth > nestingMax) throw new MalformedProtobufError(`it is ${tooDeepMessage()}`);
   for (const field of wireFields(message)) {
     reading.fields += 1;
     if (reading.fields > fieldsMax) throw new MalformedProtobufError(`it has more than ${fieldsMax} fields`);

@@ -13,7 +13,7 @@ import {
   type Scalar,
   visit,
 } from "yaml";
-import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
+import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 export interface YamlDocument {
@@ -56,7 +56,7 @@ function* limitedTokens(text: string, lines: LineCounter, tokensMax: number): It
       yield token;
     }
     if (parser.stack.length > nestingMax && parser.stack.filter(CST.isCollection).length > nestingMax)
-      throw new UnreadableTextError(nestedTooDeep(), lines.lineStarts.length);
+      throw new UnreadableTextError(tooDeepMessage(), lines.lineStarts.length);
   }
   yield* parser.end();
 }

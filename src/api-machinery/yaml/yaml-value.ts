@@ -3,7 +3,7 @@
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from "yaml";
 import type { z } from "zod";
 import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
+import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { type PlainValue, parsePlainScalar } from "./plain-value.ts";
 import type { YamlDocument } from "./yaml-document.ts";
@@ -54,7 +54,7 @@ class Reading {
     const length = isScalar(node) ? (node.source?.length ?? 0) : 0;
     if (this.#open.size > 0) this.#repeatedValues += 1 + Math.floor(length / charactersPerValue);
     if (this.#repeatedValues > repeatedValuesMax) throw this.#errorAt(node, "too many aliases: write the values out");
-    if (this.#depth > nestingMax) throw this.#errorAt(node, nestedTooDeep());
+    if (this.#depth > nestingMax) throw this.#errorAt(node, tooDeepMessage());
     this.#depth += 1;
     const result = read();
     this.#depth -= 1;

@@ -4,7 +4,7 @@
  */
 
 import type { DuplicateField } from "../../api/exchange.ts";
-import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
+import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
 
 /** Each JSON value costs 25 µs and a kilobyte until it is stored; the largest known definitions have 22,000. */
 const objectValuesMax = 32_000;
@@ -82,7 +82,7 @@ function checkShape(text: string, valuesMax: number): number {
         break;
     }
     if (depth > nestingMax) {
-      throw new MalformedTextError(`${nestedTooDeep()} (${describeOffset(text, offset)})`);
+      throw new MalformedTextError(`${tooDeepMessage()} (${describeOffset(text, offset)})`);
     }
     if (values > valuesMax) {
       throw new MalformedTextError(`more than ${valuesMax} values (${describeOffset(text, offset)})`);

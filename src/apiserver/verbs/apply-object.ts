@@ -11,7 +11,7 @@ import { type FieldType, fieldTypeOf } from "../../api-machinery/managed-fields/
 import { fieldsOf } from "../../api-machinery/managed-fields/fields-of.ts";
 import { applyConfiguration } from "../../api-machinery/managed-fields/track-apply.ts";
 import type { JsonObject } from "../../api-machinery/patch/json-value.ts";
-import { nestedTooDeep } from "../../lib/nesting.ts";
+import { tooDeepMessage } from "../../lib/nesting.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import { createFrom } from "./create-object.ts";
 import { managerOf } from "./field-manager.ts";
@@ -95,7 +95,7 @@ async function createApplied(
 /** Validates an applied configuration. Throws `ApiError` (400) if it does not fit the resource at the path. */
 function parseConfiguration({ resource, name, namespace, body }: ObjectRequest, type: FieldType): JsonObject {
   const clean = withoutNulls(body, resource.schema);
-  if (clean === undefined) throw ApiError.badRequest(`the applied configuration is ${nestedTooDeep()}`);
+  if (clean === undefined) throw ApiError.badRequest(`the applied configuration is ${tooDeepMessage()}`);
   const applied = clean.value;
   if (!isPlainObject(applied)) throw ApiError.badRequest("the applied configuration must be an object");
   const apiVersion = apiVersionOfResource(resource);

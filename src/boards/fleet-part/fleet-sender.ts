@@ -1,4 +1,4 @@
-/** Sends the fleet part to the boards connected here. Boards at the same position get the same bytes. */
+/** Sends Services and endpoints to the boards connected here. Boards that are equally up to date share one encoding. */
 import type { Clock } from "../../lib/clock.ts";
 import type { BoardLinks, FleetHeld } from "../../protocol/board-link.ts";
 import type { FleetMessage, FleetQuestion } from "../../protocol/fleet-part.ts";
@@ -97,7 +97,7 @@ export class FleetSender {
     else this.#send(board, [stream.arcs()]);
   }
 
-  /** Sends changes to the boards for which `isDue` holds at once, and to metered ones within a minute. */
+  /** Sends changes at once to the boards that `isDue` selects, and to the other (metered) boards within a minute. */
   #flush(isDue: (follower: Follower, board: string) => boolean): void {
     const { stream, clock } = this.#options;
     const messages = new Map<number, readonly Uint8Array[]>();
@@ -139,7 +139,7 @@ export class FleetSender {
   }
 }
 
-/** The namespace in a `sliceKey`. */
+/** Returns the namespace from a key of the form `<kind> <namespace>/<name>`. */
 function namespaceOf(key: string): string {
   return key.slice(key.indexOf(" ") + 1, key.indexOf("/"));
 }

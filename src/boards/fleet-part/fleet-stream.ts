@@ -3,7 +3,7 @@ import type { SliceObject } from "../../protocol/board-link.ts";
 import { arcCount, arcOf, arcStart, FleetDigest, ringPositionOf } from "../../protocol/fleet-digest.ts";
 import { type FleetMessage, fleetMessageBytesMax, type RingRange } from "../../protocol/fleet-part.ts";
 
-/** Smallest number of changes that are kept. A board that missed more compares arcs, which is cheaper then. */
+/** The minimum number of changes that are kept. A board that missed more compares range digests, which is cheaper. */
 const changesRemembered = 2_000;
 
 interface Entry {
@@ -36,7 +36,7 @@ export class FleetStream {
     return this.#digest.whole;
   }
 
-  /** `resourceVersion` is the revision of `kind` that the entries show. */
+  /** Records the resource version up to which the stored objects of `kind` are current. */
   setRevision(kind: string, resourceVersion: string): void {
     this.#revisions[kind] = resourceVersion;
   }
@@ -81,7 +81,7 @@ export class FleetStream {
     return last;
   }
 
-  /** The message for a board that has everything up to the change number `sequence`, which must still be kept. */
+  /** Returns the messages with all changes after number `sequence`, which must still be in the history. */
   changesAfter(sequence: number): readonly FleetMessage[] {
     const messages: FleetMessage[] = [];
     let after = sequence;

@@ -9,7 +9,7 @@ import { makeService } from "../../client/testing/objects.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { FleetStream } from "./fleet-stream.ts";
-import { informStream } from "./informed-stream.ts";
+import { feedFromInformers } from "./informed-stream.ts";
 
 let test: TestApi;
 let client: ApiClient;
@@ -29,7 +29,7 @@ it("shows Services as they were at a given revision or later, with a digest that
     const informers = new SharedInformers(client, { clock: test.clock, random: seededRandom(1), log: silentLogger });
     const stream = new FleetStream(epoch);
     const hooks = [ingressSlices({ informers, touchAll() {} })];
-    const caughtUp = informStream(stream, informers, hooks, () => {});
+    const caughtUp = feedFromInformers(stream, informers, hooks, () => {});
     void informers.run(signal);
     return { stream, caughtUp };
   });

@@ -15,7 +15,7 @@ import { endpointSliceForBoards, serviceForBoards } from "./reductions.ts";
  * Calls `onChange` after each change of `stream`. Returns a function that resolves once the stream shows the given
  * revisions of each kind, or later ones.
  */
-export function informStream(
+export function feedFromInformers(
   stream: FleetStream,
   informers: SharedInformers,
   hooks: readonly SliceHooks[],

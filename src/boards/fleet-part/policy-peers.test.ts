@@ -13,7 +13,7 @@ import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
 import { FleetStream } from "./fleet-stream.ts";
-import { informStream } from "./informed-stream.ts";
+import { feedFromInformers } from "./informed-stream.ts";
 
 let test: TestApi;
 let client: ApiClient;
@@ -39,7 +39,7 @@ it("names the pods that policies name, and none without policies", async () => {
     const informers = new SharedInformers(client, { clock: test.clock, random: seededRandom(1), log: silentLogger });
     const stream = new FleetStream(epoch);
     const hooks = [ingressSlices({ informers, touchAll() {} })];
-    informStream(stream, informers, hooks, () => {});
+    feedFromInformers(stream, informers, hooks, () => {});
     void informers.run(ending.signal);
     return stream;
   });

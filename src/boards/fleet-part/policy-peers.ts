@@ -47,10 +47,10 @@ export function informPolicyPeers(
   };
   const updatePodPeer = (pod: Pod) => {
     const labels = namespaces.cache.get(pod.metadata.namespace ?? "")?.metadata.labels;
-    publishPeer(pod.metadata, peerForBoards(pod, labels, named));
+    publishPeer(pod.metadata, podAsPeer(pod, labels, named));
   };
   const updateProxyPeer = (node: Node) =>
-    publishPeer(proxyPeerName(node), hasProxy(node) ? proxyForBoards(node, named) : undefined);
+    publishPeer(proxyPeerName(node), hasProxy(node) ? proxyAsPeer(node, named) : undefined);
   const update = () => {
     if (!isStale) return;
     isStale = false;
@@ -99,7 +99,7 @@ export function informPolicyPeers(
 }
 
 /** Returns the pod as a policy peer; undefined if no policy names it, or it has no address of its own. */
-function peerForBoards(
+function podAsPeer(
   pod: Pod,
   namespaceLabels: Labels | undefined,
   named: ReturnType<typeof collectAllPeers>,
@@ -116,7 +116,7 @@ function proxyPeerName({ metadata }: Node) {
 }
 
 /** Returns the board's proxy as a policy peer; undefined if no policy names the proxies. */
-function proxyForBoards(node: Node, named: ReturnType<typeof collectAllPeers>): SliceObject | undefined {
+function proxyAsPeer(node: Node, named: ReturnType<typeof collectAllPeers>): SliceObject | undefined {
   const range = parsePrefix(node.spec.podCIDR ?? "");
   const groups = groupsOfProxies(named);
   if (range === undefined || groups.length === 0) return undefined;

@@ -14,7 +14,7 @@ import {
 } from "./plan.ts";
 import { decodePresence, type PresenceChannel } from "./presence-reporter.ts";
 
-/** Receives the voters' reports through `channel` all the time. The view is valid only after `lead`. */
+/** Tracks which boards are connected, from the voters' reports. The state is valid only after `lead` was called. */
 export class FleetPresence {
   readonly #channel: PresenceChannel;
   readonly #clock: Clock;

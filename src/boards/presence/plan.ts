@@ -43,7 +43,7 @@ export interface PresenceView {
   /** When this leader started to collect reports. */
   readonly startedMs: number;
   readonly voters: ReadonlyMap<string, LastReport>;
-  /** When the board disconnected, as a living voter reported it. */
+  /** When each board disconnected, as reported by a voter that was still running. */
   readonly leftMs: ReadonlyMap<string, number>;
   /** Since when the board's machine has not answered. Such a board is not reconnecting to another voter. */
   readonly silentMs: ReadonlyMap<string, number>;
@@ -83,8 +83,8 @@ export function withVoterReport(
 }
 
 /**
- * The view after the machines of these voters have not answered since `sinceMs`. The boards on those machines are lost,
- * too.
+ * Returns the view updated for voters whose machines have not answered since `sinceMs`. The boards on those machines
+ * count as lost too.
  */
 export function withSilentVoters(view: PresenceView, silent: readonly string[], sinceMs: number): PresenceView {
   const voters = new Map(view.voters);

@@ -13,8 +13,8 @@ export interface PresenceChannel {
   /** Sends to the current leader. The message is lost if there is none. */
   sendToLeader(payload: Uint8Array): void;
   /**
-   * The other voters, to which the leader sends all the time, and how many times in a row its kernel has retransmitted
-   * to each without an answer. Undefined if that is unknown.
+   * The ids of the other voters, and the number of unanswered TCP retransmissions in a row to each. The leader sends to
+   * them all the time. Undefined if these numbers are unavailable.
    */
   readonly others?:
     | {
@@ -29,7 +29,7 @@ export interface PresenceChannel {
 const board = z.string().max(253);
 const presenceSchema = z.object({
   boards: z.array(board).max(100_000),
-  /** Absent from older voters, and if there are none. */
+  /** How long each unresponsive board has not answered. Absent if there is none, and in reports of older releases. */
   silentForMs: z.record(board, z.number().nonnegative()).optional(),
 });
 
@@ -57,7 +57,7 @@ export function decodePresence(payload: Uint8Array): VoterReport | undefined {
 /** Delay that collects changes: after a voter's death a hundred boards connect at once. */
 const gatherMs = 100;
 
-/** Runs on every voter until the signal aborts. It writes nothing to the disk. */
+/** Reports this voter's connected boards to the leader until the signal aborts. Writes nothing to disk. */
 export function reportPresence(
   links: BoardLinks,
   channel: PresenceChannel,

@@ -35,8 +35,8 @@ export interface ItemContext {
 }
 
 /**
- * Reads the object, decides, and writes. Returns the reason if the board may not report this. Throws `ApiError`: after
- * a conflict, a new try decides again.
+ * Writes one item of a board's report to the API. Returns the reason if the board may not report it. Throws `ApiError`;
+ * after a conflict, call it again.
  */
 export async function applyItem(context: ItemContext, item: ReportItem): Promise<Refusal | undefined> {
   switch (item.type) {
@@ -213,7 +213,7 @@ async function applyEvent(
   const { event } = decision;
   const { kind, namespace = "", name = "", uid } = event.involvedObject;
   const pod = kind === "Pod" ? cachedPod(namespace, name) : undefined;
-  // A pod that is gone, or that the cache lacks so far, may have been this board's.
+  // Refuses events only about pods known to be on another board: a deleted or uncached pod may be this board's.
   if (pod !== undefined && pod.metadata.uid === uid && (pod.spec.nodeName ?? board) !== board)
     return { kind: "refused", why: `pod "${name}" is not on this board` };
   try {

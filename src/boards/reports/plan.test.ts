@@ -3,12 +3,12 @@ import { nodeSchema } from "../../api/kinds/node.ts";
 import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
 import { makeNode, makePod, makeVolume } from "../../client/testing/objects.ts";
 import {
-  byPublicKey,
   planEventReport,
   planNodeReport,
   planPodGoneReport,
   planPodStatusReport,
   planVolumeGoneReport,
+  wireGuardKeysOf,
   withoutForeignKey,
 } from "./plan.ts";
 
@@ -170,7 +170,7 @@ describe("what a board may say", () => {
   ])("takes no other board's key %s", (_, taken, owned) => {
     const other = makeNode("b2", { metadata: { annotations: { [owned]: "k2" } } });
     const reported = makeNode("b1", { metadata: { annotations: { [taken]: "k2" } } });
-    const decision = withoutForeignKey("b1", reported, (key) => (byPublicKey(other).includes(key) ? [other] : []));
+    const decision = withoutForeignKey("b1", reported, (key) => (wireGuardKeysOf(other).includes(key) ? [other] : []));
     expect([decision.owner, JSON.stringify(decision.reported).includes("k2")]).toEqual(["b2", false]);
   });
 

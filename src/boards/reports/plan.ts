@@ -100,7 +100,7 @@ export function withoutForeignKey(
   const node = nodeSchema.safeParse(reported).data;
   if (node === undefined) return { reported, owner: undefined };
   const ownerOf = (key: string) => nodesWithKey(key).find(({ metadata }) => metadata.name !== board)?.metadata.name;
-  const [owner] = byPublicKey(node).flatMap((key) => ownerOf(key) ?? []);
+  const [owner] = wireGuardKeysOf(node).flatMap((key) => ownerOf(key) ?? []);
   if (owner === undefined) return { reported, owner };
   const kept = Object.entries(node.metadata.annotations ?? {}).filter(
     ([name, key]) => !keyAnnotations.includes(name) || ownerOf(key) === undefined,
@@ -111,19 +111,19 @@ export function withoutForeignKey(
 const keyAnnotations = [publicKeyAnnotation, nextKeyAnnotation];
 
 /** Returns the WireGuard keys that peers accept from the Node: its current one, and the one that it has announced. */
-export function byPublicKey({ metadata }: Node): readonly string[] {
+export function wireGuardKeysOf({ metadata }: Node): readonly string[] {
   return [...new Set(keyAnnotations.flatMap((name) => metadata.annotations?.[name] || []))];
 }
 
 export type MirrorDecision =
   | Refusal
   | Unchanged
-  /** `outdated`: the uid of the copy of an earlier version of the pod, which must be removed first. */
+  /** Creates the mirror pod. `outdated` is the uid of an older mirror pod, which must be removed first. */
   | { readonly kind: "create"; readonly pod: Pod; readonly outdated: string | undefined };
 
 /**
- * The API's copy of a pod that the board runs from a manifest of its own. `owner` is the board's Node. As in Kubernetes,
- * the pod cannot refer to other objects, because their content would then be sent to the board.
+ * Decides whether to create the mirror pod of a static pod. `owner` is the board's Node. As in Kubernetes, the pod may
+ * not refer to other objects, because their content would then be sent to the board.
  */
 export function planMirrorPod(board: string, reported: unknown, current: Pod | undefined, owner: Node): MirrorDecision {
   const parsed = podSchema.safeParse(reported);
@@ -182,8 +182,8 @@ export function planPodStatusReport(
 export type PodGoneDecision = Refusal | Unchanged | { readonly kind: "remove"; readonly uid: string };
 
 /**
- * `current` must come from the API and not from a cache: only a pod that is being deleted may be removed. The copy of a
- * static pod may always be removed, because its board decides about the pod.
+ * Decides whether to delete a pod that its board has removed. Only a terminating pod or a mirror pod may be deleted, so
+ * `current` must come from the API and not from a cache.
  */
 export function planPodGoneReport(board: string, uid: string, current: Pod | undefined): PodGoneDecision {
   if (current === undefined || boardUidOf(current) !== uid) return unchanged;
@@ -215,7 +215,7 @@ export function planVolumeGoneReport(
   return { kind: "release", finalizers: finalizers.filter((finalizer) => finalizer !== localVolumeFinalizer) };
 }
 
-/** The kinds of objects that a board works with. */
+/** The kinds of objects about which a board may report events. */
 const eventKinds = new Set(["Node", "Pod", "Service", "Ingress", "PersistentVolume", "PersistentVolumeClaim"]);
 
 export type EventDecision = Refusal | { readonly kind: "record"; readonly event: Event };

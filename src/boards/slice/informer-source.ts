@@ -72,7 +72,7 @@ export function informerSource(
   let peers: Peers | undefined;
 
   pods.onChange((change) => {
-    // Most changes are the boards' own reports.
+    // Skips updates that change nothing for the board, such as its own status reports.
     if (change.type === "updated" && isSameForBoard(change.old, change.object)) return;
     touch(oldAndNewObjects(change).flatMap(byNodeName));
   });
@@ -85,7 +85,7 @@ export function informerSource(
       peers = undefined;
       touchAll();
     }
-    // The board itself gets the change at once.
+    // The Node's own board is always updated at once.
     onTouched(after.metadata.name);
   });
   volumes.onChange((change) => {

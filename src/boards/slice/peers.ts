@@ -23,7 +23,7 @@ interface Joined {
 }
 
 export class Peers {
-  /** By `sliceKey`, in the order of the keys. */
+  /** The reduced Nodes, sorted by key. */
   readonly objects: ReadonlyMap<string, SliceObject>;
   readonly #keys: readonly string[];
   #inventory: Joined | undefined;
@@ -37,13 +37,13 @@ export class Peers {
     this.#keys = entries.map(([key]) => key);
   }
 
-  /** The lines of `sliceInventory` before and after that of `key`, each after its line break. */
+  /** Returns the digest input lines of the Nodes before and after `key`. Each line starts with a line break. */
   inventoryAround(key: string): Around {
     this.#inventory ??= joinTexts(Array.from(this.objects.values(), peerLine));
     return this.#splitAround(this.#inventory, key);
   }
 
-  /** The objects before and after that of `key` in JSON, each after a comma. */
+  /** Returns the JSON of the Nodes before and after `key`. Each object starts with a comma. */
   jsonAround(key: string): Around {
     this.#json ??= joinTexts(Array.from(this.objects.values(), peerJson));
     return this.#splitAround(this.#json, key);
@@ -69,12 +69,12 @@ export class Peers {
   }
 }
 
-export function lineOf(object: SliceObject): string {
+export function inventoryLine(object: SliceObject): string {
   return `\n${sliceKey(object)} ${object.metadata.resourceVersion}`;
 }
 
 const entryOf = memoize((peer: SliceObject) => [sliceKey(peer), peer] as const);
-const peerLine = memoize(lineOf);
+const peerLine = memoize(inventoryLine);
 const peerJson = memoize((peer: SliceObject) => `,${JSON.stringify(peer)}`);
 
 function joinTexts(texts: readonly string[]): Joined {

@@ -30,7 +30,7 @@ import {
 /** The objects of the fleet from which slices are computed. */
 export interface SliceSource {
   node(name: string): Node | undefined;
-  /** All boards. The same object until a change concerns the other boards. */
+  /** Returns the Nodes of all boards. The result keeps its identity until a field that other boards need changes. */
   peers(): Peers;
   podsOn(board: string): readonly Pod[];
   /** Finds a ConfigMap, Secret or claim. */
@@ -78,7 +78,7 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
     }
   }
   for (const object of planPolicies(source.podsOn(board), source)) add(object);
-  // If the board's Node was deleted, `held` would bring it back as a peer.
+  // Ignores the cached peers if the board's Node was deleted, because they still contain that Node.
   return { own, peers: held === undefined || node === undefined ? source.peers() : held };
 }
 

@@ -31,9 +31,9 @@ export interface FleetVoter {
   readonly node: string;
   /** The broker's address and port, such as `10.99.0.1:8883`. */
   readonly address: string;
-  /** A learner does not serve boards yet. */
+  /** The Raft role. A learner does not serve boards yet. */
   readonly role?: "voter" | "learner";
-  /** The voter has the CA of a rekey, and serves pods at its address in the mesh. */
+  /** Whether the voter has the new CA after a key rotation, and serves pods at its WireGuard address. */
   readonly isRekeyed?: boolean;
 }
 
@@ -43,8 +43,8 @@ export function fullObjectForBoard(object: ApiObject): SliceObject {
 }
 
 /**
- * A pod with a version that the board's own reports do not change, because the board knows what it has reported. The
- * version does change when the pod ends, and with conditions that others set for readiness gates.
+ * Converts a pod for its board. Its version ignores the board's own status reports, but changes when the pod finishes
+ * or a readiness gate's condition changes.
  */
 export function podForBoard(pod: Pod): SliceObject {
   return reduceOnce(pod, () => withResourceVersion(pod, contentVersion(versionedPodFields(pod))));
@@ -86,7 +86,7 @@ export function peerNode(node: Node): SliceObject {
   });
 }
 
-/** A volume that still serves its claim is not shown as being deleted, because its directory must stay. */
+/** Converts a volume for its board. Hides the deletion of a volume that is still bound, so that its directory stays. */
 export function volumeForBoard(volume: PersistentVolume): SliceObject {
   const { deletionTimestamp, ...metadata } = volume.metadata;
   if (deletionTimestamp === undefined || volume.status.phase !== "Bound") return fullObjectForBoard(volume);

@@ -3,23 +3,23 @@
  * the hash state after the Nodes is cached. The cost of a pod change then does not grow with the fleet.
  */
 import { createHash, type Hash } from "node:crypto";
-import { lineOf, type Peers } from "./peers.ts";
+import { inventoryLine, type Peers } from "./peers.ts";
 import { nodePrefix, ownNodeKey, type Slice } from "./plan.ts";
 
 export class SliceDigest {
-  /** `own`: the board's own lines up to and including its Node. */
+  /** The cached hash state after all Nodes, with its inputs. `own` is the board's lines, ending with its Node. */
   #head: { readonly own: string; readonly peers: Peers; readonly hash: Hash } | undefined;
 
   of({ own, peers }: Slice): string {
     const entries = Array.from(own).sort(([one], [other]) => (one < other ? -1 : 1));
     const linesOf = (holds: (key: string) => boolean) =>
-      entries.reduce((lines, [key, object]) => (holds(key) ? lines + lineOf(object) : lines), "");
+      entries.reduce((lines, [key, object]) => (holds(key) ? lines + inventoryLine(object) : lines), "");
     const nodeKey = ownNodeKey(own);
     const before = linesOf((key) => key < nodePrefix);
     const node = linesOf((key) => key === nodeKey);
     if (this.#head?.peers !== peers || this.#head.own !== before + node) {
       const [first, last] = peers.inventoryAround(nodeKey);
-      // `before` is never empty: it contains the voters. The inventory begins without a line break.
+      // Drops the leading line break. `before` is never empty, because it always lists the voters.
       const hash = createHash("sha256").update(before.slice(1)).update(first).update(node).update(last);
       this.#head = { own: before + node, peers, hash };
     }

@@ -13,7 +13,7 @@ import { encodeMessage, encodeWhole } from "./slice-message.ts";
 
 /** Delay that collects changes before they are sent: one decision often changes several objects of a board. */
 const gatherMs = 10;
-/** Additional delay for each board if a change concerns all of them. Sending then takes about a tenth of the time. */
+/** Extra delay per connected board before a change is sent to all of them, so that sending uses about 10% of the time. */
 const gatherForEachMs = 2;
 const waitForLeader = { delayMsMin: 200, delayMsMax: 5000 };
 
@@ -21,9 +21,9 @@ interface Session {
   readonly id: string;
   readonly ended: AbortController;
   readonly takesParts: boolean;
-  /** Undefined until the board's `hello` is answered. */
+  /** The state last sent to the board; undefined until its `hello` message is answered. */
   sent: SentSlice | undefined;
-  /** Changes of other boards go to all boards in one batch, so that a joining board causes one round, not many. */
+  /** Whether changes of other Nodes are to be sent now. They are batched, so that a joining board causes one round only. */
   arePeersDue: boolean;
   readonly digest: SliceDigest;
   sequence: number;
@@ -36,7 +36,7 @@ export interface SliceSenderOptions {
   readonly source: SliceSource;
   /** Resolves once `source` shows every pod that was committed before the call. An older slice would end pods. */
   readonly refresh: (signal: AbortSignal) => Promise<void>;
-  /** The time for boards to set their clocks by; see `FleetClock.trustedNowMs`. */
+  /** Returns the time for boards to set their clocks by; undefined if this voter's clock is not trusted. */
   readonly trustedNowMs?: () => number | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -54,7 +54,6 @@ export class SliceSender {
     this.#options = options;
   }
 
-  /** The board's current session. */
   session(board: string): string | undefined {
     return this.#sessions.get(board)?.id;
   }

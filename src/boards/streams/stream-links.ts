@@ -39,7 +39,7 @@ export class StreamLinks {
     return frame === undefined || header === undefined ? undefined : { frame, header };
   }
 
-  /** Ends all streams of the link. */
+  /** Discards the link to `name`, which ends all its streams. */
   forget(name: string): void {
     this.#links.delete(name);
   }

@@ -4,8 +4,8 @@ import { encodeFrame, type FrameHeader, withStreamId } from "../../protocol/boar
 import type { FrameSource, StreamLink } from "../../protocol/board-streams/stream-link.ts";
 
 /**
- * Largest number of bytes that wait for one side: three windows and the overhead of messages. A side that respects its
- * windows never reaches it.
+ * The maximum number of bytes queued for one side: three flow-control windows plus message overhead. A sender that
+ * obeys flow control never reaches it.
  */
 const waitingBytesMax = 1024 * 1024;
 const messageCost = 256;
@@ -57,7 +57,7 @@ export class StreamRelay {
   /** Relays a frame from the opening voter. Returns false if that voter exceeds the buffer limit. */
   fromVoter(message: Uint8Array): boolean {
     this.#heardMs = this.options.nowMs();
-    // The opener sent this before it learned that the board has finished.
+    // Drops the frame: the other voter sent it before it received the end of the stream.
     if (this.#isEnding) return true;
     return this.#down.add(withStreamId(message, this.options.boardId));
   }

@@ -1,4 +1,4 @@
-/** The streams that pass through this voter. Each has the opener's number on one side and its own on the other. */
+/** The streams that this voter relays. Each has one id towards the voter that opened it, and another towards the board. */
 import { silentMsMax } from "../../protocol/board-streams/stream-endpoint.ts";
 import { unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
 import { encodeFrame, type FrameHeader } from "../../protocol/board-streams/stream-frame.ts";
@@ -28,7 +28,7 @@ export class StreamRelays {
     relay.fromVoter(message);
   }
 
-  /** Returns whether the frame belongs to a stream that passes through this voter. */
+  /** Relays a frame from a board. Returns false if the frame belongs to no relayed stream. */
   takeFromBoard(node: string, message: Uint8Array, header: FrameHeader): boolean {
     const relay = this.#byBoardId.get(header.id);
     if (relay?.options.node !== node) return false;

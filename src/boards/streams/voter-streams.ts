@@ -40,7 +40,7 @@ export interface VoterStreamsOptions {
 interface OwnStream {
   readonly endpoint: StreamEndpoint;
   readonly node: string;
-  /** Undefined until the board's voter is known. */
+  /** The link that carries the stream; undefined until the board's voter is known. */
   link: StreamLink | undefined;
   /** The voter that relays it; undefined if the board is connected here. */
   voter: string | undefined;
@@ -54,9 +54,7 @@ export class VoterStreams implements BoardStreams {
   readonly #relays = new StreamRelays();
   readonly #toBoards: StreamLinks;
   readonly #toVoters: StreamLinks;
-  /**
-   * Starts at a random number, because streams of this voter's earlier process may still exist on boards and relays.
-   */
+  /** The last stream id. It starts at a random number, because streams of this voter's previous process may still exist. */
   #lastId: number;
   #cancelTick: (() => void) | undefined;
 

@@ -21,7 +21,7 @@ export interface Fault {
   readonly condition: FaultCondition;
   /** Whether the board is losing data, or is about to. */
   readonly isCritical?: boolean | undefined;
-  /** The part has already confirmed the fault, so the row appears and disappears without a delay. */
+  /** True if the fault is already confirmed, so that it is shown and cleared without the usual delay. */
   readonly isSteady?: boolean | undefined;
 }
 
@@ -43,7 +43,7 @@ export class FaultError extends Error {
   }
 }
 
-/** The row in one line. */
+/** Formats a fault as one line: the part, the message and the remedy. */
 export function describeRow({ part, message, remedy }: HealthRow): string {
   return `${part}: ${message}; ${remedy}`;
 }

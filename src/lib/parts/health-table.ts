@@ -50,9 +50,9 @@ interface Entry {
 
 export class HealthTable implements HealthWriter {
   readonly #clock: Clock;
-  /** Keyed by part and reason. */
+  /** The faults, keyed by part, reason and condition. */
   readonly #entries = new Map<string, Entry>();
-  /** Keyed by part. */
+  /** The repair counters of each part. */
   readonly #repairs = new Map<string, { readonly total: number; readonly count: number; readonly atMs: number }>();
   readonly #listeners: ((change: HealthChange) => void)[] = [];
   #cancelTimer = () => {};
@@ -135,7 +135,7 @@ export class HealthTable implements HealthWriter {
     for (const change of changes) this.#notifyListeners(change);
   }
 
-  /** Makes the transition that is due, and returns the time of the next one. */
+  /** Shows, rewords or clears the fault if that is due. Returns the time of its next change. */
   #updateEntry(entry: Entry, nowMs: number, changes: HealthChange[]): number {
     const { part, fault, firstMs, overMs, row, shownMs } = entry;
     if (firstMs === undefined) return Number.POSITIVE_INFINITY;
@@ -146,7 +146,7 @@ export class HealthTable implements HealthWriter {
       return Number.POSITIVE_INFINITY;
     }
     const endMs = overMs ?? Number.POSITIVE_INFINITY;
-    const next = rowOf(part, fault, row?.since ?? formatTimestamp(this.#clock.nowMs() - (nowMs - firstMs)));
+    const next = toRow(part, fault, row?.since ?? formatTimestamp(this.#clock.nowMs() - (nowMs - firstMs)));
     if (sameJson(next, row) || (overMs !== undefined && !fault.isSteady)) return endMs;
     const dueMs = row !== undefined ? shownMs + rewordEveryMs : firstMs + (fault.isSteady ? 0 : showAfterMs);
     if (nowMs < dueMs) return Math.min(dueMs, endMs);
@@ -178,7 +178,7 @@ function keyOf(part: string, { reason, condition }: Fault): string {
   return `${part} ${reason} ${condition}`;
 }
 
-function rowOf(part: string, { reason, message, remedy, condition, isCritical }: Fault, since: string): HealthRow {
+function toRow(part: string, { reason, message, remedy, condition, isCritical }: Fault, since: string): HealthRow {
   return { part, reason, message, remedy, condition, ...(isCritical === true && { isCritical }), since };
 }
 

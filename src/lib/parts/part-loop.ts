@@ -12,7 +12,7 @@ import type { HealthWriter } from "./health-table.ts";
 export interface Part {
   /** The part's name in the health table, such as `services`. */
   readonly name: string;
-  /** The fault while `reconcile` throws. The error's text follows the message. */
+  /** The fault to report while `reconcile` throws. The error's text is appended to its message. */
   readonly failure: Fault;
   /**
    * Brings the actual state up to date; never called concurrently. `damage` is the probe's finding: if it is set,
@@ -24,7 +24,7 @@ export interface Part {
   readonly retryMsMax?: number;
   /** A call of `reconcile` that takes longer than this is a fault. */
   readonly reconcileMsMax?: number;
-  /** Whether another part reports this error, as the engine's part does for all that need the engine. */
+  /** Whether another part reports this error. For example, only the engine part reports that the engine is down. */
   isReportedElsewhere?(error: unknown): boolean;
 }
 

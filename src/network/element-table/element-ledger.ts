@@ -46,7 +46,7 @@ export class ElementLedger {
     return conflicts;
   }
 
-  /** Returns one element that is in the kernel from each of these maps. */
+  /** Picks one sample element from each of the named nftables maps, among the elements written to the kernel. */
   samples(maps: readonly string[]): Elements {
     const samples = new Map<string, string>();
     for (const map of maps) {

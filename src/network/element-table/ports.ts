@@ -18,7 +18,7 @@ export interface TableMap {
 
 export interface TableChain {
   readonly name: string;
-  /** `type nat hook prerouting priority -105`; undefined for a chain that only other chains use. */
+  /** The netfilter hook, such as `type nat hook prerouting priority -105`; undefined for a chain that is only jumped to. */
   readonly hook?: string;
   readonly rules: readonly string[];
 }
@@ -34,7 +34,7 @@ export interface TableChange {
   /** Deletes the whole table first. */
   readonly isAnew?: boolean;
   readonly shape: TableShape;
-  /** Removed before elements are added, so that an element can change its data. */
+  /** The elements to remove. This happens before the additions, so that an element can change its data. */
   readonly removes: readonly string[];
   readonly adds: Elements;
 }
@@ -42,9 +42,9 @@ export interface TableChange {
 export interface ElementTable {
   /** All elements except those that the kernel adds itself; undefined if there is no such table. Throws if it cannot be read. */
   read(): Promise<Elements | undefined>;
-  /** Throws `TableMismatch` if the table is not in the expected state. */
+  /** Applies the change in one transaction. Throws `TableMismatch` if the table is not in the expected state. */
   apply(change: TableChange): Promise<void>;
-  /** Does nothing if it is gone already. */
+  /** Deletes the table, if it exists. */
   remove(): Promise<void>;
 }
 
@@ -53,8 +53,8 @@ export class TableMismatch extends Error {
   override readonly name = "TableMismatch";
 }
 
-/** Resolves with false if the change fails with `TableMismatch`. */
-export async function unlessMismatch(change: Promise<void>): Promise<boolean> {
+/** Waits for a table change. Returns false if it fails with `TableMismatch`, and true if it succeeds. */
+export async function tryTableChange(change: Promise<void>): Promise<boolean> {
   try {
     await change;
     return true;

@@ -1,7 +1,7 @@
 /** Renders one transaction on a table as input for `nft -f`. */
 import type { TableChange } from "./ports.ts";
 
-/** `table` is its family and name: `ip bramble-services`. */
+/** Renders a table change as an nft script. `table` is the family and name, such as `ip bramble-services`. */
 export function renderChange(
   table: string,
   { isAnew = false, shape: { maps, chains }, removes, adds }: TableChange,

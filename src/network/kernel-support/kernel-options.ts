@@ -2,7 +2,7 @@
 import { trialTableName } from "./ports.ts";
 
 export interface KernelOption {
-  /** For example `CONFIG_NFT_NAT`. */
+  /** The option's name, such as `CONFIG_NFT_NAT`. */
   readonly name: string;
   /** Undefined if the option has no module of its own. */
   readonly module: string | undefined;

@@ -1,10 +1,10 @@
 /** Tests all of Bramble's tables with sample objects, for the doctor. */
 import { renderChange } from "../element-table/render-change.ts";
-import { policyTrial } from "../policies/policy-trial.ts";
+import { samplePolicyRules } from "../policies/policy-trial.ts";
 import { policyBridgeTableShape, policyEffects } from "../policies/table-shape.ts";
 import { renderRuleTable } from "../render/rule-table.ts";
 import { serviceFeatureEffects, serviceFeatures } from "../services/service-features.ts";
-import { refusedFeatures, serviceTrial } from "../services/service-trial.ts";
+import { findRefusedFeatures, sampleServiceRules } from "../services/service-trial.ts";
 import { type CheckRules, trialTableName } from "./ports.ts";
 import { type Refusal, tryRules } from "./try-rules.ts";
 
@@ -32,21 +32,26 @@ const bridgeTrial = renderChange(`bridge ${trialTableName}`, {
 });
 
 /** Tests all tables, and returns the rules that the kernel refuses. */
-export async function surveyRules(check: CheckRules): Promise<readonly SurveyedRefusal[]> {
-  const whole = [meshTrial, serviceTrial(new Set(serviceFeatures)), policyTrial({ resets: true }), bridgeTrial];
+export async function findRefusedRules(check: CheckRules): Promise<readonly SurveyedRefusal[]> {
+  const whole = [
+    meshTrial,
+    sampleServiceRules(new Set(serviceFeatures)),
+    samplePolicyRules({ resets: true }),
+    bridgeTrial,
+  ];
   const errors: (string | undefined)[] = [];
   for (const ruleset of whole) errors.push(await check(ruleset));
   if (errors.every((error) => error === undefined)) return [];
-  const essential = await tryRules(check, `${meshTrial}${serviceTrial(new Set())}`);
+  const essential = await tryRules(check, `${meshTrial}${sampleServiceRules(new Set())}`);
   if (essential !== undefined) {
     // Also lists the options for optional features, so that one kernel change fixes everything.
     const lacking = (await tryRules(check, whole.join("")))?.lacking ?? essential.lacking;
     return [{ ...essential, lacking, effect: "pods get no network, or reach no Service", isEssential: true }];
   }
-  const features = await refusedFeatures(check, new Set(serviceFeatures));
+  const features = await findRefusedFeatures(check, new Set(serviceFeatures));
   const optional: readonly (readonly [string, Refusal | undefined])[] = [
     ...Array.from(features, ([feature, refusal]) => [serviceFeatureEffects[feature], refusal] as const),
-    [policyEffects.closed, await tryRules(check, policyTrial({ resets: false }))],
+    [policyEffects.closed, await tryRules(check, samplePolicyRules({ resets: false }))],
     [policyEffects.bypassed, await tryRules(check, bridgeTrial)],
   ];
   return optional.flatMap(([effect, refusal]) =>

@@ -25,7 +25,7 @@ export async function tryRules(check: CheckRules, ruleset: string): Promise<Refu
   return { error, lacking };
 }
 
-/** The cause and the remedy, for an event. */
+/** Describes why the kernel refuses the rules and how to fix that, for use in an event. */
 export function describeRefusal({ error, lacking }: Refusal): string {
   if (lacking.length === 0) {
     return `the kernel refuses the rules (${error}); upgrade the board's kernel and nftables, and see bramble doctor there`;

@@ -30,9 +30,9 @@ export interface AddressHolderOptions extends PartContext {
 
 interface Contest {
   plan: LanAddress;
-  /** The term in which this board holds the address; undefined if it does not. */
+  /** The term (a counter of holder changes) in which this board took the address; undefined if it does not hold it. */
   ownTerm: number | undefined;
-  /** The latest term of any board. */
+  /** The highest term that any board has advertised for the address. */
   lastTerm: number;
   /** The other board that advertised the address last. */
   holder: string | undefined;
@@ -52,7 +52,7 @@ const pauseMsMin = 1_000;
 const pauseMsMax = 10_000;
 /** The delay before a new holder checks that it is the only one. Boards that took the address together check in turn. */
 const confirmMs = 1_500;
-/** After this many advertisements from a lower-ranked board, this board gives way: the other evidently cannot hear it. */
+/** This board releases an address after this many rival advertisements: its own evidently do not reach the rival. */
 const contradictionsMax = 2;
 
 export class AddressHolder {
@@ -67,7 +67,7 @@ export class AddressHolder {
     this.#answered = answered;
   }
 
-  /** Continues with the addresses of an earlier process. */
+  /** Creates the holder, which takes over the LAN addresses that the previous process held. */
   static async open(options: AddressHolderOptions): Promise<AddressHolder> {
     return new AddressHolder(options, await AnsweredAddresses.open(options));
   }
@@ -127,7 +127,7 @@ export class AddressHolder {
       cancelTimer: () => {},
     };
     if (this.#answered.has(plan.address) && this.#mayHold(contest)) contest.ownTerm = 1;
-    // If the address is new, nobody advertises it.
+    // Waits only for this board's turn, not for a holder's timeout, because nobody advertises a new address.
     else contest.askAtMs += this.#takeoverDelayMs(contest);
     this.#scheduleArpCheck(contest);
     return contest;
@@ -196,7 +196,7 @@ export class AddressHolder {
     const boards = plan.others.map(({ address }) => address);
     try {
       const answerer = await lan.whoAnswers(plan.address, plan.link, boards);
-      // If an advertisement arrived during the check, it has changed `askAtMs`.
+      // Discards the result if an advertisement arrived during the check, which changes `askAtMs`.
       const isCurrent = contest.askAtMs === askAtMs && this.#contests.get(plan.address) === contest;
       if (isCurrent && !this.#isStopped) {
         if (answerer === undefined) this.#takeOrKeepAddress(contest);

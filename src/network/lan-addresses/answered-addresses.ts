@@ -33,7 +33,7 @@ export class AnsweredAddresses {
     );
   }
 
-  /** Begins with the addresses of an earlier process. */
+  /** Creates the instance, starting with the addresses that the previous process left in the kernel. */
   static async open(options: AnsweredAddressesOptions): Promise<AnsweredAddresses> {
     return new AnsweredAddresses(options, await options.lan.held());
   }

@@ -54,13 +54,13 @@ export function planLanAddresses(
     const { namespace, name, lan } = service;
     if (lan === undefined) return [];
     const { address, serviceUid: uid } = lan;
-    // A board's own address never moves, whatever a Service shows.
+    // Ignores a Service address that is a board's own address, which must never move to another board.
     if (boards.some((board) => board.address === lan.address)) return [];
     const link = links.find(({ prefix }) => includesAddress(prefix, address));
     if (link === undefined) return [];
     const others = boards.filter(({ node, address: own }) => node !== self && includesAddress(link.prefix, own));
     const names = [...(mayAnswer ? [self] : []), ...others.map(({ node }) => node)];
-    const successors = successorsOf(address, names, service);
+    const successors = takeoverOrder(address, names, service);
     return { address, service: { namespace, name, uid }, link: link.name, others, successors };
   });
 }
@@ -69,7 +69,7 @@ export function planLanAddresses(
  * Orders the boards that may hold an address by rendezvous hashing, so that several addresses spread over the boards.
  * With `externalTrafficPolicy: Local`, only boards with a ready endpoint are included, if there are any.
  */
-function successorsOf(
+function takeoverOrder(
   address: string,
   names: readonly string[],
   { externalLocal, endpoints }: BoardService,

@@ -13,7 +13,7 @@ interface KnownChain extends TableChain {
  * changed rules get a new chain, and the pod's map element jumps to it.
  */
 export class PolicyChains {
-  /** By direction and rules as text. */
+  /** The chains, keyed by their direction and the text of their rules. */
   readonly #byRules = new Map<string, KnownChain>();
   #made = 0;
 
@@ -36,7 +36,7 @@ export class PolicyChains {
     return chain.name;
   }
 
-  /** Forgets all chains that none of these verdicts jumps to. */
+  /** Forgets every chain that is not the target of one of these nftables `jump` verdicts. */
   keep(verdicts: Iterable<string>): void {
     const used = new Set(verdicts);
     for (const [text, { name }] of this.#byRules) if (!used.has(`jump ${name}`)) this.#byRules.delete(text);

@@ -16,7 +16,7 @@ export function podElements({ address, ingress, egress }: IsolatedPod, chains: P
   return elements;
 }
 
-/** The elements of one peer in those of its sets that the board's rules use. */
+/** Returns a peer's nftables set elements, only for the sets that the board's rules use. */
 export function peerElements({ address, groups, ports }: PolicyPeer, usedSets: ReadonlyMap<string, unknown>): Elements {
   if (parseAddress(address) === undefined) return new Map();
   const ids = [
@@ -27,7 +27,7 @@ export function peerElements({ address, groups, ports }: PolicyPeer, usedSets: R
 }
 
 /** The sets that the rules for these pods use. */
-export function setsOf(pods: readonly IsolatedPod[]): readonly TableMap[] {
+export function requiredSets(pods: readonly IsolatedPod[]): readonly TableMap[] {
   const allowed = pods.flatMap(({ ingress = [], egress = [] }) => [...ingress, ...egress]);
   const groups = allowed.flatMap(({ peers }) => peers?.groups ?? []);
   const ports = allowed.flatMap((each) =>

@@ -8,12 +8,12 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
-import { type Elements, type TableMap, type TableShape, unlessMismatch } from "../element-table/ports.ts";
+import { type Elements, type TableMap, type TableShape, tryTableChange } from "../element-table/ports.ts";
 import { refusalFaults } from "../kernel-support/ports.ts";
 import { type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
 import { FlowCutter } from "./flow-cutter.ts";
 import { PolicyChains } from "./policy-chains.ts";
-import { peerElements, podElements, setsOf } from "./policy-elements.ts";
+import { peerElements, podElements, requiredSets } from "./policy-elements.ts";
 import type { Flows, PodCutoff } from "./ports.ts";
 import { policyTableShape } from "./table-shape.ts";
 import { UnprotectedPods } from "./unprotected-pods.ts";
@@ -68,7 +68,7 @@ export class PolicyRules {
   #outcome: WrittenPolicies = { form: "whole", refusals: [] };
   /** Names of the chains and sets in the table. */
   #written: ReadonlySet<string> = new Set();
-  /** The length of these chains' rules. */
+  /** The total length of the rules in the kernel's table, in characters. */
   #writtenCharacters = 0;
   /** The elements of this board's pods, by address. */
   readonly #podElements = new Map<string, Elements>();
@@ -108,7 +108,7 @@ export class PolicyRules {
     );
   }
 
-  /** Until the first change the rules of an earlier process stay. Never throws. */
+  /** Applies a change of the policies, and never throws. Until the first call, the previous process's rules stay. */
   update({ pods, peers, removedPeers, isCurrent }: BoardPolicyChange): void {
     for (const key of removedPeers) {
       this.#peers.delete(key);
@@ -156,7 +156,7 @@ export class PolicyRules {
   check(): void {
     if (this.#pods.length === 0) return;
     this.#isCheckDue = true;
-    // conntrack may have been installed meanwhile.
+    // Retries cutting connections, because conntrack may have been installed meanwhile.
     if (this.#cutFailure !== undefined) this.#cutForbidden();
     this.#loop.wake();
   }
@@ -191,7 +191,7 @@ export class PolicyRules {
     }
     this.#chains.keep(this.#podElements.values().flatMap((elements) => elements.values()));
     this.#pods = pods;
-    const sets = new Map(setsOf(pods).map((set) => [set.name, set]));
+    const sets = new Map(requiredSets(pods).map((set) => [set.name, set]));
     const isSame = sets.size === this.#sets.size && Array.from(sets.keys()).every((name) => this.#sets.has(name));
     if (isSame) return;
     this.#sets = sets;
@@ -238,15 +238,15 @@ export class PolicyRules {
     if (this.#pods.length === 0) await this.#removeTable();
     else if (this.#table !== "written" || this.#outcome.form === "closed" || this.#isOutdated)
       await this.#replaceTable();
-    // A module may have been installed meanwhile.
+    // Retries refused rules, because a kernel module may have been installed meanwhile.
     else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replaceTable();
-    else if (this.#isCheckDue && !(await unlessMismatch(this.#verifyTable()))) {
+    else if (this.#isCheckDue && !(await tryTableChange(this.#verifyTable()))) {
       await this.#replaceTable();
       this.#options.health.repaired("policies", "another program changed the rules of NetworkPolicies");
-    } else if (!(await unlessMismatch(this.#applyDifference()))) await this.#replaceTable();
+    } else if (!(await tryTableChange(this.#applyDifference()))) await this.#replaceTable();
   }
 
-  /** While connections cannot be cut, the rules check every packet instead. */
+  /** Records whether cutting connections failed. While it fails, the rules check every packet instead. */
   #onCutResult(failure: string | undefined): void {
     const isSame = (failure === undefined) === (this.#cutFailure === undefined);
     this.#cutFailure = failure;
@@ -279,8 +279,8 @@ export class PolicyRules {
     const wanted = { pods: this.#pods, elements: adds, shape, silentShape: this.#buildShape({ resets: false }) };
     this.#outcome = await writePolicyTables(this.#options, wanted);
     this.#reportRefusals(this.#pods);
-    this.#written = namesIn(shape);
-    this.#writtenCharacters = charactersIn(shape);
+    this.#written = setAndChainNames(shape);
+    this.#writtenCharacters = totalRuleLength(shape);
     this.#table = "written";
     this.#isCheckDue = false;
     this.#cutForbidden();
@@ -289,8 +289,8 @@ export class PolicyRules {
   async #applyDifference(): Promise<void> {
     const whole = this.#buildShape();
     const hasMuchUnused =
-      this.#written.size > namesIn(whole).size + unusedMax ||
-      this.#writtenCharacters > charactersIn(whole) + unusedCharactersMax;
+      this.#written.size > setAndChainNames(whole).size + unusedMax ||
+      this.#writtenCharacters > totalRuleLength(whole) + unusedCharactersMax;
     if (hasMuchUnused) return this.#replaceTable();
     const difference = this.#ledger.takeDifference();
     const { removes, adds } = difference;
@@ -298,8 +298,8 @@ export class PolicyRules {
     const isNew = ({ name }: { readonly name: string }) => !this.#written.has(name);
     const shape = { maps: whole.maps.filter(isNew), chains: whole.chains.filter(isNew) };
     await this.#options.policyTable.apply({ shape, removes, adds });
-    this.#written = this.#written.union(namesIn(shape));
-    this.#writtenCharacters += charactersIn(shape);
+    this.#written = this.#written.union(setAndChainNames(shape));
+    this.#writtenCharacters += totalRuleLength(shape);
     if (mayForbidConnections(difference)) this.#cutForbidden();
   }
 
@@ -348,11 +348,11 @@ function connectionsNotCutFault(cause: string): Fault {
   };
 }
 
-function namesIn({ maps, chains }: TableShape): ReadonlySet<string> {
+function setAndChainNames({ maps, chains }: TableShape): ReadonlySet<string> {
   return new Set([...maps, ...chains].map(({ name }) => name));
 }
 
-function charactersIn({ chains }: TableShape): number {
+function totalRuleLength({ chains }: TableShape): number {
   return chains.flatMap(({ rules }) => rules).reduce((sum, rule) => sum + rule.length, 0);
 }
 

@@ -2,7 +2,7 @@ import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.
 import { renderChange } from "../element-table/render-change.ts";
 import { trialTableName } from "../kernel-support/ports.ts";
 import { PolicyChains } from "./policy-chains.ts";
-import { podElements, setsOf } from "./policy-elements.ts";
+import { podElements, requiredSets } from "./policy-elements.ts";
 import { policyTableShape } from "./table-shape.ts";
 
 /** A sample pod whose policy has every kind of peer and port. */
@@ -29,10 +29,10 @@ const samplePod: IsolatedPod = {
 };
 
 /** Renders the NetworkPolicy table for a sample pod, as a trial ruleset. */
-export function policyTrial(options: { readonly resets: boolean }): string {
+export function samplePolicyRules(options: { readonly resets: boolean }): string {
   const podChains = new PolicyChains();
   const adds = podElements(samplePod, podChains);
   const { maps, chains } = policyTableShape(options);
-  const shape = { maps: [...maps, ...setsOf([samplePod])], chains: [...chains, ...podChains.all] };
+  const shape = { maps: [...maps, ...requiredSets([samplePod])], chains: [...chains, ...podChains.all] };
   return renderChange(`ip ${trialTableName}`, { isAnew: true, shape, removes: [], adds });
 }

@@ -38,8 +38,8 @@ export interface PolicyTableForm {
 }
 
 /**
- * All packets of pods pass the hook `forward`, also those between two pods of this board, because the board is their
- * gateway. Services have replaced their addresses by then. Packets of the board itself do not pass it.
+ * Returns the fixed sets and chains of the policy table. The `forward` hook sees all pod packets after Service DNAT,
+ * even between local pods, because the board is their gateway. It does not see the board's own packets.
  */
 export const policyTableShape = ({ resets, rechecks = false }: PolicyTableForm): TableShape => ({
   maps,
@@ -54,7 +54,7 @@ export const policyTableShape = ({ resets, rechecks = false }: PolicyTableForm):
         ...(rechecks
           ? ["ct state related accept", "ct direction reply accept"]
           : ["ct state established,related accept"]),
-        // A pod that reaches itself through a Service.
+        // Allows a pod to reach itself through a Service.
         "ip saddr . ip daddr @selves accept",
         // The kernel's state of this connection was deleted because a policy forbids it. Without this rule, the next
         // packet from the server would count as a new connection to the client.

@@ -5,7 +5,7 @@ import { contains, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
 
 export type Direction = "ingress" | "egress";
 
-/** The sets that hold the members of a group, and the ports with a name; see `peerElements`. */
+/** Returns the name of the nftables set with a peer group's addresses. `portSet` does the same for a named port. */
 export const groupSet = (group: string) => `peers-${group}`;
 export const portSet = (id: string) => `ports-${id}`;
 
@@ -27,8 +27,8 @@ const rendered = { ingress: new WeakMap<AllowedTraffic, RenderedTraffic>(), egre
 >;
 
 /**
- * The rules of a chain that returns for allowed connections and drops all others. The address blocks of all policies are
- * one set for each choice of ports, so that many of them take a new connection no longer than one.
+ * Renders a chain that returns for allowed connections and drops all others. Address blocks with the same ports are
+ * merged into one set, so that the lookup time does not grow with the number of policies.
  */
 export function trafficRules(direction: Direction, allowed: readonly AllowedTraffic[]): readonly string[] {
   const rules = new Set<string>();
@@ -54,7 +54,7 @@ const peerAddress = (direction: Direction) => (direction === "ingress" ? "ip sad
 
 function renderTraffic(direction: Direction, { peers, ports }: AllowedTraffic): RenderedTraffic {
   const peer = peerAddress(direction);
-  const portMatches = ports === undefined ? [""] : matchesOfPorts(ports);
+  const portMatches = ports === undefined ? [""] : renderPortMatches(ports);
   if (peers === undefined) return { rules: portMatches.map((match) => `${match}return`), blocks: [] };
   const peerMatches = [
     ...peers.groups.map((group) => `${peer} @${groupSet(group)} `),
@@ -84,7 +84,7 @@ function dropNestedBlocks(blocks: Iterable<Block>): readonly string[] {
   return widest.map(({ cidr }) => cidr);
 }
 
-function matchesOfPorts(ports: readonly AllowedPort[]): readonly string[] {
+function renderPortMatches(ports: readonly AllowedPort[]): readonly string[] {
   return Array.from(
     Map.groupBy(ports, ({ protocol }) => protocol.toLowerCase()),
     ([protocol, group]) => {

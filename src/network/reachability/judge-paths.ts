@@ -1,7 +1,7 @@
 /**
- * Decides which boards this one reaches directly, from the tunnel's handshakes and counters, and what it publishes about
- * that. A board that is off is silent, too, so silence alone does not show that a path is missing. It does if nothing has
- * come from the board since one of the two got its present address, or if that board itself reports missing paths.
+ * Decides which boards this one reaches directly, from WireGuard's handshakes and counters, and what to publish.
+ * Silence alone is no proof, as the peer may be off. A path counts as missing only if nothing has arrived since either
+ * board got its present address, or if the peer itself reports missing paths.
  */
 import type { PathReport, ReportingBoard } from "../render/relays.ts";
 
@@ -9,7 +9,7 @@ import type { PathReport, ReportingBoard } from "../render/relays.ts";
 export interface PathSight extends ReportingBoard {
   /** The keys and endpoints of both boards. If one changes, the path is a new one. */
   readonly place: string;
-  /** Seconds since 1970; undefined before the first handshake. */
+  /** The time of the last handshake, in seconds since 1970; undefined before the first one. */
   readonly handshakeSeconds: number | undefined;
   readonly receivedBytes: number;
   /** Whether recent packets to the peer were not answered. */
@@ -23,7 +23,7 @@ export interface PathState {
   readonly sinceMs: number;
   readonly handshakeSeconds: number | undefined;
   readonly receivedBytes: number;
-  /** When something new was last seen. The board's clock may jump, so the handshake's own time is not used. */
+  /** When a packet or handshake last arrived, in monotonic time: the handshake's own time may jump with the clock. */
   readonly heardMs: number;
   /** Whether any packet has arrived over this path. */
   readonly hasWorked: boolean;
@@ -61,7 +61,7 @@ function judgePath(known: PathState | undefined, sight: PathSight, { nowMs, keep
       handshakeSeconds,
       receivedBytes,
       heardMs: nowMs,
-      // An earlier process may have heard the board.
+      // An existing handshake means that the path worked before this process started.
       hasWorked: known === undefined && handshakeSeconds !== undefined,
       worksSinceMs: undefined,
       isSilent: handshakeSeconds === undefined,

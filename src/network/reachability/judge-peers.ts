@@ -69,9 +69,8 @@ function allowedSilenceMs({ answers }: PeerState): number {
 }
 
 /**
- * Returns the boards to probe now, and the new state. Boards that stay unreachable are probed less and less often, at
- * most every `probeIntervalMsMax` in the end. A board that sends packets is probed once, to learn whether its silence would
- * mean anything.
+ * Returns the boards to probe now, and the new state. Unreachable boards are probed less and less often, up to an
+ * interval of `probeIntervalMsMax`. Active boards are probed too, to learn whether they answer probes at all.
  */
 export function chooseProbes(
   peers: PeerStates,

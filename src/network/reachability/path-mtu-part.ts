@@ -13,7 +13,7 @@ const tries = 3;
 const peersPerRound = 8;
 /** A firewall may drop all probes, briefly or permanently. So the pause between probes grows, up to this limit. */
 const silentAgainMsMax = 600_000;
-/** A limit expires because the path may have been repaired. During the new test, large packets are lost for seconds. */
+/** How long an MTU limit lasts before the path is tested again. During that test, large packets are lost for seconds. */
 const limitLastsMs = 3_600_000;
 
 export interface PathMtuOptions {

@@ -100,8 +100,8 @@ const unsentChecksMin = 3;
 const unsentPacketBytes = 100;
 
 /**
- * wireguard-go does not count a packet that the board's own firewall or routes refuse. If packets keep entering the tunnel and
- * none leaves it, they count for every peer: then all are probed, and those that do not answer are unreachable.
+ * Returns a function that adds blocked packets to each peer's sent bytes: wireguard-go does not count packets that the
+ * local firewall or routes refuse. If none leave the tunnel, all peers are probed; silent ones are unreachable.
  */
 function unsentCounter(): (counts: readonly PeerCount[], hasNewPackets: boolean) => readonly PeerCount[] {
   let before = -1;

@@ -19,8 +19,8 @@ export function renderBridge(actual: readonly string[] | undefined, podCidr: str
   const wanted = `${address}/${bits}`;
   const lines: string[] = [];
   if (actual === undefined) {
-    // A fixed hardware address. Otherwise the bridge takes the lowest of its ports, and pods have stale neighbour
-    // entries.
+    // Sets a fixed MAC address. Otherwise the bridge takes the lowest one of its ports, and the pods' ARP entries go
+    // stale.
     lines.push(
       `link add ${bridgeName} address ${hardwareAddress(address)} mtu ${mtuBytes} type bridge forward_delay 0`,
     );
@@ -75,8 +75,8 @@ export function renderServiceRoute(actual: readonly Route[], serviceCidr: string
 }
 
 /**
- * `0a:b0` followed by the IPv4 address. When an address passes from one pod to the next, the hardware address stays the
- * same, and neighbour entries stay valid.
+ * Derives a MAC address: `0a:b0` followed by the IPv4 address. When an IP address passes to another pod, the MAC
+ * address stays the same, so ARP entries stay valid.
  */
 export function hardwareAddress(address: string): string {
   const octets = address.split(".").map((octet) => Number(octet).toString(16).padStart(2, "0"));

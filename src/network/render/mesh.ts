@@ -17,7 +17,7 @@ export interface MeshNode {
 }
 
 /** All fields of the Nodes that `planMesh` reads, as one text. Equal texts give equal meshes. */
-export function meshFacts(nodes: readonly MeshNode[]): string {
+export function meshFingerprint(nodes: readonly MeshNode[]): string {
   const facts = nodes.map(({ metadata: { name, creationTimestamp, annotations }, spec }) =>
     JSON.stringify([
       name,

@@ -2,7 +2,7 @@
 import type { TunnelPeer } from "../ports.ts";
 import type { MeshPeer } from "./mesh.ts";
 
-/** Keeps the mapping of a NAT router open, and makes a board that returns send the first packet. */
+/** The keep-alive interval. The packets keep NAT mappings open, and let a board that comes back online reconnect first. */
 export const defaultKeepaliveSeconds = 25;
 /** The keep-alive interval for a silent relayed peer. It is long: each packet causes 90 s of failed handshakes. */
 const relayedKeepaliveSeconds = 3600;
@@ -51,7 +51,7 @@ export function renderPeerChanges(
       const isIdle = peer.via !== undefined && isLost(peer.node);
       const keepalive = isIdle ? Math.max(keepaliveSeconds, relayedKeepaliveSeconds) : keepaliveSeconds;
       const formerKeepalive = current?.keepaliveSeconds;
-      // WireGuard would wait for the end of a longer interval, unless it is switched off first.
+      // Switches the keep-alive off first. Otherwise WireGuard would wait for the old, longer interval to end.
       if ((formerKeepalive ?? 0) > keepalive) change.push("persistent-keepalive", "0", "peer", publicKey);
       if (formerKeepalive !== keepalive) change.push("persistent-keepalive", String(keepalive));
       return change.length === 0 ? [] : ["peer", publicKey, ...change];
@@ -68,10 +68,10 @@ function withCurrentKey(peer: MeshPeer, held: ReadonlyMap<string, TunnelPeer>): 
 }
 
 /**
- * Makes WireGuard send these peers an empty packet: it does so when the keep-alive is switched on. From it they learn the
- * board's current address, and that the path works.
+ * Returns `wg set` arguments that switch the keep-alive off and on, which sends each peer an empty packet. The peers
+ * learn from it the board's current address, and that the path works.
  */
-export function renderGreetings(publicKeys: Iterable<string>, keepaliveSeconds = defaultKeepaliveSeconds): string[] {
+export function renderKeepalives(publicKeys: Iterable<string>, keepaliveSeconds = defaultKeepaliveSeconds): string[] {
   return Array.from(publicKeys).flatMap((key) =>
     ["0", String(keepaliveSeconds)].flatMap((seconds) => ["peer", key, "persistent-keepalive", seconds]),
   );

@@ -35,9 +35,7 @@ export function renderBridgePort(hostLink: string): readonly string[] {
   ];
 }
 
-/**
- * The remaining commands; two empty lists if the link is complete. An incomplete link is deleted and created again.
- */
+/** Returns the `ip` commands that create a pod's link; none if it is complete. An incomplete link is recreated. */
 export function planPodLink(request: PodLinkRequest, state: PodLinkState): PodLinkPlan {
   const { hostLink, sandboxPid, address, podCidr } = request;
   if (state.hostLinkExists && state.sandboxAddresses.includes(address) && state.sandboxHasDefaultRoute) {

@@ -11,7 +11,7 @@ export const pathAnnotations = [relaysAnnotation, relayedAnnotation] as const;
 export interface PathReport {
   /** Voters that the board reaches directly, the preferred one first. */
   readonly relays: readonly string[];
-  /** Boards that it does not reach directly. Of two boards, only the one whose name sorts first lists the other. */
+  /** The boards without a direct path from here. Of each pair, only the one whose name sorts first lists the other. */
   readonly relayed: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export interface ReportingBoard extends PathReport {
   readonly node: string;
 }
 
-/** The voter between two boards; undefined if they reach each other directly, or if no voter reaches both. */
+/** Returns the voter that relays packets between two boards; undefined if they need none, or no voter reaches both. */
 export function relayBetween(one: ReportingBoard, other: ReportingBoard): string | undefined {
   const [first, second] = one.node < other.node ? [one, other] : [other, one];
   if (!first.relayed.includes(second.node)) return undefined;

@@ -3,7 +3,7 @@ import { canaryChain } from "./canary.ts";
 
 export interface RuleTableRequest {
   readonly podCidr: string;
-  /** Prefixes to which a pod's packets keep the pod's own address. */
+  /** The destination ranges for which pod packets are not masqueraded. */
   readonly flatCidrs: readonly string[];
   /** The route from the API's address to a voter; undefined if no voter is known. */
   readonly api?: ApiRoute | undefined;
@@ -69,7 +69,7 @@ ${renderRoutes([...(api === undefined ? [] : [apiRule(api)]), ...(dns === undefi
 
 export type Routes = Pick<RuleTableRequest, "api" | "dns">;
 
-/** Reads the targets from a table that an earlier process left. Ignores extra words and other rules. */
+/** Reads the DNAT targets for the API and DNS from the listing of a table that the previous process left. */
 export function readRoutes(table: string): Routes {
   const routes = table.split("\n").flatMap((line) => {
     const [, address] = /\bip daddr ([\d.]+)/.exec(line) ?? [];

@@ -11,7 +11,7 @@ import {
   type ServiceFeatures,
   serviceFeatureEffects,
 } from "./service-features.ts";
-import { refusedFeatures, serviceTrial } from "./service-trial.ts";
+import { findRefusedFeatures, sampleServiceRules } from "./service-trial.ts";
 
 /** A Service, or a pod with host ports. */
 export interface FeatureUser {
@@ -34,7 +34,7 @@ export interface FeatureUseOptions {
 export class FeatureUse {
   readonly #options: FeatureUseOptions;
   readonly #want: (owner: string, elements: Elements) => void;
-  /** Keyed by owner. Services without optional features are left out. */
+  /** The objects that use optional features or are exposed, by Service key or pod. */
   readonly #users = new Map<string, FeatureUser>();
   /** The message for each refused feature. */
   readonly #refused = new Map<ServiceFeature, string>();
@@ -55,7 +55,7 @@ export class FeatureUse {
     return active.difference(this.#refused);
   }
 
-  /** Why features that are in use are left out. */
+  /** The messages that explain which needed features the kernel refuses. */
   get refusals(): readonly string[] {
     return [...this.#refused.values()];
   }
@@ -75,10 +75,10 @@ export class FeatureUse {
   async leaveOutRefused(): Promise<boolean> {
     const { checkRules, log } = this.#options;
     const { active } = this;
-    if ((await checkRules(serviceTrial(active))) === undefined) return false;
-    const essential = await tryRules(checkRules, serviceTrial(new Set()));
+    if ((await checkRules(sampleServiceRules(active))) === undefined) return false;
+    const essential = await tryRules(checkRules, sampleServiceRules(new Set()));
     if (essential !== undefined) throw new RulesRefused(`Services do not work: ${describeRefusal(essential)}`);
-    const refused = await refusedFeatures(checkRules, active);
+    const refused = await findRefusedFeatures(checkRules, active);
     for (const [feature, refusal] of refused) {
       const message = `${serviceFeatureEffects[feature]}: ${describeRefusal(refusal)}`;
       log.warn("a feature of Services is disabled on this board", { cause: message });
@@ -94,7 +94,7 @@ export class FeatureUse {
     if (this.#refused.size === 0) return;
     for (const feature of Array.from(this.#refused.keys())) {
       const isUsed = commonFeatures.has(feature) || this.#users.values().some(({ features }) => features.has(feature));
-      const trial = serviceTrial(new Set([...this.active, feature]));
+      const trial = sampleServiceRules(new Set([...this.active, feature]));
       if (!isUsed || (await this.#options.checkRules(trial)) === undefined) this.#refused.delete(feature);
     }
     this.renew();
@@ -118,7 +118,7 @@ export class FeatureUse {
     }
   }
 
-  /** Recomputes the elements of all objects except plain Services. */
+  /** Recomputes the nftables elements of all objects that use optional features or are exposed. */
   renew(): void {
     for (const [owner, user] of this.#users) this.set(owner, user);
   }

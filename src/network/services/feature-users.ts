@@ -4,13 +4,13 @@ import type { BoardService } from "../../api/services/board-service.ts";
 import type { FeatureUser } from "./feature-use.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
-import { featuresOf, type ServiceFeature, withoutFeatures } from "./service-features.ts";
+import { featuresUsedBy, type ServiceFeature, withoutFeatures } from "./service-features.ts";
 
 /** Describes a Service's use of features. `rules` returns the current rules, which change with the boards' addresses. */
-export function serviceUser(service: BoardService, rules: () => ForwardingRules): FeatureUser {
+export function serviceFeatureUse(service: BoardService, rules: () => ForwardingRules): FeatureUser {
   const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
   const hasRules = clusterIP !== undefined;
-  const features = hasRules ? featuresOf(service) : new Set<ServiceFeature>();
+  const features = hasRules ? featuresUsedBy(service) : new Set<ServiceFeature>();
   return {
     subject: { kind: "Service", namespace, name, uid },
     features,
@@ -26,7 +26,7 @@ export function serviceUser(service: BoardService, rules: () => ForwardingRules)
   };
 }
 
-export function hostPortUser(uid: string, podAddress: string, ports: readonly HostPort[]): FeatureUser {
+export function hostPortFeatureUse(uid: string, podAddress: string, ports: readonly HostPort[]): FeatureUser {
   const needs = (port: HostPort): readonly ServiceFeature[] => [
     ...(isOnAllAddresses(port) ? (["boardPorts"] as const) : []),
     ...(port.protocol === "SCTP" ? (["sctp"] as const) : []),

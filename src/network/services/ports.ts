@@ -21,7 +21,7 @@ export type StaleFlow =
   | ({ readonly type: "endpoint" } & GoneEndpoint)
   /** TCP connections to an address that has not answered yet. Established connections stay. */
   | { readonly type: "attempts"; readonly address: string }
-  /** UDP flows to this port from before it belonged to a Service; undefined stands for any address. */
+  /** UDP flows to a port that began before a Service took that port. An undefined `address` matches any address. */
   | { readonly type: "port"; readonly address: string | undefined; readonly port: string }
   /** UDP flows that do not belong to a Service. */
   | { readonly type: "withoutService" };

@@ -93,8 +93,8 @@ function isAddress(text: string): boolean {
 }
 
 /**
- * The prefixes that may use a load balancer, without prefixes that lie within others: nftables needs them separate.
- * Undefined if all addresses may. An invalid prefix matches no address.
+ * Returns the source ranges that may use a load balancer; undefined if all may. Drops invalid ranges, and nested ones,
+ * because nftables refuses overlaps.
  */
 function admittedSources(ranges: readonly string[]): readonly string[] | undefined {
   if (ranges.length === 0) return undefined;

@@ -31,7 +31,7 @@ export const serviceFeatureEffects: Readonly<Record<ServiceFeature, string>> = {
 };
 
 /** The features that the Service uses, besides the common ones. */
-export function featuresOf(service: BoardService): ServiceFeatures {
+export function featuresUsedBy(service: BoardService): ServiceFeatures {
   const { ports, externalLocal, affinitySeconds, sourceRanges, loadBalancerIPs } = service;
   const uses: Partial<Record<ServiceFeature, boolean>> = {
     boardPorts: ports.some(({ nodePort }) => nodePort !== undefined),

@@ -8,17 +8,17 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
-import { type Elements, TableMismatch, unlessMismatch } from "../element-table/ports.ts";
+import { type Elements, TableMismatch, tryTableChange } from "../element-table/ports.ts";
 import { RulesRefused, refusalFaults } from "../kernel-support/ports.ts";
 import { type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
 import { hostPortsMax } from "./connection-mark.ts";
 import { FeatureUse, type FeatureUseOptions } from "./feature-use.ts";
-import { hostPortUser, serviceUser } from "./feature-users.ts";
+import { hostPortFeatureUse, serviceFeatureUse } from "./feature-users.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";
 import type { Connections, ServiceTable, StaleFlow } from "./ports.ts";
 import type { ServiceFeatures } from "./service-features.ts";
 import { goneEndpoints, staleFlows } from "./stale-flows.ts";
-import { chainsFor, declareChains, fullTableShape, type ShapeRequest } from "./table-shape.ts";
+import { declareChains, fullTableShape, neededChainNames, type ShapeRequest } from "./table-shape.ts";
 
 export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions, PartContext {
   readonly table: ServiceTable;
@@ -83,7 +83,7 @@ export class ServiceRules {
       const key = `${service.namespace}/${service.name}`;
       this.#features.set(
         key,
-        serviceUser(service, () => this.#forwarding),
+        serviceFeatureUse(service, () => this.#forwarding),
       );
       for (const [element, holder] of this.#ledger.conflicts(key)) {
         this.#options.log.warn("two Services ask for the same address and port", { service: key, holder, element });
@@ -108,7 +108,7 @@ export class ServiceRules {
   forwardHostPorts(podUid: string, podAddress: string, ports: readonly HostPort[]): readonly number[] {
     const owner = `pod ${podUid}`;
     const routed = ports.filter(({ port }) => !this.#options.keptPorts.has(port)).slice(0, hostPortsMax);
-    this.#features.set(owner, hostPortUser(podUid, podAddress, routed));
+    this.#features.set(owner, hostPortFeatureUse(podUid, podAddress, routed));
     for (const [element, holder] of this.#ledger.conflicts(owner)) {
       this.#options.log.warn("two pods ask for the same host port", { pod: podUid, holder, element });
     }
@@ -149,9 +149,9 @@ export class ServiceRules {
   }
 
   async #updateTable(ranges: ShapeRequest, isCheck: boolean): Promise<void> {
-    const isDamaged = this.#isCompared && isCheck && !(await unlessMismatch(this.#verifyTable(ranges)));
+    const isDamaged = this.#isCompared && isCheck && !(await tryTableChange(this.#verifyTable(ranges)));
     const hasSameFeatures = this.#features.active.symmetricDifference(this.#declared).size === 0;
-    if (this.#isCompared && hasSameFeatures && !isDamaged && (await unlessMismatch(this.#applyDifference()))) return;
+    if (this.#isCompared && hasSameFeatures && !isDamaged && (await tryTableChange(this.#applyDifference()))) return;
     await this.#resyncTable(ranges);
     if (isDamaged) this.#options.health.repaired("services", "another program changed the rules of Services");
   }
@@ -167,7 +167,7 @@ export class ServiceRules {
     const difference = this.#ledger.takeDifference();
     const { removes, adds } = difference;
     if (removes.length + adds.size === 0) return;
-    const chains = chainsFor(adds.values()).difference(this.#written);
+    const chains = neededChainNames(adds.values()).difference(this.#written);
     await this.#options.table.apply({ shape: declareChains(chains, this.#declared), removes, adds });
     for (const name of chains) this.#written.add(name);
     await this.#clearStaleConnections(difference, staleFlows(difference, this.#options.isClusterAddress));
@@ -197,7 +197,7 @@ export class ServiceRules {
     this.#ledger.hold(held ?? new Map());
     const difference = this.#ledger.takeDifference();
     this.#declared = this.#features.active;
-    this.#written = new Set(chainsFor(this.#ledger.held.values()));
+    this.#written = new Set(neededChainNames(this.#ledger.held.values()));
     const shape = fullTableShape(ranges, this.#declared, this.#written);
     try {
       await table.apply({ ...(held === undefined && { isAnew: true }), shape, ...difference });

@@ -6,7 +6,7 @@ import { type Refusal, tryRules } from "../kernel-support/try-rules.ts";
 import { forwardingRules } from "./forwarding-rules.ts";
 import { serviceElements } from "./service-elements.ts";
 import { type ServiceFeature, type ServiceFeatures, serviceFeatures, withoutFeatures } from "./service-features.ts";
-import { chainsFor, fullTableShape } from "./table-shape.ts";
+import { fullTableShape, neededChainNames } from "./table-shape.ts";
 
 const ranges = { podCidr: "10.42.1.0/24", podCidrFleet: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" };
 const ports = (["TCP", "UDP", "SCTP"] as const).map((protocol) => ({ name: "", protocol, port: 80 }));
@@ -39,22 +39,22 @@ const sampleService: BoardService = {
 };
 
 /** Renders the table with exactly these features, as a trial ruleset. */
-export function serviceTrial(features: ServiceFeatures): string {
+export function sampleServiceRules(features: ServiceFeatures): string {
   const service = withoutFeatures(sampleService, new Set(serviceFeatures).difference(features));
   const adds = serviceElements(service, forwardingRules(ranges, []));
-  const shape = fullTableShape(ranges, features, chainsFor(adds.values()));
+  const shape = fullTableShape(ranges, features, neededChainNames(adds.values()));
   return renderChange(`ip ${trialTableName}`, { isAnew: true, shape, removes: [], adds });
 }
 
 /** Finds the refused features by adding them one by one to a table that the kernel accepts. */
-export async function refusedFeatures(
+export async function findRefusedFeatures(
   check: CheckRules,
   wanted: ServiceFeatures,
 ): Promise<ReadonlyMap<ServiceFeature, Refusal>> {
   const accepted: ServiceFeature[] = [];
   const refused = new Map<ServiceFeature, Refusal>();
   for (const feature of serviceFeatures.filter((each) => wanted.has(each))) {
-    const refusal = await tryRules(check, serviceTrial(new Set([...accepted, feature])));
+    const refusal = await tryRules(check, sampleServiceRules(new Set([...accepted, feature])));
     if (refusal === undefined) accepted.push(feature);
     else refused.set(feature, refusal);
   }

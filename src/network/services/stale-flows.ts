@@ -28,9 +28,9 @@ function endpointTexts(elements: Elements): readonly string[] {
 }
 
 /**
- * UDP flows to removed endpoints, TCP connections that those have not answered yet, and UDP flows to a port from before
- * it belonged to a Service. The last kind does not exist for cluster addresses: packets without a rule are refused
- * there, and the kernel keeps no state of them.
+ * Returns the conntrack entries to delete after a change: UDP flows and unanswered TCP connections to removed
+ * endpoints, and older UDP flows to a new Service port. Cluster IPs have no such older flows: packets without a rule
+ * are refused.
  */
 export function staleFlows(
   difference: Difference,

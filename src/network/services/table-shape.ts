@@ -18,7 +18,7 @@ export interface ShapeRequest {
   readonly serviceCidr: string;
 }
 
-// Not `meta l4proto`: in the key of a set with intervals, nft 1.0 adds a conversion of one byte that Linux 7.3 refuses.
+// Uses `ip protocol`: with `meta l4proto` in an interval set's key, nft 1.0 adds a conversion that Linux 7.3 refuses.
 const servicePort = "ip daddr . ip protocol . th dport";
 const nodePort = "fib daddr type local ct mark set meta l4proto . th dport";
 const isService = `ct mark & ${serviceMark.mask} == ${serviceMark.value}`;
@@ -50,14 +50,14 @@ const maps: readonly (TableMap & { readonly needs: readonly ServiceFeature[] })[
   },
 ];
 
-/** The whole table. `chains` are those of `chainsFor`. */
+/** Returns all maps and chains of the Services' table. `chains` names the needed endpoint-selection chains. */
 export function fullTableShape(request: ShapeRequest, features: ServiceFeatures, chains: Iterable<string>): TableShape {
   const chosen = declareChains(chains, features);
   return {
     maps: [...maps.filter(({ needs }) => needs.every((feature) => features.has(feature))), ...chosen.maps],
     chains: [
       ...lookupChains(request, features),
-      ...sourceChains(request, features),
+      ...sourceNatChains(request, features),
       ...chosen.chains,
       canaryChain("services"),
     ],
@@ -99,7 +99,7 @@ function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures):
     // Packets from outside the board. Services with `externalTrafficPolicy: Local` route them only to endpoints on
     // this board.
     ...includeIf(hasOuter, { name: "lead-outer", rules: [...lookups("outer-"), "goto lead"] }),
-    // Before Docker's own port rules, which have the priority -100.
+    // Priority -105 runs before Docker's own port rules, which have -100.
     {
       name: "prerouting",
       hook: "type nat hook prerouting priority -105",
@@ -116,8 +116,8 @@ function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures):
   ];
 }
 
-/** The chains that follow the choice of an endpoint: they remember it for the client, and replace the client's address. */
-function sourceChains({ podCidr, podCidrFleet }: ShapeRequest, features: ServiceFeatures): readonly TableChain[] {
+/** Returns the chains that run after an endpoint is chosen: they record session affinity and apply source NAT. */
+function sourceNatChains({ podCidr, podCidrFleet }: ShapeRequest, features: ServiceFeatures): readonly TableChain[] {
   const gateway = gatewayOf(podCidr).address;
   const remembers = features.has("affinity");
   return [
@@ -130,8 +130,8 @@ function sourceChains({ podCidr, podCidrFleet }: ShapeRequest, features: Service
         // A pod that reaches itself would drop a packet with its own address as source.
         `ip saddr . ip daddr @selves snat to ${gateway}`,
         `ip saddr 127.0.0.0/8 oifname != "lo" snat to ${gateway}`,
-        // Replies from this board's pods return through the board anyway, so that these pods can see the client's own
-        // address.
+        // No source NAT for local pods, so that they see the client's address. Their replies pass through this board
+        // anyway.
         `oifname "${bridgeName}" return`,
         `ip saddr != ${podCidrFleet} oifname "${tunnelName}" snat to ${gateway}`,
         `ip saddr != ${podCidrFleet} masquerade`,
@@ -150,7 +150,7 @@ function sourceChains({ podCidr, podCidrFleet }: ShapeRequest, features: Service
  * The chains for choosing an endpoint. `pick-3` chooses one of `slot-0` to `slot-2` at random; each of these has a map
  * with one endpoint for each pool. `keep-3` first looks up the client's previous endpoint.
  */
-export function chainsFor(verdicts: Iterable<string>): ReadonlySet<string> {
+export function neededChainNames(verdicts: Iterable<string>): ReadonlySet<string> {
   const names = new Set<string>();
   for (const verdict of verdicts) {
     const [, name = "", kind, count] = /^(?:goto|jump) ((\w+)-(\d+))$/.exec(verdict) ?? [];

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { counted } from "../../lib/counted.ts";
+import { countBytes } from "../../lib/counted.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 import { download, downloadFailure } from "../http/download.ts";
 import { freeingBuffers, readLargeFile } from "./large-files.ts";
@@ -58,7 +58,7 @@ export async function readSmallFile(
   if (chunks === undefined) return undefined;
   const parts: Buffer[] = [];
   // Copy each chunk, because the source may reuse its buffers.
-  for await (const chunk of counted(chunks, refuse)) parts.push(Buffer.from(chunk));
+  for await (const chunk of countBytes(chunks, refuse)) parts.push(Buffer.from(chunk));
   return Buffer.concat(parts);
 }
 
@@ -76,7 +76,7 @@ export async function checkReleaseFile(
   if (chunks === undefined) throw fileError("is missing");
   const hash = createHash("sha256");
   let readBytes = 0;
-  const limited = counted(chunks, (bytes, chunk) => {
+  const limited = countBytes(chunks, (bytes, chunk) => {
     if (bytes > size) throw fileError(`has more than the ${size} bytes that were signed`);
     hash.update(chunk);
     readBytes = bytes;

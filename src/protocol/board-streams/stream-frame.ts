@@ -3,7 +3,7 @@
  * big-endian. A gap in the numbers shows a lost message and ends the stream, because nothing is repeated.
  */
 import { z } from "zod";
-import { viewOf } from "../../lib/byte-arrays.ts";
+import { toDataView } from "../../lib/byte-arrays.ts";
 import { jsonAs } from "../../lib/json-of.ts";
 import {
   type StreamChannel,
@@ -85,7 +85,7 @@ export function encodeFrame(header: Omit<FrameHeader, "type">, frame: StreamFram
 /** Parses a frame's header. Returns undefined if the message is too short. */
 export function readHeader(message: Uint8Array): FrameHeader | undefined {
   if (message.length < headerBytes) return undefined;
-  const view = viewOf(message);
+  const view = toDataView(message);
   const code = view.getUint8(0);
   return {
     id: view.getUint32(1),
@@ -106,7 +106,7 @@ export function withStreamId(message: Uint8Array, id: number): Uint8Array {
 export function decodeFrame(message: Uint8Array): StreamFrame | undefined {
   const type = readHeader(message)?.type;
   const body = message.subarray(headerBytes);
-  const view = viewOf(body);
+  const view = toDataView(body);
   switch (type) {
     case "opened":
     case "close":
@@ -156,15 +156,15 @@ function encodeBody(frame: StreamFrame): Uint8Array {
     case "credit": {
       const body = new Uint8Array(5);
       body[0] = frame.channel;
-      viewOf(body).setUint32(1, frame.cost);
+      toDataView(body).setUint32(1, frame.cost);
       return body;
     }
     case "finish":
       return Uint8Array.of(frame.channel);
     case "resize": {
       const body = new Uint8Array(4);
-      viewOf(body).setUint16(0, frame.columns);
-      viewOf(body).setUint16(2, frame.rows);
+      toDataView(body).setUint16(0, frame.columns);
+      toDataView(body).setUint16(2, frame.rows);
       return body;
     }
     case "opened":

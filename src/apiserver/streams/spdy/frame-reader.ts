@@ -1,6 +1,6 @@
 /** SPDY/3.1 frames from bytes as they arrive. Data is handed on piece by piece, so that no frame is ever held whole. */
 
-import { viewOf } from "../../../lib/byte-arrays.ts";
+import { toDataView } from "../../../lib/byte-arrays.ts";
 import { HeaderUnpacker } from "./header-block.ts";
 import {
   controlType,
@@ -92,7 +92,7 @@ export class SpdyFrameReader {
 }
 
 function readHead(bytes: Uint8Array): Head {
-  const view = viewOf(bytes);
+  const view = toDataView(bytes);
   const first = view.getUint32(0);
   const second = view.getUint32(4);
   const isControl = first > idMask;
@@ -103,7 +103,7 @@ function readHead(bytes: Uint8Array): Head {
 
 /** Undefined for an unknown type, which is skipped. */
 function readControl({ type, flags }: Head, body: Uint8Array, unpacker: HeaderUnpacker): SpdyFrame | undefined {
-  const view = viewOf(body);
+  const view = toDataView(body);
   const isFinal = (flags & finalFlag) !== 0;
   const word = (index: number) => {
     if (body.length < (index + 1) * wordBytes) throw new SpdyError("a control frame is cut short");

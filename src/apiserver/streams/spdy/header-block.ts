@@ -5,7 +5,7 @@
  * block is packed and unpacked on its own, with those as the dictionary: no state but text, and a bound that zlib keeps.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
-import { concatenate, viewOf } from "../../../lib/byte-arrays.ts";
+import { concatenate, toDataView } from "../../../lib/byte-arrays.ts";
 import { spdyDictionary, spdyDictionaryId } from "./spdy-dictionary.ts";
 import { SpdyError, type SpdyHeaders } from "./spdy-frame.ts";
 
@@ -63,7 +63,7 @@ function zlibPreamble(): Uint8Array {
 }
 
 function withoutPreamble(packed: Uint8Array): Uint8Array {
-  const view = viewOf(packed);
+  const view = toDataView(packed);
   const names = packed.length >= zlibHeaderBytes + dictionaryIdBytes && view.getUint16(0) % 31 === 0;
   if (!names || (view.getUint8(0) & 0x0f) !== 8 || view.getUint32(zlibHeaderBytes) !== spdyDictionaryId) {
     throw new SpdyError("header blocks are not compressed against the SPDY/3 dictionary");
@@ -77,7 +77,7 @@ function encodeHeaders(headers: SpdyHeaders): Uint8Array {
 }
 
 function decodeHeaders(block: Uint8Array): SpdyHeaders {
-  const view = viewOf(block);
+  const view = toDataView(block);
   let at = 0;
   const nextWord = () => {
     if (at + wordBytes > block.length) throw new SpdyError("a header block is cut short");

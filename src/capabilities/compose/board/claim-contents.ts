@@ -1,8 +1,8 @@
 /** Fills claims with the files that a pod's annotations request. The module is imported when first needed. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import { podImages } from "../../../agent/pod/pod-image.ts";
-import { podPlace, volumeContext } from "../../../agent/pod/pod-mounts.ts";
+import { volumeImageSource } from "../../../agent/pod/pod-image.ts";
+import { podFieldValues, volumeContext } from "../../../agent/pod/pod-mounts.ts";
 import { configError } from "../../../agent/pod/step-error.ts";
 import { prepareVolume } from "../../../agent/volumes/prepare-volume.ts";
 import type { Container } from "../../../api/kinds/container.ts";
@@ -38,7 +38,7 @@ async function fillClaims(
     const claim = volume && claimOfVolume(pod, volume);
     if (claim === undefined || claim.readOnly || subPath || subPathExpr || context.archiver === undefined) continue;
     const directory = context.claims?.volumeOf(pod, claim, context.slice()).ownDirectory;
-    const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
+    const files = () => volumeImageSource(pod, context, signal).files(imageId, name, mountPath);
     if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
   }
 }
@@ -58,7 +58,7 @@ async function copyIntoClaims(pod: Pod, container: Container, context: AgentCont
       );
     if (!container.volumeMounts?.some(({ name }) => name === target.name)) continue;
     const prepared = (volume: typeof source) =>
-      prepareVolume(pod, volume, context.slice(), podPlace(pod, context), volumeContext(pod, context));
+      prepareVolume(pod, volume, context.slice(), podFieldValues(pod, context), volumeContext(pod, context));
     await copyFiles(await prepared(source), await prepared(target));
   }
 }

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { findLatestContainer, label, observePod } from "../../../agent/pod/observed-pod.ts";
-import { podImages } from "../../../agent/pod/pod-image.ts";
+import { volumeImageSource } from "../../../agent/pod/pod-image.ts";
 import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { EngineImage, RuntimeMount } from "../../../agent/ports/runtime.ts";
@@ -67,7 +67,7 @@ export async function imageVolumeMounts(
     // A container started by an earlier release has its data in an engine volume, which is removed with it.
     const files = () =>
       previous === undefined
-        ? podImages(pod, context, signal).files(image.id, volumeNameForPath(path), path)
+        ? volumeImageSource(pod, context, signal).files(image.id, volumeNameForPath(path), path)
         : runtime.files(previous.id, signal, path);
     await makeDirectory(source, 0o777);
     if (archiver !== undefined) await fillVolume(source, files, archiver, signal);

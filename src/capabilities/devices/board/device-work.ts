@@ -6,7 +6,7 @@ import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
 import type { Problem } from "../../../agent/pod/container-status.ts";
 import { findLatestContainer, label, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
-import { isOver } from "../../../agent/pod/progress.ts";
+import { hasFinished } from "../../../agent/pod/progress.ts";
 import { restartPolicyOf } from "../../../agent/pod/restart.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/ports/runtime.ts";
@@ -107,7 +107,7 @@ export class DeviceWork {
     await this.#restoreReservations();
     const verdicts = new Map<string, ContainerVerdict>();
     // A pod without a sandbox may be waiting for another pod to end, which needs the device until then.
-    if (isOver(pod, observed) || observed.sandboxes.length === 0) {
+    if (hasFinished(pod, observed) || observed.sandboxes.length === 0) {
       if (observed.containers.every(({ state }) => state !== "running")) this.forget(observed.uid);
       return verdicts;
     }

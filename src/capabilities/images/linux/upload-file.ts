@@ -1,5 +1,5 @@
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { counted } from "../../../lib/counted.ts";
+import { countBytes } from "../../../lib/counted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
 import { freeingBuffers } from "../../../platform/host/large-files.ts";
 import { explainFullScratch } from "../../../platform/host/scratch-directory.ts";
@@ -24,7 +24,7 @@ export async function uploadFile(files: AdministratorFiles, upload: FileUpload):
 }
 
 async function compressFile({ file, onProgress }: FileUpload, path: string): Promise<FileUpload["file"]> {
-  const chunks = counted(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
+  const chunks = countBytes(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
     onProgress("compressing", bytes, file.size),
   );
   return { path, ...(await explainFullScratch(writeAndHashFile(path, gzipChunks(chunks)))) };

@@ -1,7 +1,7 @@
 /** Prefetches the images of a pod that has not started, and retries after failures. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import { buildOf, ensurePodImage } from "../../../agent/pod/pod-image.ts";
+import { assignedBuild, ensurePodImage } from "../../../agent/pod/pod-image.ts";
 import { isFaultOfImage } from "../../../agent/pod/pull-failure.ts";
 import { sliceFingerprint } from "../../../agent/pod/references.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
@@ -45,7 +45,7 @@ export class ImagePrefetch {
 
   /** Starts fetching, and checks again when the pod's builds or Secrets change. Downloads pause unless `mayFetch`. */
   update(pod: Pod, mayFetch: boolean): void {
-    const builds = imageUsesOf(pod).map((use) => buildOf(pod, use, this.#context)?.digest);
+    const builds = imageUsesOf(pod).map((use) => assignedBuild(pod, use, this.#context)?.digest);
     const fingerprint = [sliceFingerprint(pod, this.#context), ...builds].join(" ");
     const haveHoursChanged = mayFetch !== this.#mayFetch && this.#state !== "there";
     if (!mayFetch && this.#mayFetch) this.#attempt?.abort(mustWait);

@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { isWithin } from "../../../lib/is-within.ts";
-import { nestedTooDeep } from "../../../lib/nesting.ts";
+import { tooDeepMessage } from "../../../lib/nesting.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
@@ -109,7 +109,7 @@ class LazyFiles {
       }
       await this.#loadMissingFiles([...missedEntries], [...missedContents]);
     }
-    throw tooLargeError(`the files that a Compose file names are ${nestedTooDeep(roundsMax)}`);
+    throw tooLargeError(`the files that a Compose file names are ${tooDeepMessage(roundsMax)}`);
   }
 
   /** Returns the entry of a file that is loaded already, which saves one rerun of the conversion. */

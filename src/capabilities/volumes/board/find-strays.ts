@@ -1,7 +1,7 @@
 /** Finds the volume and copy directories that the board's slice does not name. */
 import { unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { namesIn } from "../../../agent/volumes/is-there.ts";
+import { listDirectory } from "../../../agent/volumes/is-there.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
@@ -19,7 +19,7 @@ export interface Stray extends Pick<LooseDirectory, "id" | "name" | "isCopy" | "
 
 /** Lists stray directories, and removes markers with neither directory nor volume. Needs a confirmed slice. */
 export async function findStrays(disk: string, node: string, volumes: readonly PersistentVolume[]): Promise<Stray[]> {
-  const names = await namesIn(disk);
+  const names = await listDirectory(disk);
   const named = new Set(volumes.flatMap((volume) => fileNamesOfVolume(volume, node)));
   const strays: Stray[] = [];
   for (const entry of names.filter((each) => !named.has(each))) {

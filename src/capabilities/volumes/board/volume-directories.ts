@@ -6,7 +6,7 @@
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
-import { isThere, namesIn } from "../../../agent/volumes/is-there.ts";
+import { isThere, listDirectory } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { assert } from "../../../lib/assert.ts";
@@ -86,7 +86,7 @@ export class VolumeDirectories implements DirectoryAccess {
 
   /** Runs at the board's start: removes partly received data, and finishes or undoes interrupted replacements. */
   async clearInterrupted(): Promise<void> {
-    for (const name of await namesIn(this.volumesDirectory)) {
+    for (const name of await listDirectory(this.volumesDirectory)) {
       if (name.startsWith(incomingPrefix)) await this.removeIncoming(join(this.volumesDirectory, name));
       if (name.startsWith(replacedPrefix))
         await this.settle(join(this.volumesDirectory, name.slice(replacedPrefix.length)));

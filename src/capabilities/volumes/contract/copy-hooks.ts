@@ -1,6 +1,6 @@
 /** Commands that a pod's annotations ask for around each copy or backup of its claims. */
 
-import { durationMsOf } from "../../../lib/duration-text.ts";
+import { parseDurationMs } from "../../../lib/duration-text.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "./volume-names.ts";
 
 /** On pods: the container that runs the commands before and after a copy; by default the first. */
@@ -27,7 +27,7 @@ interface HookedPod {
 export function parseCopyHooks({ metadata: { annotations = {} }, spec }: HookedPod): CopyHooks {
   const readAnnotation = (key: string) => annotations[key]?.trim() || undefined;
   const timeout = readAnnotation(hookTimeoutAnnotation);
-  const timeoutMs = timeout === undefined ? defaultTimeoutMs : (durationMsOf(timeout) ?? 0);
+  const timeoutMs = timeout === undefined ? defaultTimeoutMs : (parseDurationMs(timeout) ?? 0);
   if (timeoutMs === 0 || timeoutMs > timeoutMsMax)
     throw new Error(`the annotation ${hookTimeoutAnnotation} must be a time from 1s to 10m, such as 30s`);
   return {

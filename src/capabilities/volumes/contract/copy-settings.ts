@@ -1,7 +1,7 @@
 /** The annotations by which a claim, or its StorageClass for all its claims, asks for copies on other boards. */
 
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { durationMsOf } from "../../../lib/duration-text.ts";
+import { parseDurationMs } from "../../../lib/duration-text.ts";
 
 export const copiedClassName = "local-copied";
 /** On claims and StorageClasses: how many other boards keep a copy. */
@@ -41,7 +41,7 @@ interface Setting<T> {
 }
 
 function parseIntervalMs(text: string): number | undefined {
-  const ms = durationMsOf(text) ?? 0;
+  const ms = parseDurationMs(text) ?? 0;
   return ms >= 10_000 && ms <= 7 * 86_400_000 ? ms : undefined;
 }
 

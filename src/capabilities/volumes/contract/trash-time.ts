@@ -4,7 +4,7 @@ import type { Node } from "../../../api/kinds/node.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { runsReleaseBefore } from "../../../api/release-version.ts";
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { durationMsOf } from "../../../lib/duration-text.ts";
+import { parseDurationMs } from "../../../lib/duration-text.ts";
 
 /** On StorageClasses. The leader repeats it on their volumes, because boards get no classes. */
 export const trashTimeAnnotation = "bramble.io/trash-time";
@@ -33,7 +33,7 @@ export function trashTimeWarnings(claim: ApiObject): string[] {
 }
 
 function parseTrashTimeMs(text: string): number | undefined {
-  return text === "0" ? 0 : durationMsOf(text);
+  return text === "0" ? 0 : parseDurationMs(text);
 }
 
 export function isTooOldForTrash(node: Node): boolean {

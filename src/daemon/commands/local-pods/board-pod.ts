@@ -1,6 +1,6 @@
 /** Joins the containers in the engine with the stored specifications, and summarizes each pod. Pure. */
 import { findLatestContainer, type ObservedPod, observePod, observePods } from "../../../agent/pod/observed-pod.ts";
-import { hasFailed, isOver } from "../../../agent/pod/progress.ts";
+import { hasFailed, hasFinished } from "../../../agent/pod/progress.ts";
 import { restartAtMs, restartPolicyOf, shouldRestart } from "../../../agent/pod/restart.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
@@ -81,7 +81,7 @@ export function localPodStatus({ pod, observed }: BoardPod, nowMs: number): stri
   if (isTerminating(pod)) return "Terminating";
   if (pod.spec.containers.length === 0) return "Pending";
   if (pod.status.phase === "Failed") return pod.status.reason ?? "Error";
-  if (isOver(pod, observed)) return hasFailed(pod, observed) ? "Error" : "Completed";
+  if (hasFinished(pod, observed)) return hasFailed(pod, observed) ? "Error" : "Completed";
   const apps = pod.spec.containers.map(({ name }) => findLatestContainer(observed, "app", name));
   const hasBegun = apps.some((container) => container !== undefined);
   const waiting = containersOf(pod).flatMap((spec) => {

@@ -1,6 +1,6 @@
 /** Decides which containers a restart stops, and refuses a restart after which the agent would not start them. Pure. */
 import type { PodContainer } from "../../../agent/pod/observed-pod.ts";
-import { isOver } from "../../../agent/pod/progress.ts";
+import { hasFinished } from "../../../agent/pod/progress.ts";
 import { restartAtMs, restartDelayMs, restartPolicyOf, shouldRestart } from "../../../agent/pod/restart.ts";
 import type { Container } from "../../../api/kinds/container.ts";
 import { containersOf, isTerminating } from "../../../api/kinds/pod-state.ts";
@@ -36,7 +36,9 @@ export function planRestart(board: BoardPod, options: RestartOptions, nowMs: num
       ? pod.spec.containers
       : containersOf(pod).filter((spec) => spec.name === options.container);
   const plan =
-    hasSandbox && !isOver(pod, observed) ? specs.flatMap((spec) => planContainer(board, spec, options, nowMs)) : [];
+    hasSandbox && !hasFinished(pod, observed)
+      ? specs.flatMap((spec) => planContainer(board, spec, options, nowMs))
+      : [];
   if (plan.length > 0) return plan;
   const subject = options.container === undefined ? `pod ${name}` : `container ${options.container} of pod ${name}`;
   throw new UsageError(

@@ -6,7 +6,7 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { viewSlice } from "../../../agent/slice/slice-view.ts";
 import { readKeptManifests } from "../../../agent/static-pods/kept-manifests.ts";
-import { manifestPods } from "../../../agent/static-pods/manifest-pods.ts";
+import { parseStaticPods } from "../../../agent/static-pods/manifest-pods.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { LevelSliceStore } from "../../../platform/level/level-slice-store.ts";
@@ -39,7 +39,7 @@ export async function readSlicePods(dataDir: string, node: string, scratchDir: s
 export async function readStaticPods(dataDir: string, node: string): Promise<readonly Pod[]> {
   const { manifests } = await readKeptManifests(dataDir);
   return manifests.flatMap(({ place, documents }) =>
-    manifestPods(documents, { node, type: place.startsWith("/") ? "file" : "http" }),
+    parseStaticPods(documents, { node, type: place.startsWith("/") ? "file" : "http" }),
   );
 }
 

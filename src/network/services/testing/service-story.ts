@@ -18,7 +18,7 @@ import { renderChange } from "../../element-table/render-change.ts";
 import { forwardingRules } from "../forwarding-rules.ts";
 import { serviceElements } from "../service-elements.ts";
 import { serviceFeatures } from "../service-features.ts";
-import { chainsFor, declareChains, serviceTableName } from "../table-shape.ts";
+import { declareChains, neededChainNames, serviceTableName } from "../table-shape.ts";
 
 const leading = forwardingRules({ serviceCidr: "10.43.0.0/16", podCidrFleet: "10.42.0.0/16" }, [22, 6443]);
 
@@ -46,7 +46,7 @@ export class ServiceStory {
 
   takeTransaction(): string {
     const difference = this.#ledger.takeDifference();
-    const shape = declareChains(chainsFor(difference.adds.values()), new Set(serviceFeatures));
+    const shape = declareChains(neededChainNames(difference.adds.values()), new Set(serviceFeatures));
     return renderChange(serviceTableName, { shape, ...difference })
       .replaceAll(` ${serviceTableName}`, "")
       .trimEnd();

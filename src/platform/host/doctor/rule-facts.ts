@@ -3,7 +3,7 @@ import type { KernelLack, RefusedRules, RequirementFacts } from "../../../doctor
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { kernelOptions } from "../../../network/kernel-support/kernel-options.ts";
 import type { CheckRules } from "../../../network/kernel-support/ports.ts";
-import { surveyRules } from "../../../network/kernel-support/survey-rules.ts";
+import { findRefusedRules } from "../../../network/kernel-support/survey-rules.ts";
 import { createCheckRules } from "../../nftables/check-rules.ts";
 import { exposedRule } from "../network/docker-forward-filter.ts";
 import { CommandError } from "../run-command.ts";
@@ -25,7 +25,9 @@ export async function readRefusedRules(
   if (uid !== 0) return [];
   const build = await readKernelBuild(root);
   const lackOf = ({ name, module }: Option): KernelLack => ({ name, module, state: build.stateOf({ name, module }) });
-  const surveyed = await surveyRules(programs.nft ? createCheckRules(root.run) : checkByBuild(build)).catch(() => []);
+  const surveyed = await findRefusedRules(programs.nft ? createCheckRules(root.run) : checkByBuild(build)).catch(
+    () => [],
+  );
   const refused: RefusedRules[] = surveyed.map(({ lacking, ...rest }) => ({ ...rest, lacking: lacking.map(lackOf) }));
   const links = linkOptions.map(lackOf).filter(isMissing);
   if (links.length > 0)

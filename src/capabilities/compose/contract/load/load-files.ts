@@ -1,5 +1,5 @@
 /** Reads Compose files with their variables, `include` and `extends`, and merges them into one model. */
-import { nestedTooDeep } from "../../../../lib/nesting.ts";
+import { tooDeepMessage } from "../../../../lib/nesting.ts";
 import type { Place } from "../notes.ts";
 import { parentFolder, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
@@ -104,7 +104,7 @@ function resolveExtends(
   const self = `${service.key} of ${loading.reader.shown(path)}`;
   if (chain.includes(self))
     throw base.error(`extends has a cycle, ${[...chain, self].join(" → ")}: remove one of them`);
-  if (chain.length > chainMax) throw base.error(`extends is ${nestedTooDeep(chainMax)}`);
+  if (chain.length > chainMax) throw base.error(`extends is ${tooDeepMessage(chainMax)}`);
   const name = (base.isMap ? base.need("service") : base).text();
   const file = base.isMap ? base.get("file") : undefined;
   const basePath = file === undefined ? path : resolveHostPath(loading, file);
@@ -133,7 +133,7 @@ function mergeInclude(model: Value, include: Value, loading: Loading): Value {
     throw include.error(
       `include has a cycle, ${[...loading.including, ...paths].map(loading.reader.shown).join(" → ")}: remove one of them`,
     );
-  if (loading.including.length > chainMax) throw include.error(`include is ${nestedTooDeep(chainMax)}`);
+  if (loading.including.length > chainMax) throw include.error(`include is ${tooDeepMessage(chainMax)}`);
   loading.reader.countIncludes(paths.length, include.at);
   const [folder = parentFolder(paths[0] ?? "/")] = absolutePaths(long.get("project_directory"));
   const variables = withEnvFiles(

@@ -4,7 +4,7 @@ import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
 import { parsePlainScalar } from "../../../../api-machinery/yaml/plain-value.ts";
 import { parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { nestedTooDeep, nestingMax } from "../../../../lib/nesting.ts";
+import { nestingMax, tooDeepMessage } from "../../../../lib/nesting.ts";
 import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
@@ -103,7 +103,7 @@ export class FileReader {
   /** Converts a YAML node to a `Value`. `open` lists the node's ancestors, including those reached by aliases. */
   #convertNode(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
     this.count(1, at);
-    if (open.length > nestingMax) throw new ComposeError(at, nestedTooDeep());
+    if (open.length > nestingMax) throw new ComposeError(at, tooDeepMessage());
     if (isAlias(node)) {
       const target = document.targets.get(node);
       if (target === undefined) throw new ComposeError(at, `nothing before is called &${node.source}`);

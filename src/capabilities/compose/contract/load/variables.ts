@@ -1,5 +1,5 @@
 /** Variables: `.env` files, and their interpolation (Compose specification, "Interpolation" and "Env_file format"). */
-import { nestedTooDeep } from "../../../../lib/nesting.ts";
+import { tooDeepMessage } from "../../../../lib/nesting.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { Value } from "../value.ts";
 
@@ -16,7 +16,7 @@ export function interpolateValues(value: Value, variables: Variables, notes: Not
 }
 
 function interpolate(text: string, variables: Variables, at: Place, notes: Notes, depth = 0): string {
-  if (depth > nestingMax) throw new ComposeError(at, `variables are ${nestedTooDeep(nestingMax)}`);
+  if (depth > nestingMax) throw new ComposeError(at, `variables are ${tooDeepMessage(nestingMax)}`);
   const invalidVariableError = (from: number) =>
     new ComposeError(
       at,

@@ -7,7 +7,7 @@ import { readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { SpareSpace } from "../../../../agent/disk/spare-space.ts";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
-import { isThere, namesIn } from "../../../../agent/volumes/is-there.ts";
+import { isThere, listDirectory } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
 import type { Clock } from "../../../../lib/clock.ts";
 import { hasErrorCode } from "../../../../lib/errors.ts";
@@ -191,7 +191,7 @@ export class Trash implements SpareSpace {
 
   async #loadEntries(disk: string): Promise<void> {
     const trash = join(disk, trashName);
-    const names = await namesIn(trash);
+    const names = await listDirectory(trash);
     const present = new Set<string>();
     for (const name of names) {
       if (name.startsWith(removingPrefix)) this.#remains.add(join(trash, name));
