@@ -18,26 +18,26 @@ import type { CliExtension } from "./command-set.ts";
 import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
 import { type LeaveFlags, leaveFleet } from "./leave-command.ts";
 import {
-  durationValue,
-  labelValue,
-  mqttUrlValue,
-  nameValue,
-  podCidrValue,
-  requireDistinct,
-  serverValue,
-  serviceCidrValue,
+  durationParser,
+  nameParser,
+  parseLabelOption,
+  parseMqttUrl,
+  parsePodCidr,
+  parseServer,
+  parseServiceCidr,
+  requireNoOverlap,
 } from "./option-values.ts";
 import { addRunCommand } from "./run-command.ts";
 import { findingText } from "./settle-settings.ts";
 import {
-  administratorOptions,
+  addBoardOptions,
+  addConnectionOptions,
   type BoardFlags,
-  boardOptions,
   dataDirOption,
   startCommandLine,
   toBoardOptions,
 } from "./shared-options.ts";
-import { asksForFleet, type StatusFlags, showFleetStatus, showStatus } from "./status-command.ts";
+import { type StatusFlags, showFleetStatus, showStatus, wantsFleetStatus } from "./status-command.ts";
 import { warnOfVoterCount } from "./voter-commands.ts";
 
 interface InitFlags extends BoardFlags {
@@ -56,7 +56,7 @@ interface JoinFlags extends BoardFlags {
   readonly label?: Readonly<Record<string, string>>;
 }
 
-/** In the order in which `bramble help` lists them. */
+/** Registers the commands for this board, in the order in which `bramble help` lists them. */
 export function addBoardCommands(
   program: Command,
   actions: CliActions,
@@ -118,14 +118,14 @@ export function addBoardCommands(
     .option("--yes", "confirm that the data is deleted, including volumes", false)
     .action((flags: LeaveFlags) => leaveFleet(actions, flags, io));
 
-  administratorOptions(
+  addConnectionOptions(
     program.command("status").description("show whether this board is Ready, and how the applications are"),
   )
     .option("-n, --namespace <namespace>", "with a kubeconfig: show only this namespace")
-    .option("--wait <duration>", "wait until the board is Ready, at most this long", durationValue("--wait"))
+    .option("--wait <duration>", "wait until the board is Ready, at most this long", durationParser("--wait"))
     .action(async (flags: StatusFlags, command: Command) => {
       const isNamed = command.getOptionValueSource("kubeconfig") === "cli" || flags.context !== undefined;
-      const show = (await asksForFleet(actions, flags, isNamed)) ? showFleetStatus : showStatus;
+      const show = (await wantsFleetStatus(actions, flags, isNamed)) ? showFleetStatus : showStatus;
       await show(actions, flags, io, extensions);
     });
 
@@ -133,26 +133,26 @@ export function addBoardCommands(
 }
 
 function addInitCommand(program: Command, actions: CliActions, io: CliContext): void {
-  boardOptions(program.command("init").description("create a fleet, with this board as its first voter"))
-    .option("--fleet <name>", "the fleet's name", nameValue("--fleet"), "bramble")
+  addBoardOptions(program.command("init").description("create a fleet, with this board as its first voter"))
+    .option("--fleet <name>", "the fleet's name", nameParser("--fleet"), "bramble")
     .option(
       "--pod-cidr <range>",
       "addresses of pods; a /16 is enough for 1,024 boards, a /12 for 16,384",
-      podCidrValue,
+      parsePodCidr,
       defaultPodCidr,
     )
-    .option("--service-cidr <range>", "addresses of Services", serviceCidrValue, defaultServiceCidr)
-    .option("--mqtt-url <url>", "an external broker for the whole fleet, instead of one in each voter", mqttUrlValue)
+    .option("--service-cidr <range>", "addresses of Services", parseServiceCidr, defaultServiceCidr)
+    .option("--mqtt-url <url>", "an external broker for the whole fleet, instead of one in each voter", parseMqttUrl)
     .option("--mqtt-ca <file>", "the CA of that broker's certificate, when it is not the fleet's own")
     .action(async (flags: InitFlags) => {
       const { fleet, podCidr, serviceCidr } = flags;
-      requireDistinct(podCidr, serviceCidr);
+      requireNoOverlap(podCidr, serviceCidr);
       const board = await actions.init({
         ...toBoardOptions(flags),
         fleet,
         podCidr,
         serviceCidr,
-        ...sharedBrokerOf(flags),
+        ...toBrokerOptions(flags),
       });
       for (const reason of board.overlaps ?? []) io.err(`warning: ${reason}, before other boards join\n`);
       io.out(`Created the fleet ${board.fleet}; ${board.node} at ${board.address} is its first voter.\n`);
@@ -162,15 +162,15 @@ function addInitCommand(program: Command, actions: CliActions, io: CliContext): 
     });
 }
 
-function sharedBrokerOf({ mqttUrl, mqttCa }: InitFlags): Pick<InitOptions, "mqtt"> {
+function toBrokerOptions({ mqttUrl, mqttCa }: InitFlags): Pick<InitOptions, "mqtt"> {
   if (mqttUrl !== undefined) return { mqtt: { url: mqttUrl, ...(mqttCa !== undefined && { caFile: mqttCa }) } };
   if (mqttCa === undefined) return {};
   throw new UsageError("--mqtt-ca needs --mqtt-url: it is the CA of that broker");
 }
 
 function addJoinCommand(program: Command, actions: CliActions, io: CliContext): void {
-  boardOptions(program.command("join").description("add this board to a fleet"))
-    .argument("<server>", "address of any voter, with its API port when it is not 6443", serverValue)
+  addBoardOptions(program.command("join").description("add this board to a fleet"))
+    .argument("<server>", "address of any voter, with its API port when it is not 6443", parseServer)
     .addOption(
       new Option("--token <token>", "a token from `bramble token create`")
         .env("BRAMBLE_TOKEN")
@@ -184,7 +184,7 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
         .conflicts("label"),
     )
     .option("--if-new", "do nothing if the data directory has a fleet already", false)
-    .option("--label <key=value>", "a label for the new board; may be repeated", labelValue)
+    .option("--label <key=value>", "a label for the new board; may be repeated", parseLabelOption)
     .action(async (server: string, flags: JoinFlags) => {
       const { dataDir, token, voterOnly, label: labels } = flags;
       if (flags.ifNew && (await actions.hasFleet(dataDir))) return io.out(`${dataDir} has a fleet already.\n`);
@@ -197,15 +197,15 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
         ...(labels !== undefined && { labels }),
       });
       if (board.voterCount !== undefined) warnOfVoterCount(board.voterCount, io);
-      io.out(`${joinedText(board)}\nStart it with:\n\n    ${startCommandLine(dataDir, io)}\n`);
+      io.out(`${describeJoin(board)}\nStart it with:\n\n    ${startCommandLine(dataDir, io)}\n`);
     });
 }
 
-function joinedText({ fleet, node, address, voter }: NewBoard): string {
+function describeJoin({ fleet, node, address, voter }: NewBoard): string {
   return `${node} at ${address} has joined the fleet ${fleet}${voter ? " as a voter" : ""}.`;
 }
 
-/** Throws `UsageError` for an invalid file, because it may name a directory other than the default. */
+/** Reads `dataDir` from the configuration file. An invalid file throws `UsageError`: the default might be wrong. */
 async function configuredDataDir(): Promise<string | undefined> {
   const read = await readConfigurationFile(undefined);
   if (read.kind === "read") return read.value.dataDir;

@@ -6,7 +6,7 @@ import { parseJoinToken } from "../lib/join-token.ts";
 import { textOfBytes } from "../lib/text-of-bytes.ts";
 import { laptopRequestSchema } from "../protocol/first-sign-in.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
-import { serverValue } from "./option-values.ts";
+import { parseServer } from "./option-values.ts";
 import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";
 
 const labelsSchema = z.record(z.string(), z.string()).superRefine((labels, context) => {
@@ -40,7 +40,7 @@ const name = z.string().regex(nodeNamePattern, "must be up to 63 lower-case lett
 
 const fleetSchema = z.strictObject({
   /** The address of any voter. */
-  address: schemaFromParser(serverValue),
+  address: schemaFromParser(parseServer),
   token: schemaFromParser(parseJoinToken),
   voter: z.boolean().default(false),
 });
@@ -58,19 +58,19 @@ const settingsSchema = z.strictObject({
   sshKeys: z.array(sshKey).default([]),
 });
 
-/** Runs a rule over several keys even if single keys have mistakes, so that all are reported together. */
-const always = ({ value }: { readonly value: unknown }) => typeof value === "object" && value !== null;
+/** Makes a rule over several keys run even if single keys are invalid, so that all errors are reported together. */
+const isObjectValue = ({ value }: { readonly value: unknown }) => typeof value === "object" && value !== null;
 
 export const bootFileSchema = settingsSchema
   .refine((file) => file.fleet !== undefined || file.newFleet !== undefined, {
     path: ["fleet"],
     message: "is missing: name the fleet to join, or found one with newFleet",
-    when: always,
+    when: isObjectValue,
   })
   .refine((file) => file.fleet === undefined || file.newFleet === undefined, {
     path: ["newFleet"],
     message: "a board either joins a fleet or founds one: remove fleet or newFleet",
-    when: always,
+    when: isObjectValue,
   });
 
 export type BootFile = z.infer<typeof bootFileSchema>;
@@ -78,12 +78,12 @@ export type WifiNetwork = z.infer<typeof wifiSchema>;
 export type WiredNetwork = z.infer<typeof networkSchema>;
 
 export const bootFileName = "bramble.yaml";
-/** Where a board explains why it has not joined. */
+/** The file on the boot partition in which a board explains why it could not join. */
 export const errorFileName = "bramble-error.txt";
 
 /**
- * Reports all mistakes at once, because each new try means moving the SD card to a computer and back. With `keepSystem`,
- * settings of the system are mistakes, because they would have no effect.
+ * Parses `bramble.yaml` and reports all errors at once, because each retry means moving the SD card. With `keepSystem`,
+ * the Wi-Fi, network and SSH settings are errors, because they would have no effect.
  */
 export function readBootFile(file: Uint8Array, { keepSystem = false } = {}): ReadSettings<BootFile> {
   const read = readSettings(file, bootFileSchema);
@@ -98,7 +98,7 @@ export function readBootFile(file: Uint8Array, { keepSystem = false } = {}): Rea
   return mistakes.length === 0 ? read : { kind: "mistaken", mistakes };
 }
 
-/** The comment that a board leaves in the file. */
+/** The comment that a board adds to `bramble.yaml` when it removes the secrets. */
 export const removalNote = " The board has joined; its token and passwords were removed.";
 
 /** Removes tokens and passwords, since any computer can read this partition. Keeps comments and order. */

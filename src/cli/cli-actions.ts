@@ -1,6 +1,6 @@
 /**
- * The actions behind the commands, as ports that the daemon implements, so that the command line can be tested without
- * a board.
+ * The actions behind the commands, as interfaces that the daemon implements. This lets the command line be tested
+ * without a board.
  */
 import type { ApiTransport } from "../api/exchange.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
@@ -36,7 +36,7 @@ export interface NewBoardOptions {
 export interface InitOptions extends NewBoardOptions {
   readonly fleet: string;
   readonly podCidr: string;
-  /** `defaultServiceCidr` unless given. */
+  /** The address range for Services; by default `defaultServiceCidr`. */
   readonly serviceCidr?: string;
   /** An external MQTT broker for the whole fleet, and its CA file if that differs from the fleet's CA. */
   readonly mqtt?: { readonly url: string; readonly caFile?: string };
@@ -51,7 +51,7 @@ export interface JoinOptions extends NewBoardOptions {
   readonly server: string;
   readonly token: JoinToken;
   readonly voter: boolean;
-  /** With `voter`: the machine only votes, and is not a board. */
+  /** Together with `voter`: the machine takes part in consensus, but runs no pods. */
   readonly voterOnly?: boolean;
   /** Labels that the board's Node gets when it is created. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -63,7 +63,7 @@ export const defaultStaticPodPath = "/etc/bramble/pods";
 export interface RunOptions {
   readonly dataDir: string;
   readonly logLevel: LogLevel;
-  /** Past changes that a voter keeps while it leads, from which watches can resume. */
+  /** How many past changes the leader keeps, so that watches can resume. */
   readonly historyRevisions: number;
   readonly historyAgeMs: number;
   /** Interval between the board's measurements; 0 for none. */
@@ -87,7 +87,7 @@ export interface RunOptions {
 /** The facts about this machine that settings are checked against. A fact that this user may not read is absent. */
 export interface SettingsFacts {
   readonly board?: { readonly ports: BoardPorts; readonly isVoter: boolean; readonly hasSharedBroker: boolean };
-  /** Set if the data directory has no fleet. `fleetIn` is the default directory, if that one has a fleet. */
+  /** Set if the data directory belongs to no fleet. `fleetIn` names the default directory if that one does. */
   readonly noFleet?: { readonly message: string; readonly fleetIn?: string };
   /** Why the board's identity cannot be read. */
   readonly dataFault?: string;
@@ -101,7 +101,7 @@ export interface SettingsFacts {
 /** The planned or current settings of the board. On a member of a fleet, the fleet's settings take precedence. */
 export interface DoctorOptions extends Omit<NewBoardOptions, "address"> {
   readonly podCidr: string;
-  /** `defaultServiceCidr` unless given. */
+  /** The address range for Services; by default `defaultServiceCidr`. */
   readonly serviceCidr?: string;
   /** Whether to apply safe fixes. */
   readonly fix: boolean;
@@ -111,7 +111,7 @@ export interface FirstBootOptions {
   readonly dataDir: string;
   /** Where the boot partition is mounted, writable. */
   readonly bootDir: string;
-  /** The system is its maker's: its host name, network and logins stay as they are. */
+  /** Whether to leave the operating system's host name, network and logins unchanged. */
   readonly keepSystem: boolean;
 }
 
@@ -143,12 +143,12 @@ export interface OwnNode {
   readonly node: string;
   readonly voter: boolean;
   readonly voterOnly?: boolean;
-  /** The voter that answered, `10.99.0.1:6443`. */
+  /** The address of the voter that answered, such as `10.99.0.1:6443`. */
   readonly server: string;
   readonly ready: boolean;
   /** Why the Node is not Ready, if its condition gives a reason. */
   readonly reason: string;
-  /** Present only if requested, and if the voter is recent enough and ready to provide it. */
+  /** The state of the fleet's applications. Present only if requested, and if the voter can provide it. */
   readonly overview?: Overview | undefined;
 }
 
@@ -156,11 +156,11 @@ export interface OwnNode {
 export interface MeshPeerStatus {
   /** The board's name, or its public key if bramble has not run since the board started. */
   readonly node: string;
-  /** The board that forwards packets to this one; absent if they go there directly. */
+  /** The board that relays packets to this peer; absent if the connection is direct. */
   readonly via?: string;
   /** The address from which the peer's last packet came. */
   readonly endpoint?: string;
-  /** RFC 3339; absent before the first handshake. */
+  /** The time of the last WireGuard handshake, in RFC 3339; absent before the first. */
   readonly lastHandshake?: string;
   readonly receivedBytes: number;
   readonly sentBytes: number;
@@ -274,19 +274,16 @@ export interface BoardActions {
    * Removes everything that Bramble created on this board, its data last. Parts that are missing already are skipped.
    */
   reset(options: ResetOptions): Promise<void>;
-  /**
-   * Lets the fleet refuse this board's certificate and delete its Node, then resets the board. `progress` is called
-   * before each step.
-   */
+  /** Revokes this board's certificate, deletes its Node, then resets the board. Calls `progress` before each step. */
   leave(options: LeaveOptions, progress: (line: string) => void): Promise<void>;
   /** Removes the program from the machine, after everything that it created. `progress` is called before each step. */
   uninstall(options: UninstallOptions, progress: (line: string) => void): Promise<void>;
   chosenEngine(): Promise<EngineName>;
-  /** `progress` is called before each step. */
+  /** Switches the board to another container engine. Calls `progress` before each step. */
   chooseEngine(choice: EngineChoice, progress: (line: string) => void): Promise<void>;
   /** Fetches the status of this board's Node. Throws if no voter answers. */
   ownNode(dataDir: string, options?: { readonly withOverview: boolean }): Promise<OwnNode>;
-  /** The health table of the local bramble process; undefined if none runs. Needs no voter. */
+  /** Reads the current faults of the local bramble process; undefined if none runs. Needs no voter. */
   ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
@@ -298,10 +295,10 @@ export interface BoardActions {
   restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
 }
 
-/** Each action throws `UsageError`, before it changes anything, for a problem that the user can solve. */
+/** The actions of all commands. For a problem that the user can solve, each throws `UsageError` before any change. */
 export interface CliActions extends BoardActions {
   hasFleet(dataDir: string): Promise<boolean>;
-  /** Undefined unless this machine is a board of the fleet that `files` name. */
+  /** Describes this machine if it is a board of the fleet that `files` select; otherwise returns undefined. */
   boardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined>;
   connect(files: AdministratorFiles): Promise<FleetConnection>;
   /**
@@ -314,7 +311,7 @@ export interface CliActions extends BoardActions {
     progress: (bytes: number, of: number) => void,
   ): Promise<SnapshotSummary>;
   inspectSnapshot(path: string): Promise<SnapshotSummary>;
-  /** Resolves with the program's exit code. Throws `ApiError` where it could not be started. */
+  /** Runs a command in a pod, and resolves with its exit code. Throws `ApiError` if it cannot be started. */
   exec(files: AdministratorFiles, request: ExecRequest): Promise<number>;
   kubeconfig(files: AdministratorFiles): Promise<{ readonly path: string; readonly text: string }>;
 }

@@ -1,4 +1,7 @@
-/** How a capability adds commands to `bramble`, and steps to the commands that exist. `daemon/lists/commands.ts` lists them. */
+/**
+ * The interface by which a feature adds commands to `bramble`, or steps to existing ones. See
+ * `daemon/lists/commands.ts`.
+ */
 import type { Command, Option } from "commander";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
@@ -12,7 +15,7 @@ export interface CommandSet<Own extends object = object> {
   extend(actions: CliActions & Own, io: CliContext): CliExtension;
 }
 
-/** A section of `bramble --help`. Commands within a section keep the order of the list. `underBoards` gets `bramble boards`. */
+/** Where new commands appear in `bramble --help`. `underBoards` adds subcommands to `bramble boards`. */
 export type HelpPlace =
   | "afterDoctor"
   | "afterToken"
@@ -26,7 +29,7 @@ export type HelpPlace =
 
 export interface CliExtension {
   readonly commands?: Partial<Record<HelpPlace, (program: Command) => void>>;
-  /** Reads the files of `apply`, `diff` and `delete`. Only the first one in the list is used. */
+  /** The reader for the files of `apply`, `diff` and `delete`. If several extensions set one, the first is used. */
   readonly inputFormat?: InputFormat;
   /** Runs after the board is cordoned, and before its pods are evicted. */
   readonly beforeDrain?: CommandStep<Drain>;

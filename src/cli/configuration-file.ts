@@ -9,7 +9,7 @@ export const defaultConfigurationPath = "/etc/bramble/config.yaml";
 
 const nothingSet: ReadSettings<Configuration> = { kind: "read", value: {}, lines: new Map() };
 
-/** Throws `UsageError` if the file cannot be read. A missing file is an error only if it was named explicitly. */
+/** Reads the configuration file; the default one may be missing. Throws `UsageError` if it cannot be read. */
 export async function readConfigurationFile(path: string | undefined): Promise<ReadSettings<Configuration>> {
   let file: Uint8Array;
   try {
@@ -27,7 +27,7 @@ export async function readConfigurationFile(path: string | undefined): Promise<R
   return parseConfiguration(file);
 }
 
-/** A new board's file has only comments. The YAML parser is not loaded for them, because it would stay in memory. */
+/** Whether the file has more than comments. If not, the YAML parser is never loaded, which saves memory. */
 function hasSettings(file: Uint8Array): boolean {
   return Buffer.from(file)
     .toString("latin1")

@@ -4,15 +4,15 @@
  */
 import { z } from "zod";
 import { auditLevels, logLevels } from "./cli-actions.ts";
-import { durationValue, intervalValue, revisionsMax, revisionsMin, webAddressValue } from "./option-values.ts";
+import { durationParser, intervalParser, revisionsMax, revisionsMin, webUrlParser } from "./option-values.ts";
 import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";
-import { evictionHardValue, logBudgetValue, logSizeValue, systemReservedValue } from "./upkeep-options.ts";
+import { evictionParser, logBudgetParser, logSizeParser, reservedParser } from "./upkeep-options.ts";
 
 const absolutePath = z.string().regex(/^\//, "must be an absolute path");
-const duration = (key: string) => schemaFromParser(durationValue(key));
-const interval = (key: string) => schemaFromParser(intervalValue(key));
+const duration = (key: string) => schemaFromParser(durationParser(key));
+const interval = (key: string) => schemaFromParser(intervalParser(key));
 
-/** Every key is the name of a flag of `bramble run`, without its hyphens. */
+/** The schema of the configuration file. Each key is a flag of `bramble run`, written in camel case. */
 export const configurationSchema = z
   .strictObject({
     dataDir: absolutePath.meta({
@@ -60,10 +60,10 @@ export const configurationSchema = z
       description:
         "A folder with manifests of pods that this board runs by itself, without the API ([static pods](guides/static-pods.md)).",
     }),
-    staticPodUrl: schemaFromParser(webAddressValue("staticPodUrl")).meta({
+    staticPodUrl: schemaFromParser(webUrlParser("staticPodUrl")).meta({
       description: "The address of such a manifest on a web server, which is read every 20 s.",
     }),
-    evictionHard: schemaFromParser(evictionHardValue("evictionHard")).meta({
+    evictionHard: schemaFromParser(evictionParser("evictionHard")).meta({
       description:
         "The board [evicts pods](operations.md#when-a-board-runs-short) when it has less left than this of memory, disk space, inodes or processes: amounts or shares, separated by commas. Signals that are not named keep their defaults.",
     }),
@@ -73,13 +73,13 @@ export const configurationSchema = z
     imageGcLowThreshold: z.int().min(1).max(99).meta({
       description: "Removing unused images ends when the disk is used to this, in percent.",
     }),
-    systemReserved: schemaFromParser(systemReservedValue("systemReserved")).meta({
+    systemReserved: schemaFromParser(reservedParser("systemReserved")).meta({
       description: "Memory and disk space that pods cannot request, because the board's own programs need them.",
     }),
-    containerLogMaxSize: schemaFromParser(logSizeValue("containerLogMaxSize")).meta({
+    containerLogMaxSize: schemaFromParser(logSizeParser("containerLogMaxSize")).meta({
       description: "The size at which a container's log file is replaced. Each container keeps two files.",
     }),
-    keptLogsMaxSize: schemaFromParser(logBudgetValue("keptLogsMaxSize")).meta({
+    keptLogsMaxSize: schemaFromParser(logBudgetParser("keptLogsMaxSize")).meta({
       description:
         "The size of all [logs of deleted pods](guides/monitoring.md#logs) and earlier containers on this board; `0` keeps none.",
     }),

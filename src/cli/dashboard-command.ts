@@ -81,7 +81,7 @@ export async function listDevices({ api }: FleetConnection, io: CliContext): Pro
     );
 }
 
-/** The token is revoked at once; an open page is signed out within 5 s. Throws `UsageError`. */
+/** Signs a browser out. Its token is revoked at once; an open page follows within 5 s. Throws `UsageError`. */
 export async function revokeDevice({ api }: FleetConnection, id: string, io: CliContext): Promise<void> {
   const device = (await listSignInRecords(api, deviceSecretType, io.nowMs())).find((each) => each.id === id);
   if (device === undefined)
@@ -90,7 +90,7 @@ export async function revokeDevice({ api }: FleetConnection, id: string, io: Cli
   io.out(`${device.device} is signed out\n`);
 }
 
-/** Stores the token in the fleet, and returns a code of 100 random bits that redeems it. `nowMs` is fleet time. */
+/** Stores the token for a sign-in link, and returns the link's code (100 random bits). `nowMs` is the fleet's clock. */
 async function createLink(api: ApiTransport, token: string, nowMs: number, io: CliContext): Promise<string> {
   await listSignInRecords(api, linkSecretType, nowMs);
   const code = Array.from({ length: 20 }, () => codeLetters[io.random.below(codeLetters.length)]).join("");
@@ -121,7 +121,7 @@ async function voterAddresses(api: ApiTransport): Promise<readonly string[]> {
   return items.flatMap(({ status }) => status.addresses.find(({ type }) => type === "InternalIP")?.address ?? []);
 }
 
-/** Created on demand, so that a fleet without dashboard users has no such account. */
+/** Creates the dashboard's ServiceAccount on first use, so that a fleet without dashboard users has none. */
 async function ensureAdministrator(api: ApiTransport): Promise<void> {
   await createIfMissing(api, collectionPath(accounts, namespace), { metadata: { name } });
   await createIfMissing(api, collectionPath({ group: rbac, version: "v1", plural: "clusterrolebindings" }), {

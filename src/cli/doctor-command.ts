@@ -6,10 +6,10 @@ import { type DoctorReport, type Finding, type Severity, withoutNotes } from "..
 import { UsageError } from "../lib/errors.ts";
 import { type AdministratorFiles, type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
-import { durationValue, podCidrValue, serviceCidrValue } from "./option-values.ts";
-import { type BoardFlags, boardOptions, kubeconfigOptions, toBoardOptions } from "./shared-options.ts";
+import { durationParser, parsePodCidr, parseServiceCidr } from "./option-values.ts";
+import { addBoardOptions, addKubeconfigOptions, type BoardFlags, toBoardOptions } from "./shared-options.ts";
 
-/** Shells reserve higher exit codes for signals and for programs that could not be started. */
+/** The highest exit code to use. Shells reserve higher ones for signals and for programs that could not start. */
 const exitCodeMax = 125;
 const forms = ["text", "json", "yaml"] as const;
 const severities = ["error", "warning", "note"] as const satisfies readonly Severity[];
@@ -25,7 +25,7 @@ const boardOnly = [
   "serviceCidr",
 ];
 const fleetOnly = ["kubeconfig", "context", "timeout"];
-const timeoutValue = durationValue("--timeout");
+const timeoutValue = durationParser("--timeout");
 
 interface DoctorFlags extends BoardFlags, AdministratorFiles {
   readonly fleet?: boolean;
@@ -37,11 +37,11 @@ interface DoctorFlags extends BoardFlags, AdministratorFiles {
 }
 
 export function addDoctorCommand(program: Command, actions: CliActions, io: CliContext): void {
-  const doctor = boardOptions(
+  const doctor = addBoardOptions(
     program.command("doctor").description("check this board, or the whole fleet, for problems"),
   )
-    .option("--pod-cidr <range>", "address range of pods, if the board has no fleet yet", podCidrValue, defaultPodCidr)
-    .option("--service-cidr <range>", "the same of Services", serviceCidrValue, defaultServiceCidr)
+    .option("--pod-cidr <range>", "address range of pods, if the board has no fleet yet", parsePodCidr, defaultPodCidr)
+    .option("--service-cidr <range>", "the same of Services", parseServiceCidr, defaultServiceCidr)
     .option("--fix", "apply safe fixes, show them, and check again", false)
     .addOption(new Option("-o, --output <form>", "output format").choices(forms).default("text"))
     .addOption(
@@ -52,7 +52,7 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
         .argParser(timeoutValue)
         .default(timeoutValue("60s"), "60s"),
     );
-  kubeconfigOptions(doctor).action((flags: DoctorFlags) => {
+  addKubeconfigOptions(doctor).action((flags: DoctorFlags) => {
     if (flags.fleet === true) return checkFleet(actions, flags, io);
     const misplaced = fleetOnly.find((option) => doctor.getOptionValueSource(option) === "cli");
     if (misplaced !== undefined)
@@ -65,7 +65,7 @@ async function checkBoard(actions: CliActions, flags: DoctorFlags, io: CliContex
   const { fix, podCidr, serviceCidr, output } = flags;
   const { address: _, ...board } = toBoardOptions(flags);
   const report = await actions.examine({ ...board, podCidr, serviceCidr, fix }, (line) => io.err(`fixing ${line}\n`));
-  io.out(output === "text" ? reportText(report) : reportData(report, output));
+  io.out(output === "text" ? reportText(report) : formatReportData(report, output));
   const left = withoutNotes(report.findings).length;
   if (left > 0) throw new ExitCode(Math.min(left, exitCodeMax), summarizeFindings(report.findings));
 }
@@ -90,7 +90,7 @@ function summarizeFindings(findings: readonly Finding[]): string {
     .join(", ");
 }
 
-function reportData({ findings, applied }: DoctorReport, form: "json" | "yaml"): string {
+function formatReportData({ findings, applied }: DoctorReport, form: "json" | "yaml"): string {
   const shown = {
     findings: findings.map(({ steps, ...finding }) => ({ ...finding, fixable: steps !== undefined })),
     applied,

@@ -7,7 +7,7 @@ export type ProcessContext = Omit<CliContext, "verbatim">;
 /** Control characters except tabs and line ends, and the marks that change the direction of text. */
 const unsafe = /(?![\t\n]|\r\n)[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 
-/** Uses the escapes of JSON, so that JSON output keeps its meaning. */
+/** Escapes control characters as `\uXXXX`, so that JSON output keeps its meaning. */
 function escapeControls(text: string): string {
   return text.replace(unsafe, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -6,12 +6,12 @@ import type { CliExtension } from "./command-set.ts";
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import type { Flags } from "./objects/object-options.ts";
-import { durationValue, nameValue, voterValue } from "./option-values.ts";
+import { durationParser, nameParser, parseVoterName } from "./option-values.ts";
 import { formatOption, type OutputFormat } from "./output.ts";
 import {
-  administratorOptions,
+  addBoardOptions,
+  addConnectionOptions,
   type BoardFlags,
-  boardOptions,
   startCommandLine,
   toBoardOptions,
 } from "./shared-options.ts";
@@ -30,23 +30,23 @@ interface CreateTokenFlags extends AdministratorFiles {
   readonly description: string;
 }
 
-const ttlValue = durationValue("--ttl");
+const ttlValue = durationParser("--ttl");
 export const ttlOption = (usual: string) =>
   new Option("--ttl <duration>", "how long the token is valid").argParser(ttlValue).default(ttlValue(usual), usual);
 
 export function addTokenCommands(program: Command, actions: CliActions, io: CliContext): void {
   const token = program.command("token").description("create and revoke the tokens with which boards join");
-  administratorOptions(token.command("create").description("create a token, and print the command that uses it"))
+  addConnectionOptions(token.command("create").description("create a token, and print the command that uses it"))
     .addOption(ttlOption("24h"))
     .option("--voter", "allow boards to join as voters", false)
     .option("--description <text>", "text that `bramble token list` shows with the token", "")
     .action(async (flags: CreateTokenFlags) => {
       await createToken(await actions.connect(flags), { ...flags, ttlMs: flags.ttl }, io);
     });
-  administratorOptions(token.command("list").description("show the tokens, without their secrets")).action(
+  addConnectionOptions(token.command("list").description("show the tokens, without their secrets")).action(
     async (flags: AdministratorFiles) => listTokens(await actions.connect(flags), io),
   );
-  administratorOptions(token.command("delete").description("revoke a token"))
+  addConnectionOptions(token.command("delete").description("revoke a token"))
     .argument("<id>", "its ID, or the whole token")
     .action(async (id: string, flags: AdministratorFiles) => deleteToken(await actions.connect(flags), id, io));
 }
@@ -55,7 +55,7 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
   const voters = program
     .command("voters")
     .description("show and change the voters: the boards that hold the fleet's state");
-  administratorOptions(voters.command("list").description("show the voters, the leader, and how far each is behind"))
+  addConnectionOptions(voters.command("list").description("show the voters, the leader, and how far each is behind"))
     .addOption(formatOption())
     .action(async (flags: OutputFlags) => showVoters(await actions.connect(flags), flags.output, io));
   const changes = [
@@ -64,8 +64,8 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
     ["transfer", "make another voter the leader", "<voter>", transferLeadership],
   ] as const;
   for (const [name, description, argument, change] of changes) {
-    administratorOptions(voters.command(name).description(description))
-      .argument(argument, "the board's name", voterValue)
+    addConnectionOptions(voters.command(name).description(description))
+      .argument(argument, "the board's name", parseVoterName)
       .addOption(formatOption())
       .action(async (voter: string, flags: OutputFlags) => {
         await change(await actions.connect(flags), voter, flags.output, io);
@@ -82,9 +82,9 @@ export function addBoardsCommands(
   const boards = program.command("boards").description("add boards to the fleet, and remove them");
   for (const { commands } of extensions) commands?.underBoards?.(boards);
   const steps = extensions.flatMap(({ beforeBoardRemoval }) => beforeBoardRemoval ?? []);
-  const remove = administratorOptions(
+  const remove = addConnectionOptions(
     boards.command("remove").description("remove a board for good: it is cut off, and its certificate is refused"),
-  ).argument("<node>", "the board's name", voterValue);
+  ).argument("<node>", "the board's name", parseVoterName);
   for (const { option } of steps) if (option !== undefined) remove.addOption(option);
   remove.addOption(formatOption()).action(async (node: string, flags: OutputFlags & Flags) => {
     const fleet = await actions.connect(flags);
@@ -104,18 +104,18 @@ export function addEncryptionCommands(program: Command, actions: CliActions, io:
   const encryption = program
     .command("encryption")
     .description("show and change the encryption key of the fleet's secrets");
-  administratorOptions(
+  addConnectionOptions(
     encryption.command("status").description("show the current key, and the latest key of each voter"),
   )
     .addOption(formatOption())
     .action(async (flags: OutputFlags) => showEncryption(await actions.connect(flags), flags.output, io));
-  administratorOptions(encryption.command("rotate").description("create a new key, and re-encrypt all secrets with it"))
+  addConnectionOptions(encryption.command("rotate").description("create a new key, and re-encrypt all secrets with it"))
     .addOption(formatOption())
     .action(async (flags: OutputFlags) => rotateEncryption(await actions.connect(flags), flags.output, io));
 }
 
 export function addSignInCommand(program: Command, actions: CliActions, io: CliContext): void {
-  administratorOptions(
+  addConnectionOptions(
     program
       .command("sign-in")
       .description("check the fleet's OpenID Connect providers, and optionally one of their tokens"),
@@ -129,7 +129,7 @@ export function addSignInCommand(program: Command, actions: CliActions, io: CliC
 
 export function addSnapshotCommands(program: Command, actions: CliActions, io: CliContext): void {
   const snapshot = program.command("snapshot").description("save and restore the fleet's state as one file");
-  administratorOptions(snapshot.command("save").description("write the state, including Secrets, to a file"))
+  addConnectionOptions(snapshot.command("save").description("write the state, including Secrets, to a file"))
     .argument("<file>", "a new file, which only its owner can read")
     .addOption(formatOption())
     .action((path: string, flags: OutputFlags) => saveSnapshot(actions, flags, path, flags.output, io));
@@ -139,13 +139,13 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
     .argument("<file>")
     .addOption(formatOption())
     .action((path: string, { output }: OutputFlags) => inspectSnapshot(actions, path, output, io));
-  boardOptions(
+  addBoardOptions(
     snapshot
       .command("restore")
       .description("create the fleet again from a snapshot, with this board as its only voter"),
   )
     .argument("<file>")
-    .option("--fleet <name>", "a new name, for a copy that runs beside the original fleet", nameValue("--fleet"))
+    .option("--fleet <name>", "a new name, for a copy that runs beside the original fleet", nameParser("--fleet"))
     .addOption(formatOption())
     .action((path: string, flags: BoardFlags & OutputFlags & { fleet?: string }) => {
       const { fleet, output, dataDir } = flags;
@@ -156,13 +156,13 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
 
 /** Registers `bramble kubeconfig` and `bramble dashboard`. */
 export function addAdministratorCommands(program: Command, actions: CliActions, io: CliContext): void {
-  administratorOptions(program.command("kubeconfig").description("print the administrator's kubeconfig"))
+  addConnectionOptions(program.command("kubeconfig").description("print the administrator's kubeconfig"))
     .option("--path", "print the path of the file instead")
     .action(async (flags: AdministratorFiles & { path?: boolean }) => {
       const { path, text } = await actions.kubeconfig(flags);
       io.out(flags.path ? `${path}\n` : text);
     });
-  const dashboard = administratorOptions(
+  const dashboard = addConnectionOptions(
     program.command("dashboard").description("print the dashboard's address, with a link and a QR code to sign in"),
   )
     .addOption(ttlOption("12h"))

@@ -40,18 +40,18 @@ export function validateSettings(judged: JudgedSettings): readonly Objection[] {
   return checks.flatMap((check) => check(judged));
 }
 
-function objection(severity: Objection["severity"], keys: readonly SettingKey[], message: string): Objection[] {
+function settingProblem(severity: Objection["severity"], keys: readonly SettingKey[], message: string): Objection[] {
   return [{ severity, keys, message }];
 }
 
 function checkDataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Objection[] {
   const { board, dataFault, noFleet } = facts;
-  if (dataFault !== undefined) return objection("fatal", ["dataDir"], dataFault);
+  if (dataFault !== undefined) return settingProblem("fatal", ["dataDir"], dataFault);
   // A file may be checked before the board joins, and a board without a fleet may run static pods.
   if (noFleet !== undefined && sourceOf("dataDir") === "file")
     return noFleet.fleetIn === undefined
-      ? objection("warning", ["dataDir"], noFleet.message)
-      : objection(
+      ? settingProblem("warning", ["dataDir"], noFleet.message)
+      : settingProblem(
           "mistake",
           ["dataDir"],
           `${noFleet.message}. This board's fleet is in ${noFleet.fleetIn}: move that directory, or correct ${nameOf("dataDir")}`,
@@ -60,18 +60,18 @@ function checkDataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Object
     board?.isVoter === true
       ? findPortCollision(board.ports, board.hasSharedBroker, (port) => `ports.${port}`)
       : undefined;
-  return collision === undefined ? [] : objection("mistake", [], `in the board's identity.json, ${collision}`);
+  return collision === undefined ? [] : settingProblem("mistake", [], `in the board's identity.json, ${collision}`);
 }
 
 function checkAuditLog({ settings, facts, nameOf }: JudgedSettings): Objection[] {
   if (settings.auditLog === undefined) {
     if (settings.auditLevel === "Metadata") return [];
     const message = `${nameOf("auditLevel")} has no effect without an audit log: name a file with ${nameOf("auditLog")}`;
-    return objection("warning", ["auditLevel"], message);
+    return settingProblem("warning", ["auditLevel"], message);
   }
   if (facts.auditFault === undefined) return [];
-  // Only voters open the file.
-  return objection(
+  // The error is fatal only on voters, because other boards do not open the audit log.
+  return settingProblem(
     facts.board?.isVoter === true ? "fatal" : "mistake",
     ["auditLog"],
     `the audit log ${settings.auditLog} cannot be written (${facts.auditFault}): name another file with ${nameOf("auditLog")}`,
@@ -83,7 +83,7 @@ function checkImageThresholds({ settings, nameOf }: JudgedSettings): Objection[]
   if (low < high) return [];
   const lowName = nameOf("imageGcLowThreshold");
   const highName = nameOf("imageGcHighThreshold");
-  return objection(
+  return settingProblem(
     "fatal",
     ["imageGcLowThreshold", "imageGcHighThreshold"],
     `${lowName} ${low} is not below ${highName} ${high}: lower ${lowName}, or raise ${highName}`,
@@ -119,9 +119,9 @@ function checkEvictionThreshold(judged: JudgedSettings, signal: EvictionSignal):
   if (signal === "pid.available" || signal.endsWith(".inodesFree")) {
     if (amount === 0 || amount >= countMin) return [];
     const message = `${nameOf("evictionHard")}: ${name} is a count of ${amount}: for a share, write ${signal}<${amount}%`;
-    return objection(/^\d+$/.test(text) ? "warning" : "mistake", ["evictionHard"], message);
+    return settingProblem(/^\d+$/.test(text) ? "warning" : "mistake", ["evictionHard"], message);
   }
-  // Images may be on another disk than the data.
+  // `imagefs` has no known total, because the images may be on another disk than the data.
   const total = { "memory.available": facts.memoryBytes, "nodefs.available": facts.storageBytes }[String(signal)];
   const example = `${signal}<50Mi or ${signal}<5%`;
   return checkByteAmount(judged, "evictionHard", { name, bytes: amount, total, example });
@@ -141,11 +141,15 @@ function checkByteAmount({ nameOf }: JudgedSettings, key: SettingKey, amount: Am
   if (bytes > 0 && bytes < bytesMin) {
     const read = `${bytes} ${bytes === 1 ? "byte" : "bytes"}`;
     const why = "a number without a unit counts bytes, and m means thousandths";
-    return objection("mistake", [key], `${nameOf(key)}: ${name} is only ${read} (${why}): write it as in ${example}`);
+    return settingProblem(
+      "mistake",
+      [key],
+      `${nameOf(key)}: ${name} is only ${read} (${why}): write it as in ${example}`,
+    );
   }
   if (total === undefined || bytes < total) return [];
   const read = `${mebibytes(bytes)}, but this board has only ${mebibytes(total)}`;
-  return objection(
+  return settingProblem(
     "mistake",
     [key],
     `${nameOf(key)}: ${name} is ${read}, so nothing is left for pods: choose less, as in ${example}`,
@@ -164,7 +168,7 @@ function checkIngressPortsDiffer({ settings, nameOf }: JudgedSettings): Objectio
   const port = settings.ingressHttpPort;
   if (port === 0 || port !== settings.ingressHttpsPort) return [];
   const served = ingressPortsOf(settings).http === 0 ? "HTTPS" : "HTTP";
-  return objection(
+  return settingProblem(
     "mistake",
     ingressKeys,
     `${ingressKeys.map(nameOf).join(" and ")} are both ${port}, so Ingresses are served by ${served} only: choose two ports, or 0 for none`,
@@ -191,11 +195,11 @@ function checkIngressPortsAreFree({ settings, facts: { board }, nameOf, sourceOf
     if (use !== undefined) {
       const isHarmless = board?.isVoter === false || sourceOf(key) === "default";
       const message = `${nameOf(key)} ${port} is the port of ${use}, so a voter cannot serve Ingresses there: choose another port, or 0 for none`;
-      return objection(isHarmless ? "warning" : "mistake", [key], message);
+      return settingProblem(isHarmless ? "warning" : "mistake", [key], message);
     }
     const range = sharedRanges.find(({ from, to }) => port >= from && port <= to);
     if (range === undefined) return [];
     const message = `${nameOf(key)} ${port} is among the ports of ${range.use} (${range.from} to ${range.to}), and may be taken: choose another port`;
-    return objection("warning", [key], message);
+    return settingProblem("warning", [key], message);
   });
 }

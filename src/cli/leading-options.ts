@@ -3,12 +3,12 @@ import type { Command } from "commander";
 
 const leadingOption = /^(--kubeconfig|--context|--namespace)(=|$)|^-n$/;
 
-/** Moves those options behind the command's name, where they are parsed. A command that lacks one refuses it. */
+/** Moves a leading `--kubeconfig`, `--context` or `--namespace` behind the command's name, where it is parsed. */
 export function moveLeadingOptions(program: Command, args: readonly string[]): readonly string[] {
   let count = 0;
   while (leadingOption.test(args[count] ?? "")) count += args[count]?.includes("=") ? 1 : 2;
   const rest = args.slice(count);
-  // An unknown command is reported before its options.
+  // Move the options behind at least one word, so that an unknown command is reported first.
   const at = Math.max(countCommandWords(program, rest), 1);
   return [...rest.slice(0, at), ...args.slice(0, count), ...rest.slice(at)];
 }

@@ -19,7 +19,7 @@ export async function leaveFleet(
     throw new UsageError(`\`bramble leave\` deletes ${loss}: confirm with --yes`);
   }
   const { fleet, node, voter } = await actions.ownNode(dataDir);
-  // Give up the vote while this board still runs: with two voters, the change needs both.
+  // Remove this board from the voters while it still runs: with two voters, the change needs both.
   if (voter) await leaveVoters(await actions.connect({ dataDir }), node, io);
   await actions.leave({ dataDir, keepsPods }, (line) => io.err(`${line}\n`));
   io.out(`${node} has left the fleet ${fleet}.\n`);

@@ -10,7 +10,7 @@ import { describeRow } from "../lib/parts/fault.ts";
 import type { AdministratorFiles, CliActions, CliContext, MeshPeerStatus } from "./cli-actions.ts";
 import { formatOption, type OutputFormat, textTable } from "./output.ts";
 import { poll } from "./poll.ts";
-import { administratorOptions, dataDirOption } from "./shared-options.ts";
+import { addConnectionOptions, dataDirOption } from "./shared-options.ts";
 
 export function addMeshCommands(program: Command, actions: CliActions, io: CliContext): void {
   const mesh = program.command("mesh").description("show and secure the WireGuard connections between boards");
@@ -22,11 +22,11 @@ export function addMeshCommands(program: Command, actions: CliActions, io: CliCo
     .action(async ({ output, dataDir }: { output: OutputFormat; dataDir: string }) => {
       const peers = await actions.meshPeers();
       io.out(output === "json" ? `${JSON.stringify({ peers }, undefined, 2)}\n` : peerTable(peers, io.nowMs()));
-      // A path is still shown as "direct" when it carries no packets.
+      // Also print network faults, because the table shows a path as "direct" even if no packets pass.
       for (const row of (await actions.ownHealth(dataDir)) ?? [])
         if (["mesh", "tunnel", "firewall"].includes(row.part)) io.err(`${describeRow(row)}\n`);
     });
-  administratorOptions(mesh.command("rotate-key").description("replace the WireGuard keys of boards"))
+  addConnectionOptions(mesh.command("rotate-key").description("replace the WireGuard keys of boards"))
     .argument("<board...>", "names of the boards, which change their keys one after the other")
     .action(async (boards: readonly string[], flags: AdministratorFiles) => {
       const { api } = await actions.connect(flags);
@@ -48,10 +48,10 @@ function peerTable(peers: readonly MeshPeerStatus[], nowMs: number): string {
 
 const nodeSchema = z.object({ metadata: z.object({ annotations: z.record(z.string(), z.string()).default({}) }) });
 const askEveryMs = 1_000;
-/** The board announces the new key for 10 s. */
+/** How long to wait for a key rotation. It includes the 10 s for which the board announces the new key. */
 const rotationMsMax = 60_000;
 
-/** Resolves once the board uses its new key. */
+/** Asks a board to replace its WireGuard key, and waits until it has. */
 async function rotateKey(api: ApiTransport, board: string, io: CliContext): Promise<void> {
   const path = `/api/v1/nodes/${encodeURIComponent(board)}`;
   const currentKey = async () => {

@@ -31,9 +31,9 @@ export function refuseCommand(program: Command, word: string): never {
 }
 
 /** Makes `command` and its subcommands report usage errors in one line. */
-export function explainMistakes(command: Command): void {
+export function shortenUsageErrors(command: Command): void {
   command.configureOutput({ outputError: (text, write) => write(`bramble: ${formatUsageError(command, text)}\n`) });
-  for (const each of command.commands) explainMistakes(each);
+  for (const each of command.commands) shortenUsageErrors(each);
 }
 
 function formatUsageError(command: Command, text: string): string {

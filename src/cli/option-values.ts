@@ -13,13 +13,13 @@ const defaultMqttPort = 8883;
 const durationMsMax = 365 * 86_400_000;
 export const revisionsMin = 100;
 export const revisionsMax = 1_000_000;
-/** The range must be larger than a /24, which the first board takes. */
+/** The longest prefix of the pod range. The range must be larger than the /24 that the first board takes. */
 const podPrefixBitsMax = 23;
 const servicePrefixBitsMin = 12;
 const servicePrefixBitsMax = 24;
 const podPrefixBitsMin = 8;
 
-export function nameValue(option: string): (text: string) => string {
+export function nameParser(option: string): (text: string) => string {
   return (text) => {
     if (nodeNamePattern.test(text)) return text;
     throw new UsageError(
@@ -29,12 +29,12 @@ export function nameValue(option: string): (text: string) => string {
 }
 
 /** Accepts a board's name or a voter's id. */
-export function voterValue(text: string): string {
+export function parseVoterName(text: string): string {
   if (nodeNamePattern.test(text) || voterIdPattern.test(text)) return text;
   throw new UsageError(`${quoted(text)} is not a voter: use a board's name, as \`bramble voters list\` shows it`);
 }
 
-export function addressValue(text: string): string {
+export function parseBoardAddress(text: string): string {
   const address = parseAddress(text);
   if (address !== undefined && address !== 0) return text;
   throw new UsageError(
@@ -42,7 +42,7 @@ export function addressValue(text: string): string {
   );
 }
 
-export function portValue(option: string): (text: string) => number {
+export function portParser(option: string): (text: string) => number {
   return (text) => {
     const port = portNumber(text);
     if (port !== undefined) return port;
@@ -50,14 +50,14 @@ export function portValue(option: string): (text: string) => number {
   };
 }
 
-/** As `portValue`, with 0 for none. */
-export function optionalPortValue(option: string): (text: string) => number {
-  const port = portValue(option);
+/** Returns a parser for a port number, or 0 for none. */
+export function optionalPortParser(option: string): (text: string) => number {
+  const port = portParser(option);
   return (text) => (text === "0" ? 0 : port(text));
 }
 
 /** Parses a range such as `10.42.0.0/16`, which must have space for several boards. */
-export function podCidrValue(text: string): string {
+export function parsePodCidr(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= podPrefixBitsMin && prefix.bits <= podPrefixBitsMax) return text;
   throw new UsageError(
@@ -66,7 +66,7 @@ export function podCidrValue(text: string): string {
 }
 
 /** Parses a range such as `10.43.0.0/16`, which must have space for a few hundred Services. */
-export function serviceCidrValue(text: string): string {
+export function parseServiceCidr(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= servicePrefixBitsMin && prefix.bits <= servicePrefixBitsMax) return text;
   throw new UsageError(
@@ -75,7 +75,7 @@ export function serviceCidrValue(text: string): string {
 }
 
 /** Throws `UsageError` if the ranges share an address. */
-export function requireDistinct(podCidr: string, serviceCidr: string): void {
+export function requireNoOverlap(podCidr: string, serviceCidr: string): void {
   const pods = parsePrefix(podCidr);
   const services = parsePrefix(serviceCidr);
   if (pods === undefined || services === undefined || !overlaps(pods, services)) return;
@@ -85,7 +85,7 @@ export function requireDistinct(podCidr: string, serviceCidr: string): void {
 }
 
 /** Parses `host` or `host:port`, and returns it with a port. */
-export function serverValue(text: string): string {
+export function parseServer(text: string): string {
   const [, host, port = String(defaultApiPort)] = /^(?:https:\/\/)?([A-Za-z0-9.-]+)(?::(\d+))?\/?$/.exec(text) ?? [];
   if (host !== undefined && portNumber(port) !== undefined) return `${host}:${port}`;
   throw new UsageError(
@@ -94,7 +94,7 @@ export function serverValue(text: string): string {
 }
 
 /** Parses a URL such as `mqtts://broker.home`, and returns it with a port. */
-export function mqttUrlValue(text: string): string {
+export function parseMqttUrl(text: string): string {
   const [, host, port = String(defaultMqttPort)] = /^mqtts:\/\/([A-Za-z0-9.-]+)(?::(\d+))?\/?$/.exec(text) ?? [];
   if (host !== undefined && portNumber(port) !== undefined) return `mqtts://${host}:${port}`;
   throw new UsageError(
@@ -103,7 +103,7 @@ export function mqttUrlValue(text: string): string {
 }
 
 /** Returns a parser for an HTTP or HTTPS URL. */
-export function webAddressValue(option: string): (text: string) => string {
+export function webUrlParser(option: string): (text: string) => string {
   return (text) => {
     const isWeb = /^https?:\/\/[^/]/i.test(text) && URL.canParse(text);
     if (!isWeb) throw new UsageError(`${option} must be an address that begins with http:// or https://, not ${text}`);
@@ -112,7 +112,7 @@ export function webAddressValue(option: string): (text: string) => string {
 }
 
 /** Parses a label such as `zone=attic`, and adds it to the labels given before. */
-export function labelValue(text: string, given: Readonly<Record<string, string>> = {}): Record<string, string> {
+export function parseLabelOption(text: string, given: Readonly<Record<string, string>> = {}): Record<string, string> {
   const separator = text.indexOf("=");
   const key = text.slice(0, Math.max(separator, 0));
   const value = text.slice(separator + 1);
@@ -123,14 +123,14 @@ export function labelValue(text: string, given: Readonly<Record<string, string>>
   );
 }
 
-/** As `durationValue`, and 0 for never. */
-export function intervalValue(option: string): (text: string) => number {
-  const duration = durationValue(option);
+/** Returns a parser that converts a duration to milliseconds, and also accepts 0 for never. */
+export function intervalParser(option: string): (text: string) => number {
+  const duration = durationParser(option);
   return (text) => (text === "0" ? 0 : duration(text));
 }
 
 /** Returns a parser that converts `30m`, `24h` or `7d` to milliseconds. */
-export function durationValue(option: string): (text: string) => number {
+export function durationParser(option: string): (text: string) => number {
   return (text) => {
     const durationMs = parseDurationMs(text) ?? 0;
     if (durationMs > 0 && durationMs <= durationMsMax) return durationMs;
@@ -140,7 +140,7 @@ export function durationValue(option: string): (text: string) => number {
   };
 }
 
-export function revisionsValue(option: string): (text: string) => number {
+export function revisionsParser(option: string): (text: string) => number {
   return (text) => {
     const revisions = /^\d{1,7}$/.test(text) ? Number(text) : 0;
     if (revisions >= revisionsMin && revisions <= revisionsMax) return revisions;
@@ -150,7 +150,7 @@ export function revisionsValue(option: string): (text: string) => number {
   };
 }
 
-export function logLevelValue(text: string): LogLevel {
+export function parseLogLevel(text: string): LogLevel {
   const level = logLevels.find((known) => known === text);
   if (level !== undefined) return level;
   throw new UsageError(`--log-level ${quoted(text)} is unknown: use one of ${logLevels.join(", ")}`);

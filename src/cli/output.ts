@@ -7,17 +7,17 @@ import { oneLine } from "../lib/one-line.ts";
 const outputFormats = ["text", "json"] as const;
 export type OutputFormat = (typeof outputFormats)[number];
 
-function outputValue(text: string): OutputFormat {
+function parseOutputFormat(text: string): OutputFormat {
   const format = outputFormats.find((known) => known === text);
   if (format !== undefined) return format;
   throw new UsageError(`--output ${JSON.stringify(text)} is unknown: use one of ${outputFormats.join(", ")}`);
 }
 
 export function formatOption(): Option {
-  return new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text");
+  return new Option("-o, --output <format>", "text or json").argParser(parseOutputFormat).default("text");
 }
 
-/** Formats rows as a table. Each column is as wide as its widest cell, and no cell can begin a row of its own. */
+/** Formats rows as a table. Each column is as wide as its widest cell. Line breaks in cells are removed. */
 export function textTable(cells: readonly (readonly string[])[]): string {
   const rows = cells.map((row) => row.map((cell) => oneLine(cell)));
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));

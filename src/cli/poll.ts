@@ -6,9 +6,9 @@ type Timer = Pick<CliContext, "nowMs" | "pause">;
 export interface Polling {
   /** The pause between two checks. */
   readonly everyMs: number | (() => number);
-  /** No limit by default. */
+  /** How long to keep polling; no limit by default. */
   readonly timeoutMs?: number;
-  /** Thrown after `timeoutMs`. Without it, the check must end the wait when `isLate()`. */
+  /** Creates the error to throw after `timeoutMs`. Without it, `check` must end the wait itself when `isLate()`. */
   readonly timeoutError?: () => Error;
   /** Ends the wait before the next pause. */
   readonly signal?: AbortSignal;

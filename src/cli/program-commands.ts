@@ -2,13 +2,13 @@
 import { Argument, type Command } from "commander";
 import type { CliContext } from "./cli-actions.ts";
 import { refuseCommand } from "./mistyped-commands.ts";
-import { completionScript, type Shell, shells, shellValue } from "./objects/completion.ts";
+import { completionScript, parseShell, type Shell, shells } from "./objects/completion.ts";
 
 export function addProgramCommands(program: Command, io: CliContext): void {
   program
     .command("completion")
     .description("print a script that lets a shell complete commands with Tab")
-    .addArgument(new Argument("<shell>", "which shell").choices(shells).argParser(shellValue))
+    .addArgument(new Argument("<shell>", "which shell").choices(shells).argParser(parseShell))
     .action((shell: Shell) => io.out(completionScript(program, shell)));
   const version = `bramble ${io.version}`;
   program
@@ -23,7 +23,7 @@ export function addProgramCommands(program: Command, io: CliContext): void {
     .action((words: readonly string[]) => findCommand(program, words).outputHelp());
 }
 
-/** Throws `UsageError` if the words name no command. */
+/** Finds the subcommand that the words name. Throws `UsageError` if there is none. */
 export function findCommand(program: Command, words: readonly string[]): Command {
   let command = program;
   for (const word of words) {

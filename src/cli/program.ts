@@ -20,7 +20,7 @@ import { moveLeadingOptions } from "./leading-options.ts";
 import { addLocalCommands } from "./local/local-commands.ts";
 import { fallBackToBoard, runWithLocalHint } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
-import { explainMistakes, refuseCommand } from "./mistyped-commands.ts";
+import { refuseCommand, shortenUsageErrors } from "./mistyped-commands.ts";
 import { addChangingCommands } from "./objects/changing-commands.ts";
 import { manifestFormat } from "./objects/input-format.ts";
 import { sessionOpener } from "./objects/object-options.ts";
@@ -28,10 +28,10 @@ import { addBoardMaintenanceCommands, addPodCommands } from "./objects/pod-comma
 import { addReadingCommands } from "./objects/reading-commands.ts";
 import { addWorkloadCommands } from "./objects/workload-commands.ts";
 import { addProgramCommands } from "./program-commands.ts";
-import { bareProgram } from "./run-command.ts";
+import { createEmptyProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
-/** Throws on every error, and never exits the process. */
+/** Runs the command in `args`. Throws on every error, and never exits the process. */
 export function runProgram(
   args: readonly string[],
   actions: CliActions,
@@ -43,7 +43,7 @@ export function runProgram(
 }
 
 export function buildProgram(actions: CliActions, io: CliContext, sets: readonly CommandSet[]): Command {
-  const program = bareProgram(io);
+  const program = createEmptyProgram(io);
   const extensions = sets.map((set) => set.extend({ ...set.actions, ...actions }, io));
   const addExtensions = (place: HelpPlace) => {
     for (const { commands } of extensions) commands?.[place]?.(program);
@@ -86,6 +86,6 @@ export function buildProgram(actions: CliActions, io: CliContext, sets: readonly
   program.commandsGroup("This program:");
   addExtensions("beforeCompletion");
   addProgramCommands(program, io);
-  explainMistakes(program);
+  shortenUsageErrors(program);
   return program;
 }

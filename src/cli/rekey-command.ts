@@ -15,14 +15,14 @@ import {
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import type { CommandSet } from "./command-set.ts";
 import { retry } from "./poll.ts";
-import { administratorOptions } from "./shared-options.ts";
+import { addConnectionOptions } from "./shared-options.ts";
 
 /** The file that receives the new credentials. */
 export interface KubeconfigTarget {
   readonly path: string;
-  /** Whether the kubeconfig in use stays as it is, and so stops working. */
+  /** Whether the credentials go to a new file. The kubeconfig in use then stays unchanged, and stops working. */
   readonly isNewFile: boolean;
-  /** Selects that file once it is saved. */
+  /** The options for connecting with the new kubeconfig, once it is saved. */
   readonly files: AdministratorFiles;
   save(answer: RekeyAnswer): Promise<void>;
 }
@@ -44,7 +44,7 @@ export function rekeyCommands(openKubeconfigTarget: RekeyActions["openKubeconfig
     extend: (actions, io) => ({
       commands: {
         afterSnapshot(program) {
-          administratorOptions(
+          addConnectionOptions(
             program.command("rekey").description("replace the fleet's CA and keys, after a voter was stolen"),
           )
             .option("-y, --yes", "do not ask for confirmation")
@@ -59,14 +59,14 @@ async function rekey(actions: CliActions & RekeyActions, flags: RekeyFlags, io: 
   const { api, fleet } = await actions.connect(flags);
   const check = await checkFleet(api);
   const target = await actions.openKubeconfigTarget(flags);
-  io.err(consequences(check, target));
+  io.err(describeEffects(check, target));
   if (flags.yes !== true && !(await io.ask?.(`Rekey the fleet ${fleet}?`))) {
     throw new UsageError("nothing was changed: confirm on a terminal, or add --yes");
   }
-  // An interruption waits for this step, because the answer holds the only copy of the new credential.
-  await io.interruptible(() => commit(api, target));
+  // Ctrl-C waits for this step, because the response holds the only copy of the new credential.
+  await io.interruptible(() => rekeyAndSave(api, target));
   io.err(`the fleet has new keys, and ${target.path} has your new certificate\nwaiting for the voters\n`);
-  // Every voter must confirm a rotation, so this also shows that all have followed.
+  // Rotating the encryption key needs every voter, so its success also shows that all of them have the new CA.
   const encryptAgain = async () => post((await actions.connect(target.files)).api, rotateKeyPath);
   await retry(io, votersBack, () => true, encryptAgain).catch((cause: unknown) => {
     throw new UsageError(
@@ -75,7 +75,7 @@ async function rekey(actions: CliActions & RekeyActions, flags: RekeyFlags, io: 
     );
   });
   io.out(`${fleet} is rekeyed: its voters refuse the old keys, and each board follows when it reaches a voter\n`);
-  io.err(nextSteps(target));
+  io.err(describeNextSteps(target));
 }
 
 async function checkFleet(api: ApiTransport): Promise<RekeyCheck> {
@@ -86,7 +86,7 @@ async function checkFleet(api: ApiTransport): Promise<RekeyCheck> {
   );
 }
 
-async function commit(api: ApiTransport, target: KubeconfigTarget): Promise<void> {
+async function rekeyAndSave(api: ApiTransport, target: KubeconfigTarget): Promise<void> {
   try {
     await target.save(rekeyAnswerSchema.parse(await post(api, rekeyPath)));
   } catch (cause) {
@@ -98,7 +98,7 @@ async function commit(api: ApiTransport, target: KubeconfigTarget): Promise<void
   }
 }
 
-function consequences({ boards }: RekeyCheck, { path, isNewFile }: KubeconfigTarget): string {
+function describeEffects({ boards }: RekeyCheck, { path, isNewFile }: KubeconfigTarget): string {
   const names = boards.map(({ node, isAway }) => (isAway ? `${node} (away)` : node)).sort();
   const yours = isNewFile ? `yours too: you get a new one, ${path}` : `but ${path} gets a new certificate`;
   return `These boards get new certificates: ${names.join(", ")}.
@@ -113,7 +113,7 @@ Suspend your BackupSchedules until they have a new repository, or the next backu
 `;
 }
 
-function nextSteps({ path, isNewFile }: KubeconfigTarget): string {
+function describeNextSteps({ path, isNewFile }: KubeconfigTarget): string {
   const grants = "Revoke each grant that `bramble access list` shows, and create it again: its token has ended.\n";
   if (!isNewFile) return grants;
   return `The kubeconfig that you used has stopped working. From now on, set KUBECONFIG to ${path}, or give it with --kubeconfig.\n${grants}`;

@@ -38,7 +38,7 @@ function formatCauseChain(error: Error): string {
   return error.cause instanceof Error ? `\ncaused by ${error.cause.stack ?? ""}${formatCauseChain(error.cause)}` : "";
 }
 
-/** The API's refusal names the missing right. A user with a role in one namespace must also learn why that is not enough. */
+/** Returns advice to append to a "forbidden at the cluster scope" error: a role in one namespace is not enough. */
 function roleAdvice(error: unknown): string {
   const isFleetWide = /User ".*" cannot \w+ resource ".*" at the cluster scope/.test(messageOf(error));
   return isFleetWide ? "; this needs a ClusterRoleBinding to a role with that right, such as cluster-admin" : "";

@@ -4,7 +4,7 @@ import { diskRemedy, withDiskRemedy } from "../lib/disk-faults.ts";
 import { UsageError } from "../lib/errors.ts";
 import type { CliActions, CliContext, RunOptions } from "./cli-actions.ts";
 import { ingressPortsOf } from "./judge-settings.ts";
-import { explainMistakes } from "./mistyped-commands.ts";
+import { shortenUsageErrors } from "./mistyped-commands.ts";
 import { addRunOptions, type RunSettings } from "./run-options.ts";
 import { findingText, resolveSettings } from "./settle-settings.ts";
 import { toUpkeepSettings } from "./upkeep-options.ts";
@@ -13,7 +13,7 @@ const telemetryIntervalMs = 30_000;
 const meteredIntervalMs = 15 * 60_000;
 
 /** Creates the `bramble` program without any subcommands. */
-export function bareProgram(io: CliContext): Command {
+export function createEmptyProgram(io: CliContext): Command {
   return (
     new Command("bramble")
       .description("Runs containers on a fleet of small boards, with the Kubernetes API.")
@@ -26,9 +26,9 @@ export function bareProgram(io: CliContext): Command {
 
 /** Creates the `bramble` program with only the `run` subcommand. */
 export function buildRunProgram(actions: CliActions, io: CliContext): Command {
-  const program = bareProgram(io);
+  const program = createEmptyProgram(io);
   addRunCommand(program, actions, io);
-  explainMistakes(program);
+  shortenUsageErrors(program);
   return program;
 }
 
@@ -43,13 +43,13 @@ export function addRunCommand(program: Command, actions: CliActions, io: CliCont
         throw new UsageError(`${findingText(path, first)}${more}`);
       }
       for (const finding of findings) io.err(`warning: ${findingText(path, finding)}\n`);
-      await actions.run(runOptionsOf(command.opts<RunSettings>())).catch((cause: unknown) => {
+      await actions.run(toRunOptions(command.opts<RunSettings>())).catch((cause: unknown) => {
         throw diskRemedy(cause) === undefined ? cause : new UsageError(withDiskRemedy(cause), { cause });
       });
     });
 }
 
-function runOptionsOf(settings: RunSettings): RunOptions {
+function toRunOptions(settings: RunSettings): RunOptions {
   const { dataDir, logLevel, metered, homeAssistant, auditLog, staticPodPath, staticPodUrl } = settings;
   return {
     dataDir,

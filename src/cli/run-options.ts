@@ -3,12 +3,12 @@ import { type Command, Option } from "commander";
 import { type AuditLevel, auditLevels, defaultStaticPodPath, type LogLevel } from "./cli-actions.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";
 import {
-  durationValue,
-  intervalValue,
-  logLevelValue,
-  optionalPortValue,
-  revisionsValue,
-  webAddressValue,
+  durationParser,
+  intervalParser,
+  optionalPortParser,
+  parseLogLevel,
+  revisionsParser,
+  webUrlParser,
 } from "./option-values.ts";
 import { dataDirOption } from "./shared-options.ts";
 import { addUpkeepOptions, type UpkeepFlags } from "./upkeep-options.ts";
@@ -31,8 +31,8 @@ export interface RunSettings extends UpkeepFlags {
   readonly staticPodUrl?: string;
 }
 
-const telemetryIntervalValue = intervalValue("--telemetry-interval");
-const historyAgeValue = durationValue("--history-age");
+const telemetryIntervalValue = intervalParser("--telemetry-interval");
+const historyAgeValue = durationParser("--history-age");
 
 export function addRunOptions(command: Command): Command {
   return addUpkeepOptions(command)
@@ -43,8 +43,8 @@ export function addRunOptions(command: Command): Command {
       ).env("BRAMBLE_CONFIG"),
     )
     .addOption(dataDirOption())
-    .option("--log-level <level>", "debug, info, warn or error", logLevelValue, "info")
-    .option("--history <n>", "number of past changes from which watches can resume", revisionsValue("--history"), 5000)
+    .option("--log-level <level>", "debug, info, warn or error", parseLogLevel, "info")
+    .option("--history <n>", "number of past changes from which watches can resume", revisionsParser("--history"), 5000)
     .addOption(
       new Option("--history-age <duration>", "maximum age of that history; the stricter limit applies")
         .argParser(historyAgeValue)
@@ -72,13 +72,13 @@ export function addRunOptions(command: Command): Command {
     .option(
       "--ingress-http-port <port>",
       "port for Ingresses, 0 for none",
-      optionalPortValue("--ingress-http-port"),
+      optionalPortParser("--ingress-http-port"),
       80,
     )
     .option(
       "--ingress-https-port <port>",
       "port for Ingresses by HTTPS, 0 for none",
-      optionalPortValue("--ingress-https-port"),
+      optionalPortParser("--ingress-https-port"),
       443,
     )
     .option(
@@ -86,9 +86,5 @@ export function addRunOptions(command: Command): Command {
       "folder with manifests of pods that this board runs without the API",
       defaultStaticPodPath,
     )
-    .option(
-      "--static-pod-url <url>",
-      "address of such a manifest, read every 20 s",
-      webAddressValue("--static-pod-url"),
-    );
+    .option("--static-pod-url <url>", "address of such a manifest, read every 20 s", webUrlParser("--static-pod-url"));
 }

@@ -37,7 +37,7 @@ export function readSettings<Value extends object>(file: Uint8Array, schema: z.Z
   try {
     const [document, second] = parseYaml(textOfBytes(file));
     if (second !== undefined)
-      return failedWith([
+      return toFailedResult([
         { line: second.lineOf(second.parsed.contents), message: "a second document begins here: keep one of them" },
       ]);
     const parsed = schema.safeParse((document && settingsValue(document, schema)) ?? {});
@@ -45,16 +45,16 @@ export function readSettings<Value extends object>(file: Uint8Array, schema: z.Z
       ...(document === undefined ? [] : findCurlyQuotes(document)),
       ...(parsed.error?.issues ?? []).flatMap((issue) => issueToMistakes(issue, schema, document)),
     ];
-    if (!parsed.success || mistakes.length > 0) return failedWith(mistakes);
+    if (!parsed.success || mistakes.length > 0) return toFailedResult(mistakes);
     const lines = Object.keys(parsed.data).map((key) => [key, document ? lineAt(document, [key]) : 1] as const);
     return { kind: "read", value: parsed.data, lines: new Map(lines) };
   } catch (thrown) {
     if (!(thrown instanceof UnreadableTextError)) throw thrown;
-    return failedWith([{ line: thrown.line, message: thrown.why }]);
+    return toFailedResult([{ line: thrown.line, message: thrown.why }]);
   }
 }
 
-function failedWith<Value>(mistakes: readonly SettingsMistake[]): ReadSettings<Value> {
+function toFailedResult<Value>(mistakes: readonly SettingsMistake[]): ReadSettings<Value> {
   return { kind: "mistaken", mistakes: mistakes.toSorted((a, b) => a.line - b.line) };
 }
 

@@ -11,8 +11,8 @@ export interface SettingsFinding extends Pick<Objection, "severity" | "message">
 }
 
 /**
- * `command` must have parsed the options of `bramble run`; the file's settings are added to it. Throws `UsageError` if
- * the file cannot be read.
+ * Merges the configuration file into `command`, which holds the parsed options of `bramble run`, and validates the
+ * result. Throws `UsageError` if the file cannot be read.
  */
 export async function resolveSettings(
   command: Command,
@@ -38,7 +38,7 @@ export function findingText(path: string, { line, message }: Pick<SettingsFindin
   return line === undefined ? message : `${path}:${line}: ${message}`;
 }
 
-/** Messages name a default setting by its key if a file is used, and otherwise by its flag. */
+/** Returns functions that give a setting's source, and its name for messages: the file's key or the flag. */
 function settingNames(command: Command, usesFile: boolean): Pick<JudgedSettings, "nameOf" | "sourceOf"> {
   const sourceOf = (key: SettingKey) => {
     const source = command.getOptionValueSource(key) ?? "default";

@@ -4,7 +4,7 @@ import { type Command, Option } from "commander";
 import { UsageError } from "../lib/errors.ts";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { BoardPorts, CliContext } from "./cli-actions.ts";
-import { addressValue, nameValue, portValue } from "./option-values.ts";
+import { nameParser, parseBoardAddress, portParser } from "./option-values.ts";
 
 export interface BoardFlags {
   readonly dataDir: string;
@@ -25,12 +25,12 @@ export function dataDirOption(): Option {
     .env("BRAMBLE_DATA_DIR");
 }
 
-export function administratorOptions(command: Command): Command {
-  return kubeconfigOptions(command.addOption(dataDirOption()));
+export function addConnectionOptions(command: Command): Command {
+  return addKubeconfigOptions(command.addOption(dataDirOption()));
 }
 
 /** Adds `--kubeconfig` and `--context` to a command that already has `--data-dir`. */
-export function kubeconfigOptions(command: Command): Command {
+export function addKubeconfigOptions(command: Command): Command {
   return command
     .addOption(
       new Option(
@@ -42,25 +42,29 @@ export function kubeconfigOptions(command: Command): Command {
     .hook("preAction", useKubeconfigVariable);
 }
 
-/** An explicit data directory selects the fleet of that board, and KUBECONFIG is ignored. */
+/** Applies the KUBECONFIG variable, unless `--data-dir` was given: that option selects the board's own fleet. */
 function useKubeconfigVariable(command: Command): void {
   const { KUBECONFIG: files = "" } = process.env;
   if (files === "" || command.getOptionValueSource("dataDir") === "cli") return;
   command.setOptionValueWithSource("kubeconfigList", files, "env");
 }
 
-export function boardOptions(command: Command): Command {
+export function addBoardOptions(command: Command): Command {
   return command
     .addOption(dataDirOption())
-    .option("--name <name>", "the board's name in the fleet; by default its host name", nameValue("--name"))
-    .option("--address <ip>", "IPv4 address at which other boards reach this one; by default detected", addressValue)
-    .option("--api-port <port>", "HTTPS port of the API", portValue("--api-port"), defaultPorts.api)
-    .option("--mqtt-port <port>", "TLS port of the control broker", portValue("--mqtt-port"), defaultPorts.mqtt)
-    .option("--wireguard-port <port>", "UDP port of WireGuard", portValue("--wireguard-port"), defaultPorts.wireguard)
+    .option("--name <name>", "the board's name in the fleet; by default its host name", nameParser("--name"))
+    .option(
+      "--address <ip>",
+      "IPv4 address at which other boards reach this one; by default detected",
+      parseBoardAddress,
+    )
+    .option("--api-port <port>", "HTTPS port of the API", portParser("--api-port"), defaultPorts.api)
+    .option("--mqtt-port <port>", "TLS port of the control broker", portParser("--mqtt-port"), defaultPorts.mqtt)
+    .option("--wireguard-port <port>", "UDP port of WireGuard", portParser("--wireguard-port"), defaultPorts.wireguard)
     .option(
       "--telemetry-port <port>",
       "TLS port of a voter's public topics",
-      portValue("--telemetry-port"),
+      portParser("--telemetry-port"),
       defaultPorts.telemetry,
     );
 }
@@ -94,8 +98,8 @@ export function toBoardOptions({ dataDir, name, address, ...flags }: BoardFlags 
 }
 
 /**
- * The command that starts the board in `dataDir`: the service, which supports only the default directory, or the
- * program.
+ * Returns the shell command that starts the board. It uses the systemd service, if there is one, only for the default
+ * data directory.
  */
 export function startCommandLine(dataDir: string, io: Pick<CliContext, "hasService">): string {
   if (dataDir !== defaultDataDir) return `bramble run --data-dir ${dataDir}`;

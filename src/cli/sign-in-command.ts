@@ -5,7 +5,7 @@ import { signInPath, signInReportSchema } from "../protocol/operations-exchange.
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
-/** Throws `UsageError` for a token that is refused. */
+/** Prints the OpenID Connect providers, and the user of `token` if given. Throws `UsageError` if it is refused. */
 export async function checkSignIn(
   { api }: FleetConnection,
   token: string | undefined,

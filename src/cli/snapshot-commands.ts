@@ -34,7 +34,7 @@ export async function inspectSnapshot(
   io.out(output === "json" ? `${JSON.stringify(summary, undefined, 2)}\n` : summaryText(summary));
 }
 
-/** `startLine` is the shell command that starts the restored fleet. */
+/** Restores a fleet from a snapshot file. `startLine` is the shell command to print for starting it. */
 export async function restoreSnapshot(
   actions: SnapshotActions,
   options: RestoreOptions,

@@ -1,7 +1,6 @@
 /**
- * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts of
- * applications. The exit code reflects only this board, for scripts that wait for it. With a kubeconfig, it shows
- * only the applications.
+ * `bramble status`: shows whether this board is Ready, its faults, and the health of applications. The exit code
+ * reflects only this board, for scripts that wait for it. With a kubeconfig, only the applications are shown.
  */
 
 import { successBody } from "../client/reply.ts";
@@ -13,7 +12,7 @@ import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
 import type { PlaceFlags } from "./objects/object-options.ts";
-import { selectOverview, withNamespaceShare } from "./objects/with-share.ts";
+import { selectOverview, withNamespaceFallback } from "./objects/with-share.ts";
 import { textTable } from "./output.ts";
 import { poll } from "./poll.ts";
 
@@ -25,17 +24,17 @@ export interface StatusFlags extends PlaceFlags {
 const askAgainMs = 1_000;
 
 /**
- * Whether to ask with a kubeconfig instead of the board's certificate. `isNamed` is true if the command line names one. One
- * from the environment counts only where there is no board, because scripts on boards rely on the exit code.
+ * Whether to show the fleet's status instead of this board's. `isNamed`: the command line names a kubeconfig. One from
+ * the environment counts only if this machine is no board, because scripts on boards rely on the exit code.
  */
-export async function asksForFleet(actions: CliActions, flags: StatusFlags, isNamed: boolean): Promise<boolean> {
+export async function wantsFleetStatus(actions: CliActions, flags: StatusFlags, isNamed: boolean): Promise<boolean> {
   if (flags.wait !== undefined) {
     if (isNamed) throw new UsageError("--wait waits for this board: leave out --kubeconfig and --context");
     return false;
   }
   if (isNamed || flags.namespace !== undefined) return true;
   if ((flags.kubeconfig ?? flags.kubeconfigList) === undefined) return false;
-  // A user who may not read the data directory cannot ask as the board either.
+  // A user who may not read the data directory cannot use the board's certificate either.
   return !(await actions.hasFleet(flags.dataDir).catch(() => false));
 }
 
@@ -46,7 +45,7 @@ export async function showFleetStatus(
   io: CliContext,
   extensions: readonly CliExtension[],
 ): Promise<void> {
-  const { api, fleet, server } = await withNamespaceShare(actions).connect(flags);
+  const { api, fleet, server } = await withNamespaceFallback(actions).connect(flags);
   const overview = overviewSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));
   const shown = selectOverview(overview, flags, io);
   io.out(`The fleet ${fleet} answers (asked ${server}).\n${overviewText(shown, extensions)}`);
@@ -64,7 +63,7 @@ export async function showStatus(
   await poll(io, { everyMs: askAgainMs, timeoutMs: wait ?? 0 }, async (isLate) => {
     const { isReady, text, overview, voterOnly } = await readStatus(actions, dataDir, wait === undefined);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
-    // A clone reads the original's Node, which may be Ready.
+    // Check local faults too: a board with a cloned SD card reads the original board's Node, which may be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
     const reason = isReady ? "this board is not Ready" : text;
     if (isWell || isLate()) {

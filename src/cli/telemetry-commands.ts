@@ -3,27 +3,27 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
-import { nameValue, portValue } from "./option-values.ts";
-import { administratorOptions } from "./shared-options.ts";
+import { nameParser, portParser } from "./option-values.ts";
+import { addConnectionOptions } from "./shared-options.ts";
 import { grantTelemetry, listTelemetryGrants, revokeTelemetry } from "./telemetry-grants.ts";
 
 export function addTelemetryCommands(program: Command, actions: CliActions, io: CliContext): void {
   const telemetry = program
     .command("telemetry")
     .description("let others read the public MQTT topics, or publish them on your own broker");
-  administratorOptions(
+  addConnectionOptions(
     telemetry.command("grant").description("create a read-only token, and print a command that uses it"),
   )
-    .argument("<name>", "name of the reader, as in kitchen-display", nameValue("the name"))
-    .option("--port <port>", "port of the voters' telemetry brokers", portValue("--port"), defaultTelemetryPort)
+    .argument("<name>", "name of the reader, as in kitchen-display", nameParser("the name"))
+    .option("--port <port>", "port of the voters' telemetry brokers", portParser("--port"), defaultTelemetryPort)
     .action(async (name: string, flags: AdministratorFiles & { port: number }) => {
       const caFile = join(flags.dataDir, "pki", "ca.crt");
       await grantTelemetry(await actions.connect(flags), name, { port: flags.port, caFile }, io);
     });
-  administratorOptions(telemetry.command("list").description("show the grants")).action(
+  addConnectionOptions(telemetry.command("list").description("show the grants")).action(
     async (flags: AdministratorFiles) => listTelemetryGrants(await actions.connect(flags), io),
   );
-  administratorOptions(telemetry.command("revoke").description("revoke a grant"))
-    .argument("<name>", "name of the reader", nameValue("the name"))
+  addConnectionOptions(telemetry.command("revoke").description("revoke a grant"))
+    .argument("<name>", "name of the reader", nameParser("the name"))
     .action(async (name: string, flags: AdministratorFiles) => revokeTelemetry(await actions.connect(flags), name, io));
 }

@@ -61,7 +61,7 @@ export async function listTokens({ api }: FleetConnection, io: CliContext): Prom
   io.out(textTable([["ID", "EXPIRES", "FOR", "DESCRIPTION"], ...rows]));
 }
 
-/** `reference` is a token's id, or the token itself. */
+/** Deletes a join token. `reference` is its id, or the whole token. */
 export async function deleteToken({ api }: FleetConnection, reference: string, io: CliContext): Promise<void> {
   const id = /^(?:BR1[0-9a-f]{64}::)?([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(reference)?.[1];
   if (id === undefined) throw new UsageError("give the 6 letters of a token's ID, as `bramble token list` shows them");
@@ -69,7 +69,7 @@ export async function deleteToken({ api }: FleetConnection, reference: string, i
   io.out(`token ${id} deleted\n`);
 }
 
-/** Throws `UsageError` if there is no such token. */
+/** Deletes the Secret of a join token. Throws `UsageError` if there is no such token. */
 export async function removeToken(api: ApiTransport, id: string): Promise<void> {
   const path = objectPath(secrets, { namespace: tokenNamespace, name: tokenSecretName(id) });
   const reply = await api.request({ method: "DELETE", path });
@@ -99,7 +99,7 @@ export function formatUtcTime(timeMs: number): string {
 
 interface KeptToken {
   readonly id: string;
-  /** RFC 3339; absent where it never expires. */
+  /** When the token expires, in RFC 3339; absent if it never does. */
   readonly expiration?: string;
   readonly voter: boolean;
   readonly description: string;

@@ -9,7 +9,7 @@ import {
   type UpkeepSettings,
 } from "../api/rules/node-pressure/upkeep-settings.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
-import { durationValue } from "./option-values.ts";
+import { durationParser } from "./option-values.ts";
 
 export interface UpkeepFlags {
   readonly evictionHard: UpkeepSettings["evictionHard"];
@@ -23,11 +23,11 @@ export interface UpkeepFlags {
 
 const logBytesMin = 64 * 1024;
 
-export const evictionHardValue = (option: string) => optionParser(option, parseEvictionThresholds);
-export const systemReservedValue = (option: string) => optionParser(option, parseReserved);
+export const evictionParser = (option: string) => optionParser(option, parseEvictionThresholds);
+export const reservedParser = (option: string) => optionParser(option, parseReserved);
 
 /** Returns a parser that converts a size such as `5M` or `10Mi` to bytes. */
-export function logSizeValue(option: string): (text: string) => number {
+export function logSizeParser(option: string): (text: string) => number {
   return (text) => {
     const bytes = parseQuantity(text) === undefined ? 0 : quantityValue(text);
     if (bytes >= logBytesMin) return bytes;
@@ -37,12 +37,12 @@ export function logSizeValue(option: string): (text: string) => number {
   };
 }
 
-/** Parses a log budget; `0` means that no logs are kept. */
-export function logBudgetValue(option: string): (text: string) => number {
-  return (text) => (text === "0" ? 0 : logSizeValue(option)(text));
+/** Returns a parser for the total size of stored logs; `0` means that no logs are kept. */
+export function logBudgetParser(option: string): (text: string) => number {
+  return (text) => (text === "0" ? 0 : logSizeParser(option)(text));
 }
 
-function percentValue(option: string): (text: string) => number {
+function percentParser(option: string): (text: string) => number {
   return (text) => {
     if (/^\d{1,2}$/.test(text) && text !== "0" && text !== "00") return Number(text);
     throw new UsageError(`${option} ${JSON.stringify(text)} is not a share of the disk: use a number from 1 to 99`);
@@ -66,37 +66,37 @@ export function addUpkeepOptions(command: Command): Command {
   return command
     .addOption(
       add("--eviction-hard <thresholds>", "evict pods when the board has less left than this")
-        .argParser(evictionHardValue("--eviction-hard"))
+        .argParser(evictionParser("--eviction-hard"))
         .default(evictionHard, thresholds),
     )
     .addOption(
       add("--image-gc-high-threshold <percent>", "remove unused images when the disk is this full")
-        .argParser(percentValue("--image-gc-high-threshold"))
+        .argParser(percentParser("--image-gc-high-threshold"))
         .default(imageGc.highPercent),
     )
     .addOption(
       add("--image-gc-low-threshold <percent>", "stop removing images when the disk is only this full")
-        .argParser(percentValue("--image-gc-low-threshold"))
+        .argParser(percentParser("--image-gc-low-threshold"))
         .default(imageGc.lowPercent),
     )
     .addOption(
       add("--system-reserved <amounts>", "memory and disk space that pods cannot request")
-        .argParser(systemReservedValue("--system-reserved"))
+        .argParser(reservedParser("--system-reserved"))
         .default(systemReserved, "memory=78Mi,ephemeral-storage=512Mi"),
     )
     .addOption(
       add("--container-log-max-size <size>", "size of a log file; each container keeps two")
-        .argParser(logSizeValue("--container-log-max-size"))
+        .argParser(logSizeParser("--container-log-max-size"))
         .default(containerLog.fileBytesMax, "5M"),
     )
     .addOption(
       add("--kept-logs-max-size <size>", "size of all logs of deleted pods and earlier containers; 0 keeps none")
-        .argParser(logBudgetValue("--kept-logs-max-size"))
+        .argParser(logBudgetParser("--kept-logs-max-size"))
         .default(keptLogs.bytesMax, "100M"),
     )
     .addOption(
       add("--kept-logs-max-age <duration>", "how long these logs are kept")
-        .argParser(durationValue("--kept-logs-max-age"))
+        .argParser(durationParser("--kept-logs-max-age"))
         .default(keptLogs.ageMsMax, "7d"),
     );
 }

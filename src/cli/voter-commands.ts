@@ -51,7 +51,7 @@ export async function addVoter(
   const { voters } = await fetchVoters(fleet.api);
   await post(fleet.api, inviteVoterPath, { node });
   io.err(`${node} is invited to become a voter\n`);
-  // An invited board that is switched off may never join, so it does not count.
+  // Count only this new voter: other invited boards may be switched off and never join.
   warnOfVoterCount(voters.length + 1, io);
   let shownStage = "";
   const added = await pollUntilFound(io, async () => {
@@ -174,14 +174,14 @@ async function post(api: ApiTransport, path: string, body: unknown): Promise<unk
 async function pollUntilFound<T>(io: CliContext, look: () => Promise<T | undefined>): Promise<T | undefined> {
   const last = await poll(io, { everyMs: askEveryMs, timeoutMs: joinMsMax }, async (isLate) => {
     const isLast = isLate();
-    const found = await toleratingNoLeader(look, isLast);
+    const found = await ignoreServerErrors(look, isLast);
     return (found !== undefined || isLast) && { found };
   });
   return last.found;
 }
 
-/** A membership change may leave no leader for a moment. Only the last try throws the fleet's error about that. */
-async function toleratingNoLeader<T>(look: () => Promise<T | undefined>, isLast: boolean): Promise<T | undefined> {
+/** Runs `look`, and ignores server errors except on the last try: a change of voters may briefly leave no leader. */
+async function ignoreServerErrors<T>(look: () => Promise<T | undefined>, isLast: boolean): Promise<T | undefined> {
   try {
     return await look();
   } catch (error) {

@@ -18,7 +18,7 @@ export class AwayBoards {
     else if (!this.#sinceMs.has(name)) this.#sinceMs.set(name, monotonicMs);
   }
 
-  /** How long each board has been away, in milliseconds, by its name. */
+  /** Returns how long each board has been not Ready, in milliseconds, by board name. */
   awayMs(monotonicMs: number): ReadonlyMap<string, number> {
     return new Map(Array.from(this.#sinceMs, ([name, sinceMs]) => [name, monotonicMs - sinceMs]));
   }

@@ -10,8 +10,8 @@ const timeouts = { delayMsMin: 60_000, delayMsMax: 3_600_000 };
 const namesMax = 20;
 
 /**
- * How long a rollout waits for each of the boards that vanished during their own update. The update may have caused
- * that, so each further board doubles the time for all: a bad update must not take down the fleet board by board.
+ * How long a rollout waits for each board that went offline during its own update. The update may be the cause, so each
+ * further such board doubles the time: a bad update must not take down the fleet board by board.
  */
 export function rolloutTimeoutMs(vanished: number): number {
   return doublingMs(timeouts, Math.max(0, vanished - 1));
@@ -20,7 +20,7 @@ export function rolloutTimeoutMs(vanished: number): number {
 export interface UnreachedBoards {
   /** Offline boards that the rollout waits for. */
   readonly awaited: readonly string[];
-  /** Other boards that are away and get the update when they return. */
+  /** Other offline boards, which get the update when they return. */
   readonly pending: readonly string[];
   readonly timeoutMs: number;
 }

@@ -1,4 +1,4 @@
-/** Adopts and releases objects: writes the owner references that `planClaims` has decided on. */
+/** Adopts and releases objects: writes the owner references that `planOwnerChanges` returns. */
 
 import { ApiError } from "../api/api-error.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";

@@ -8,7 +8,7 @@ export interface ControllerHooks {
   readonly gates?: UpdateGates;
   /** Creates the pods of DaemonSets, ReplicaSets, ReplicationControllers and Jobs. */
   readonly podCreator?: PodCreator;
-  /** Whether a lost board may be in a slow planned restart. Its pods are then evicted later. */
+  /** Whether an offline board may be in a slow planned restart. Its pods are then evicted later. */
   readonly mayRestartSlowly?: (node: Node) => boolean;
   /** Whether the LoadBalancer Service routes to the boards' own Ingress proxies. */
   readonly isProxyService?: (service: Service) => boolean;

@@ -20,7 +20,7 @@ const writesMax = 32;
 const prefixLengthMax = 58;
 const failedOwnersMax = 1000;
 
-/** Changes new pods, or refuses them. */
+/** A hook that can change or refuse a new pod before it is created. */
 export interface PodCreator {
   /** Calls `create` with the final form of the pod. Throws `ApiError` to refuse the pod. */
   createPod(pod: Pod, create: (pod: Pod) => Promise<Pod>, signal: AbortSignal): Promise<Pod>;
@@ -31,9 +31,8 @@ export class PodWriter {
   readonly #recorder: EventRecorder;
   readonly #creator: PodCreator | undefined;
   /**
-   * Suffixes of the names of pods that could not be created, by their owner's uid. The next try uses them again: if the
-   * pod was created although the reply was lost, it is found by its name. And an equal error message raises the count of
-   * the same event.
+   * The name suffixes of pods whose creation failed, by owner uid. Retries reuse them: a pod that was created although
+   * the reply was lost is then found by name, and the same error message increases the count of a single event.
    */
   readonly #failedSuffixes = new Map<string, readonly string[]>();
 

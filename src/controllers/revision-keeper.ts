@@ -34,7 +34,7 @@ export class RevisionKeeper<T extends Selecting> {
   readonly #hashLabel: string;
   readonly #revisions: Informer<ControllerRevision>;
 
-  /** `hashLabel`: the label that holds a revision's template hash. */
+  /** `hashLabel` is the name of the label that holds a ControllerRevision's template hash. */
   constructor(context: ControllerContext, resource: Resource<T>, hashLabel: string) {
     this.#context = context;
     this.#resource = resource;

@@ -40,7 +40,7 @@ function labelIndexKeys({ metadata: { namespace = "", labels = {} } }: ApiObject
   return Object.entries(labels).map(([key, value]) => `${namespace}/${key}=${value}`);
 }
 
-/** Every selected pod has the selector's first label, so an index by that label finds all candidates. */
+/** Indexes a Service by the first label of its selector. That is enough, because every selected pod has that label. */
 function byFirstSelectedLabel({ metadata: { namespace = "" }, spec: { selector = {} } }: Service): readonly string[] {
   return Object.entries(selector)
     .slice(0, 1)

@@ -21,23 +21,23 @@ import type { PodWriter } from "./pod-writer.ts";
 import type { Replicated } from "./replica-set/replicated.ts";
 
 /**
- * Returns each workload's gate for one reconcile, or undefined if it has none. While the result is `pending`, the
- * controller changes nothing, and waits for one of `watches`.
+ * Provides each workload's rollout limits ("gate") for one reconcile, or undefined if it has none. While the result is
+ * `pending`, the controller changes nothing, and waits for one of `watches`.
  */
 export interface UpdateGates {
-  /** `pods` are all pods that the DaemonSet controls. */
+  /** Returns the rollout limits of a DaemonSet. `pods` are all pods that it controls. */
   daemonSet(set: DaemonSet, pods: readonly Pod[]): DaemonSetGate | "pending";
   deployment(deployment: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined;
   statefulSet(set: StatefulSet): StatefulSetGate | "pending" | undefined;
   replicaSet(set: Replicated): ReplicaSetGate | undefined;
-  /** Annotations of a Deployment that concern its gate. Its ReplicaSets do not inherit them. */
+  /** The Deployment annotations that control a staged rollout. ReplicaSets do not inherit them. */
   readonly annotations: readonly string[];
   /** Returns watches that wake the workloads' controller when a gate may have changed. */
   watches<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[];
 }
 
 export interface DaemonSetGate extends Gate, DaemonSetRules {
-  /** The DaemonSet's pods, except those that the gate creates and deletes itself. */
+  /** The DaemonSet's pods, without the placeholder pods that only show an image pull error. */
   readonly pods: readonly Pod[];
   /** Changes each pod before it is created. */
   completePod(pod: Pod): Pod;

@@ -16,7 +16,7 @@ export interface ClaimLookup {
   volume(name: string): PersistentVolume | undefined;
   /** The class of a claim without a volume: the default class if it names none. */
   storageClass(name: string | undefined): StorageClass | undefined;
-  /** Pods that have a board and use the claim. */
+  /** Returns the scheduled pods that use the claim. */
   users(namespace: string, claim: string): readonly Pod[];
   /** Whether the claim is filled only after its pod has a board, so that scheduling must not wait for the data. */
   isFilledOnBoard?(claim: PersistentVolumeClaim): boolean;
@@ -87,7 +87,7 @@ function whyClaimUnusable(pod: Pod, claim: PersistentVolumeClaim, lookup: ClaimL
   const { name, namespace = "", deletionTimestamp, annotations } = metadata;
   if (deletionTimestamp !== undefined) return `persistentvolumeclaim "${name}" is being deleted`;
   const copying = annotations?.[copyingAnnotation];
-  // Such a claim gets its volume where its pod is placed, and the pod waits there.
+  // A claim that is filled on its pod's board must not block scheduling: the pod waits for the data on that board.
   const waitsOnBoard = spec.volumeName === undefined && lookup.isFilledOnBoard?.(claim) === true;
   if (copying !== undefined && !waitsOnBoard) return `persistentvolumeclaim "${name}" is being copied (${copying})`;
   if (spec.accessModes?.includes("ReadWriteOncePod") !== true) return undefined;

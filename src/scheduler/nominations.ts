@@ -14,7 +14,7 @@ export class Nominations {
     return this.#pods.get(metadata.uid ?? "")?.spec.nodeName;
   }
 
-  /** Returns whether the pod had a reservation. */
+  /** Removes the pod's reservation, and returns whether it had one. */
   forget({ metadata }: Pod): boolean {
     return this.#pods.delete(metadata.uid ?? "");
   }

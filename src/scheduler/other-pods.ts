@@ -10,7 +10,7 @@ export function hasRulesAboutPods({ spec }: Pod): boolean {
   return podAffinity !== undefined || podAntiAffinity !== undefined || spec.topologySpreadConstraints !== undefined;
 }
 
-/** Whether a new pod on a board may make that board fit for this pod. */
+/** Whether scheduling another pod can make this pod schedulable, through pod affinity or spread constraints. */
 export function needsOtherPods({ spec }: Pod): boolean {
   return spec.affinity?.podAffinity !== undefined || spec.topologySpreadConstraints !== undefined;
 }

@@ -1,10 +1,10 @@
 /** Chooses a board for one pod: filters, then scores. Explains why if no board fits. Pure. */
 
 import type { Candidate, Filter, FleetRule, Placement, Score } from "./candidate.ts";
-import { awayFromPods, keptAwayByPods } from "./filters/away-from-pods.ts";
-import { evenlySpread } from "./filters/evenly-spread.ts";
+import { othersAntiAffinityFilter, podAntiAffinityFilter } from "./filters/away-from-pods.ts";
+import { topologySpreadFilter } from "./filters/evenly-spread.ts";
 import { hostPortsFree } from "./filters/host-ports-free.ts";
-import { nearPods } from "./filters/near-pods.ts";
+import { podAffinityFilter } from "./filters/near-pods.ts";
 import { nodeMatches } from "./filters/node-matches.ts";
 import { resourcesFit } from "./filters/resources-fit.ts";
 import { schedulable } from "./filters/schedulable.ts";
@@ -15,8 +15,8 @@ import { diskSpace } from "./scores/disk-space.ts";
 import { imageLocality } from "./scores/image-locality.ts";
 import { leastAllocated } from "./scores/least-allocated.ts";
 import { preferredAffinity } from "./scores/preferred-affinity.ts";
-import { preferredPods } from "./scores/preferred-pods.ts";
-import { preferredSpread } from "./scores/preferred-spread.ts";
+import { podAffinityScore } from "./scores/preferred-pods.ts";
+import { topologySpreadScore } from "./scores/preferred-spread.ts";
 import { spreadByOwner } from "./scores/spread-by-owner.ts";
 
 /** Returns the filters, cheap and selective ones first. For each board, only the first failing filter is reported. */
@@ -33,18 +33,23 @@ function filtersFor({ filters = [] }: Placement): readonly Filter[] {
   ];
 }
 
-const fleetFilters: readonly FleetRule<Filter>[] = [evenlySpread, nearPods, awayFromPods, keptAwayByPods];
+const fleetFilters: readonly FleetRule<Filter>[] = [
+  topologySpreadFilter,
+  podAffinityFilter,
+  podAntiAffinityFilter,
+  othersAntiAffinityFilter,
+];
 const scores: readonly Score[] = [leastAllocated, preferredAffinity, spreadByOwner, imageLocality, diskSpace];
-const fleetScores: readonly FleetRule<Score>[] = [preferredPods, preferredSpread];
+const fleetScores: readonly FleetRule<Score>[] = [podAffinityScore, topologySpreadScore];
 
 export type SchedulingDecision =
   | { readonly kind: "bind"; readonly nodeName: string }
-  /** `message` is what `kubectl describe` shows. */
+  /** No board fits. `message` explains why, and appears in `kubectl describe`. */
   | { readonly kind: "unschedulable"; readonly message: string };
 
 /**
- * Among equally good boards, the first by name is chosen. `candidates` are all boards of the fleet. They may be a
- * single one if the pod names it, and neither the pod nor any other has rules about other pods.
+ * Chooses the best board for the pod; ties go to the first by name. `candidates` are all boards, or only the one that
+ * the pod names if no pod affinity, anti-affinity or spread rules apply.
  */
 export function planPlacement(placement: Placement, candidates: readonly Candidate[]): SchedulingDecision {
   const rules = withFleetRules(filtersFor(placement), fleetFilters, placement, candidates);

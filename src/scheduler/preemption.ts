@@ -38,15 +38,15 @@ export function planPreemption(
   }));
   const choices: Choice[] = [];
   for (const [index, candidate] of fleet.entries()) {
-    const choice = preemptionChoiceOn(placement, candidate, related, index, budgets);
+    const choice = findVictimsOnBoard(placement, candidate, related, index, budgets);
     if (choice !== undefined) choices.push(choice);
     if (choices.length === choicesMax) break;
   }
   return choices.toSorted(compareChoices)[0];
 }
 
-/** Removes every less important pod, and then keeps as many as there is space for, the most important first. */
-function preemptionChoiceOn(
+/** Finds the pods to evict on one board: removes all of lower priority, then puts back as many as fit, highest first. */
+function findVictimsOnBoard(
   placement: Placement,
   { node, pods }: Candidate,
   related: readonly Candidate[],

@@ -182,17 +182,17 @@ export function schedulerController(
     const pinned = pinnedBoard(pod);
     const only = pinned === undefined ? undefined : nodes.cache.get(pinned);
     if (only !== undefined && !hasRulesAboutPods(pod) && !anyHasAntiAffinity()) {
-      const alone = candidate(only, pod);
+      const alone = buildCandidate(only, pod);
       if (planPlacement({ pod, volumes: [], namespaceLabels }, [alone]).kind === "bind") return [alone];
     }
-    return Array.from(nodes.cache.values(), (node) => candidate(node, pod));
+    return Array.from(nodes.cache.values(), (node) => buildCandidate(node, pod));
   }
 
   function anyHasAntiAffinity(): boolean {
     return antiAffinityPods.get("anti-affinity").length > 0 || assumed.some(hasRequiredAntiAffinity);
   }
 
-  function candidate(node: Candidate["node"], pod: Pod): Candidate {
+  function buildCandidate(node: Candidate["node"], pod: Pod): Candidate {
     const { name } = node.metadata;
     const pods = assumed.join(name, podsByBoard.get(name));
     const promised = nominations.before(pod, name);

@@ -10,8 +10,8 @@ import type { Candidate } from "./candidate.ts";
 import { DomainCounts } from "./domain-counts.ts";
 
 /**
- * Only boards that have the labels of all `constraints` are counted, and only those that the pod could run on if the
- * constraint asks for that.
+ * Counts the selected pods in each topology domain. Skips boards that lack a label of any of `constraints`, or that the
+ * constraint's node affinity and taint policies exclude.
  */
 export function countPodsByDomain(
   constraint: TopologySpreadConstraint,

@@ -3,31 +3,31 @@ import type { Command } from "commander";
 import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
-import { nameValue } from "../option-values.ts";
+import { nameParser } from "../option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../output.ts";
-import { administratorOptions } from "../shared-options.ts";
+import { addConnectionOptions } from "../shared-options.ts";
 import { findVoterWarnings } from "./check-voters.ts";
 import type { Credential } from "./credential.ts";
 import { type GrantFlags, grantAccess } from "./grant-access.ts";
-import { listCredentials, type Survey, surveyFleet, userCredential } from "./list-credentials.ts";
+import { listCredentials, readAccessState, type Survey, userCredential } from "./list-credentials.ts";
 
 const cellLengthMax = 200;
 
 export function addAccessCommands(program: Command, actions: CliActions, io: CliContext): void {
   const access = program.command("access").description("show who can get into the fleet; grant and revoke access");
-  administratorOptions(access.command("list").description("show certificates, people, browsers, readers and tokens"))
+  addConnectionOptions(access.command("list").description("show certificates, people, browsers, readers and tokens"))
     .addOption(formatOption())
     .action(async (flags: AdministratorFiles & { output: OutputFormat }) =>
       showAccess(await actions.connect(flags), flags.output, io),
     );
-  administratorOptions(access.command("grant").description("print a new kubeconfig for a person or a laptop"))
-    .argument("<name>", "name of the grant, as in work-laptop", nameValue("the name"))
+  addConnectionOptions(access.command("grant").description("print a new kubeconfig for a person or a laptop"))
+    .argument("<name>", "name of the grant, as in work-laptop", nameParser("the name"))
     .requiredOption("--role <role>", "view, edit, admin, cluster-admin, or a role of your own")
-    .option("-n, --namespace <namespace>", "limit the role to this namespace", nameValue("--namespace"))
+    .option("-n, --namespace <namespace>", "limit the role to this namespace", nameParser("--namespace"))
     .action(async (name: string, flags: AdministratorFiles & GrantFlags) =>
       grantAccess(await actions.connect(flags), name, flags, io),
     );
-  administratorOptions(
+  addConnectionOptions(
     access.command("revoke").description("end a credential on all voters, with its open connections"),
   )
     .argument("<id>", "as `bramble access list` shows it, or user/NAME for all certificates and roles of a user")
@@ -38,7 +38,7 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
 }
 
 async function showAccess({ api }: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
-  const credentials = await listCredentials(await surveyFleet(api, io));
+  const credentials = await listCredentials(await readAccessState(api, io));
   if (output === "json") {
     io.out(`${JSON.stringify({ credentials }, undefined, 2)}\n`);
     return;
@@ -52,14 +52,14 @@ async function showAccess({ api }: FleetConnection, output: OutputFormat, io: Cl
 }
 
 async function revokeAccess(fleet: FleetConnection, id: string, isConfirmed: boolean, io: CliContext): Promise<void> {
-  const survey = await surveyFleet(fleet.api, io);
+  const survey = await readAccessState(fleet.api, io);
   const credential = await findCredential(survey, id, io);
   if (credential.isCaller && !isConfirmed) {
     throw new UsageError(
       `this command runs with ${credential.id}, and its kubeconfig would stop working. Root on a voter keeps access; elsewhere, first make another kubeconfig with \`bramble access grant\`. To go on, add --yes`,
     );
   }
-  // Check first, because the revocation may end the access of this command.
+  // Check the voters before revoking, because the revocation may end this command's own access.
   const warnings = await findVoterWarnings(fleet);
   const advice = await credential.revoke();
   io.out(`${credential.id} is revoked\n`);
@@ -67,7 +67,7 @@ async function revokeAccess(fleet: FleetConnection, id: string, isConfirmed: boo
   for (const warning of warnings) io.err(`warning: ${warning}\n`);
 }
 
-/** `reference` is an id, or its name alone if that is unique. Throws `UsageError`. */
+/** Finds a credential by its id, or by its name alone if that is unique. Throws `UsageError`. */
 async function findCredential(survey: Survey, reference: string, io: CliContext): Promise<Credential> {
   const all = await listCredentials(survey);
   const exact = all.filter(({ id }) => id === reference);

@@ -22,7 +22,7 @@ const telemetryGrantLabel = "bramble.io/telemetry-grant";
 const accessGrantLabel = "bramble.io/access-grant";
 
 export interface GrantKind {
-  /** The command that manages these grants. */
+  /** The `bramble` subcommand that manages these grants, such as `access`. */
   readonly command: string;
   readonly namespace: string;
   readonly label: string;
@@ -68,7 +68,7 @@ export async function createGrant(
     );
   }
   successBody(made);
-  // A binding that is left from an earlier grant of this name would add its role.
+  // Delete the role bindings left by an earlier grant of this name, or the new grant would inherit their roles.
   await removeBindings(new ApiClient(api), label, name);
   const bindings = role.namespace === undefined ? clusterRoleBindingResource : roleBindingResource;
   requireCreatedOrExisting(
@@ -100,8 +100,8 @@ export async function revokeGrant(
   { command, namespace, label }: GrantKind,
   name: string,
 ): Promise<void> {
-  // The token ends with its account, and the controllers then delete its Secret. The account goes first, because the
-  // caller may be this very grant, and can then take only one step.
+  // Deleting the ServiceAccount invalidates the token, and the controllers then delete its Secret. Do this first: a
+  // caller that revokes its own grant can make only this one request.
   const reply = await api.request({ method: "DELETE", path: objectPath(serviceAccountResource, { namespace, name }) });
   if (reply.status === 404) throw new UsageError(`${name} has no grant: see \`bramble ${command} list\``);
   successBody(reply);

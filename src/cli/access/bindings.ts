@@ -1,4 +1,4 @@
-/** Reads and changes who holds which role. */
+/** Reads and changes RoleBindings and ClusterRoleBindings. */
 import { type ClusterRoleBinding, clusterRoleBindingResource } from "../../api/kinds/rbac/cluster-role-binding.ts";
 import { type RoleBinding, roleBindingResource } from "../../api/kinds/rbac/role-binding.ts";
 import type { ApiClient } from "../../client/api-client.ts";

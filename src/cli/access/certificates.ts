@@ -10,7 +10,7 @@ import {
   revokeCertificatesPath,
 } from "../../protocol/certificates-exchange.ts";
 
-/** Undefined if the voter runs a release that records no certificates. */
+/** Lists the client certificates; undefined if the voter's release is too old to record them. */
 export async function fetchCertificates(api: ApiTransport): Promise<CertificateList | undefined> {
   const reply = await api.request({ method: "GET", path: certificatesPath });
   return reply.status === 404 ? undefined : certificateListSchema.parse(successBody(reply));

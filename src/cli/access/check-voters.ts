@@ -4,7 +4,7 @@ import { certificatesPath } from "../../protocol/certificates-exchange.ts";
 import type { FleetConnection } from "../cli-actions.ts";
 import { fetchVoters } from "../voter-commands.ts";
 
-/** The revocation waits for this check, so it must be short. */
+/** The timeout for each voter's response. It is short, because the revocation waits for this check. */
 const answerMsMax = 3_000;
 
 /** Returns a warning for each voter that is cut off, or runs an earlier release. */

@@ -1,15 +1,15 @@
-/** One row of `bramble access list`: a way into the fleet, and how to close it. */
+/** One row of `bramble access list`: a credential for the fleet, with a function to revoke it. */
 export interface Credential {
   /** The kind and the name, such as `telemetry/kitchen`. */
   readonly id: string;
   readonly holder: string;
   readonly rights: string;
-  /** RFC 3339. */
+  /** When the credential was issued, in RFC 3339. */
   readonly since?: string | undefined;
-  /** RFC 3339; absent if it never expires. */
+  /** When the credential expires, in RFC 3339; absent if it never does. */
   readonly expires?: string | undefined;
   /** Whether this command runs with the credential. */
   readonly isCaller: boolean;
-  /** Resolves with advice for the user, if there is any. */
+  /** Revokes the credential. Resolves with advice for the user, if there is any. */
   revoke(): Promise<string | undefined>;
 }

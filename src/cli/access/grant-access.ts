@@ -27,7 +27,7 @@ export async function grantAccess(
   const client = new ApiClient(fleet.api);
   const role = await findRole(client, flags);
   const trustedByPods = (await client.get(configMapResource, rootCa)).data?.["ca.crt"] ?? "";
-  // The current CA comes first. A former one may follow, whose key a thief may have.
+  // Take only the first certificate, the current CA. An earlier CA may follow, and its key may have been stolen.
   const [caPem = ""] = trustedByPods.split(/(?=-----BEGIN )/);
   const { voters } = await fetchVoters(fleet.api);
   const token = await createGrant(fleet.api, accessGrants, { name, role }, io);
@@ -63,7 +63,7 @@ export async function grantAccess(
   );
 }
 
-/** A Role of the namespace takes precedence over a ClusterRole of the same name. */
+/** Finds the role by name. A Role of the namespace takes precedence over a ClusterRole of the same name. */
 async function findRole(client: ApiClient, { role: name, namespace }: GrantFlags): Promise<GrantedRole> {
   if (namespace !== undefined && (await client.find(namespaceResource, { name: namespace })) === undefined)
     throw new UsageError(`there is no namespace ${namespace}: create it first`);

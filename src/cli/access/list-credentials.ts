@@ -1,4 +1,4 @@
-/** Finds every way into the fleet, apart from the certificates of boards and the tokens of pods. */
+/** Lists all credentials of the fleet, except the certificates of boards and the tokens of pods. */
 import { z } from "zod";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
@@ -45,7 +45,7 @@ const reviewSchema = z.object({
   status: z.object({ userInfo: z.object({ username: z.string(), groups: z.array(z.string()).default([]) }) }),
 });
 
-export async function surveyFleet(api: ApiTransport, io: CliContext): Promise<Survey> {
+export async function readAccessState(api: ApiTransport, io: CliContext): Promise<Survey> {
   const client = new ApiClient(api);
   const certificates = (await fetchCertificates(api))?.certificates;
   if (certificates === undefined) io.err("warning: this voter's release lists no certificates: upgrade all voters\n");
@@ -61,17 +61,17 @@ export async function surveyFleet(api: ApiTransport, io: CliContext): Promise<Su
 }
 
 export async function listCredentials(survey: Survey): Promise<readonly Credential[]> {
-  const users = [administrator, ...survey.certificates.map(({ user }) => user), ...boundNames(survey, "User")];
+  const users = [administrator, ...survey.certificates.map(({ user }) => user), ...listBoundSubjects(survey, "User")];
   return [
     ...survey.certificates.map((certificate) => certificateCredential(survey, certificate)),
     ...Array.from(new Set(users), (name) => userCredential(survey, name)),
-    ...boundNames(survey, "Group").map((name) => groupCredential(survey, name)),
-    ...(await grants(survey, accessGrants, "grant")),
-    ...(await dashboardTokens(survey)),
-    ...(await browsers(survey)),
-    ...(await grants(survey, telemetryGrants, "telemetry")),
-    ...(await joinTokens(survey)),
-    ...(await accountTokens(survey)),
+    ...listBoundSubjects(survey, "Group").map((name) => groupCredential(survey, name)),
+    ...(await listGrantCredentials(survey, accessGrants, "grant")),
+    ...(await listDashboardTokens(survey)),
+    ...(await listBrowserSignIns(survey)),
+    ...(await listGrantCredentials(survey, telemetryGrants, "telemetry")),
+    ...(await listJoinTokens(survey)),
+    ...(await listAccountTokens(survey)),
   ];
 }
 
@@ -92,7 +92,7 @@ function certificateCredential({ api, bindings }: Survey, certificate: ClientCer
   };
 }
 
-/** A user, whether the fleet has a record of them or not. */
+/** Returns the credential entry for a user name, even if the fleet has no record of that user. */
 export function userCredential({ api, client, bindings, caller }: Survey, name: string): Credential {
   const subject = { kind: "User", name };
   const isAdministrator = name === administrator;
@@ -123,7 +123,7 @@ function groupCredential({ client, bindings: all, caller }: Survey, name: string
 }
 
 /** The users or groups that bindings name, without the built-in ones. */
-function boundNames({ bindings }: Survey, kind: string): readonly string[] {
+function listBoundSubjects({ bindings }: Survey, kind: string): readonly string[] {
   const names = bindings.flatMap((binding) =>
     (binding.subjects ?? []).filter((each) => each.kind === kind && !isDefaultRole(binding, each.name)),
   );
@@ -136,31 +136,31 @@ function isDefaultRole({ metadata, roleRef }: Binding, subjectName: string): boo
   return isDefaultBinding && subjectName.startsWith("system:");
 }
 
-async function grants(survey: Survey, kind: GrantKind, prefix: string): Promise<Credential[]> {
+async function listGrantCredentials(survey: Survey, kind: GrantKind, prefix: string): Promise<Credential[]> {
   return (await listGrants(survey.api, kind)).map(({ metadata: { name, creationTimestamp } }) => ({
     id: `${prefix}/${name}`,
     holder: name,
-    ...ofAccount(survey, kind.namespace, name),
+    ...describeAccount(survey, kind.namespace, name),
     since: creationTimestamp,
     revoke: () => revokeGrant(survey.api, kind, name).then(() => undefined),
   }));
 }
 
-async function dashboardTokens(survey: Survey): Promise<Credential[]> {
+async function listDashboardTokens(survey: Survey): Promise<Credential[]> {
   const account = await survey.client.find(serviceAccountResource, dashboardAccount);
   if (account === undefined) return [];
   return [
     {
       id: "dashboard/administrator",
       holder: "all tokens and links of `bramble dashboard`, and their browsers",
-      ...ofAccount(survey, dashboardAccount.namespace, dashboardAccount.name),
+      ...describeAccount(survey, dashboardAccount.namespace, dashboardAccount.name),
       since: account.metadata.creationTimestamp,
       revoke: () => survey.client.remove(serviceAccountResource, account).then(() => undefined),
     },
   ];
 }
 
-async function browsers({ api, nowMs }: Survey): Promise<Credential[]> {
+async function listBrowserSignIns({ api, nowMs }: Survey): Promise<Credential[]> {
   return (await listSignInRecords(api, deviceSecretType, nowMs)).map((record) => ({
     id: `browser/${record.id}`,
     holder: record.device,
@@ -175,7 +175,7 @@ async function browsers({ api, nowMs }: Survey): Promise<Credential[]> {
   }));
 }
 
-async function joinTokens({ api, nowMs }: Survey): Promise<Credential[]> {
+async function listJoinTokens({ api, nowMs }: Survey): Promise<Credential[]> {
   return (await fetchTokens(api))
     .filter(({ expiration }) => expiration === undefined || Date.parse(expiration) > nowMs)
     .map(({ id, description, voter, expiration }) => ({
@@ -188,8 +188,8 @@ async function joinTokens({ api, nowMs }: Survey): Promise<Credential[]> {
     }));
 }
 
-/** Tokens in Secrets, which never expire. Those of grants are listed with their grants. */
-async function accountTokens(survey: Survey): Promise<Credential[]> {
+/** Lists the ServiceAccount tokens stored in Secrets, which never expire. Skips those that belong to a grant. */
+async function listAccountTokens(survey: Survey): Promise<Credential[]> {
   const { items } = await survey.client.list(secretResource, { fieldSelector: `type=${tokenSecretType}` });
   return items.flatMap((secret) => {
     const { namespace = "", name, labels, annotations, creationTimestamp } = secret.metadata;
@@ -199,7 +199,7 @@ async function accountTokens(survey: Survey): Promise<Credential[]> {
     return {
       id: `token/${namespace}/${name}`,
       holder: `ServiceAccount ${namespace}/${account}`,
-      ...ofAccount(survey, namespace, account),
+      ...describeAccount(survey, namespace, account),
       since: creationTimestamp,
       async revoke() {
         await survey.client.remove(secretResource, secret);
@@ -210,7 +210,7 @@ async function accountTokens(survey: Survey): Promise<Credential[]> {
   });
 }
 
-function ofAccount({ bindings, caller }: Survey, namespace: string, name: string) {
+function describeAccount({ bindings, caller }: Survey, namespace: string, name: string) {
   return {
     rights: describeRoles(bindings, { kind: "ServiceAccount", namespace, name }),
     isCaller: caller.username === `system:serviceaccount:${namespace}:${name}`,

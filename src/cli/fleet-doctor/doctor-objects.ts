@@ -1,4 +1,4 @@
-/** The objects of one run of the doctor. All but the storage class are in a namespace of its own. Pure. */
+/** Builds the test objects of one `bramble doctor --fleet` run. All but the StorageClass are in its namespace. Pure. */
 import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
@@ -10,34 +10,34 @@ import { clientProgram, greetingPort, serverProgram, transferPort, volumeProgram
 /** The label on a run's namespace and storage class, which have the same name. */
 export const doctorLabel = "bramble.io/doctor";
 export const runPrefix = "bramble-doctor-";
-/** The sandbox's image, the only one that every board has. The pods take their programs from the board. */
+/** The pause image, the only one that every board has. The test pods mount their programs from the board. */
 export const podImage = "bramble/pause:1";
-/** The timeout of each of an attempt's two tries. It exceeds the name server's wait for one dead resolver. */
+/** The timeout of one try; each test gets two. It is longer than the DNS server's wait for one dead resolver. */
 export const trySeconds = 4;
 const resultsPath = "/dev/termination-log";
 /** The label by which the doctor's Services select its test pods. */
 const podLabel = "bramble.io/doctor-pod";
 const nobody = 65_534;
 
-/** A board that takes part in a run. */
+/** A board to be tested, with the settings for its test pods. */
 export interface Place {
   readonly namespace: string;
   readonly board: string;
-  /** Used in the names of the board's objects, because the board's name may be too long. */
+  /** The board's number. Test objects are named after it, because the board's name may be too long. */
   readonly index: number;
   readonly architecture: string;
   /** After this time a pod ends by itself, in case the command was killed. */
   readonly lifeSeconds: number;
 }
 
-export function runNamespace(name: string): Namespace {
+export function buildTestNamespace(name: string): Namespace {
   // Stricter Pod Security levels forbid hostPath volumes.
   const labels = { [doctorLabel]: "true", "pod-security.kubernetes.io/enforce": "privileged" };
   return namespaceResource.schema.parse({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
 }
 
 /** Builds the run's own StorageClass. An existing class might bind a user's volume, or leave the test volume behind. */
-export function runStorageClass({ metadata: { name, uid } }: Namespace): StorageClass {
+export function buildStorageClass({ metadata: { name, uid } }: Namespace): StorageClass {
   const ownerReferences = [{ apiVersion: "v1", kind: "Namespace", name, uid }];
   return storageClassResource.schema.parse({
     apiVersion: "storage.k8s.io/v1",
@@ -57,7 +57,7 @@ export function serverPod(place: Place): Pod {
   return perlPod(place, objectName("server", place), serverProgram, [place.board, greetingPort, transferPort]);
 }
 
-/** `attempts` are in the argument format of `clientProgram`. */
+/** Builds the pod that runs the network tests. `attempts` are the arguments of `clientProgram`. */
 export function clientPod(place: Place, attempts: readonly string[]): Pod {
   return perlPod(place, objectName("client", place), clientProgram, [resultsPath, trySeconds, ...attempts]);
 }
@@ -68,7 +68,7 @@ export function volumePod(place: Place): Pod {
   return perlPod(place, name, volumeProgram, ["/data"], name);
 }
 
-export function volumeClaim(place: Place): PersistentVolumeClaim {
+export function buildTestClaim(place: Place): PersistentVolumeClaim {
   const { namespace } = place;
   return persistentVolumeClaimResource.schema.parse({
     apiVersion: "v1",
@@ -78,8 +78,8 @@ export function volumeClaim(place: Place): PersistentVolumeClaim {
   });
 }
 
-/** The Service selects only the board's server pod, so the path of each connection is known. */
-export function serverService(place: Place): Service {
+/** Builds a Service that selects only this board's server pod, so that the path of each connection is known. */
+export function buildService(place: Place): Service {
   const name = objectName("server", place);
   return serviceResource.schema.parse({
     apiVersion: "v1",
@@ -90,7 +90,7 @@ export function serverService(place: Place): Service {
 }
 
 function perlPod(place: Place, name: string, program: string, args: readonly (string | number)[], claim?: string): Pod {
-  // Of the three architectures, only x86-64 has its loader outside /lib.
+  // Mount /lib64 only on x86-64: the other two architectures have their dynamic loader in /lib.
   const directories = ["usr", "lib", ...(place.architecture === "amd64" ? ["lib64"] : [])];
   const container = {
     name: "doctor",
@@ -100,7 +100,7 @@ function perlPod(place: Place, name: string, program: string, args: readonly (st
     command: ["/usr/bin/perl", "-e", program, "--", ...args].map((word) => `${word}`.replaceAll("$", () => "$$")),
     terminationMessagePath: resultsPath,
     terminationMessagePolicy: "FallbackToLogsOnError",
-    // A zero request lets the pod fit on a fully reserved board. A client has up to 35 processes of 1 MB.
+    // A request of 0 lets the pod fit on a full board. The limit allows for 35 client processes of 1 MB each.
     resources: { requests: { memory: "0" }, limits: { memory: "64Mi" } },
     securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
     volumeMounts: [

@@ -65,7 +65,7 @@ export class DoctorRun {
     return (await this.#withRetries(() => this.#context.client.list(resource, options, this.#signal))).items;
   }
 
-  /** Call it between requests, once the namespace exists. Throws `UsageError` if somebody has deleted the namespace. */
+  /** Updates the heartbeat annotation of the test namespace. Throws `UsageError` if the namespace was deleted. */
   async sendHeartbeat(): Promise<void> {
     const { client, io } = this.#context;
     if (io.nowMs() - this.#beatMs < heartbeatMs) return;

@@ -7,7 +7,7 @@ import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { runPrefix } from "./doctor-objects.ts";
 import { DoctorRun, type RunContext } from "./doctor-run.ts";
-import { gatherEvidence } from "./gather-evidence.ts";
+import { runFleetTests } from "./gather-evidence.ts";
 import { findKilledRuns, listRuns, removeRuns } from "./remove-runs.ts";
 
 export interface ExaminedFleet extends FleetReport {
@@ -15,7 +15,7 @@ export interface ExaminedFleet extends FleetReport {
   readonly leftovers: readonly string[];
 }
 
-/** `timeoutMs` is how long boards may take to start a pod. Cleans up also if it throws or is interrupted. */
+/** Tests all boards, and cleans up even after an error or interruption. `timeoutMs` limits a pod's start. */
 export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io: CliContext): Promise<ExaminedFleet> {
   const context = { client: new ApiClient(fleet.api), io };
   const { items } = await context.client.list(nodeResource);
@@ -25,7 +25,7 @@ export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io
   const name = `${runPrefix}${io.random.below(2 ** 32).toString(16)}`;
   return io.interruptible(async (signal) => {
     io.err(`Trying ${nodes.length === 1 ? "1 board" : `${nodes.length} boards`} with pods in the namespace ${name}\n`);
-    const evidence = await gatherEvidence(new DoctorRun(context, name, signal), nodes, timeoutMs, io).catch(
+    const evidence = await runFleetTests(new DoctorRun(context, name, signal), nodes, timeoutMs, io).catch(
       async (thrown: unknown) => {
         await cleanUp(context, [name]);
         throw signal.aborted ? signal.reason : thrown;
@@ -40,7 +40,7 @@ export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io
   });
 }
 
-/** Removes the runs and returns the leftover objects. Never throws, so that no result or earlier error is lost. */
+/** Deletes the test namespaces and returns what is left. Never throws, so that no result or earlier error is lost. */
 async function cleanUp(context: RunContext, names: readonly string[]): Promise<readonly string[]> {
   if (names.length === 0) return [];
   const { io } = context;

@@ -15,15 +15,15 @@ import { inParallel } from "../../lib/in-parallel.ts";
 import type { CliContext } from "../cli-actions.ts";
 import { poll } from "../poll.ts";
 import {
+  buildService,
+  buildStorageClass,
+  buildTestClaim,
+  buildTestNamespace,
   clientPod,
   objectName,
   type Place,
-  runNamespace,
-  runStorageClass,
   serverPod,
-  serverService,
   trySeconds,
-  volumeClaim,
   volumePod,
 } from "./doctor-objects.ts";
 import { type DoctorRun, isRefusal } from "./doctor-run.ts";
@@ -43,15 +43,15 @@ interface Trial {
   readonly refusals: Map<string, string>;
 }
 
-/** Each map is keyed by board name. */
+/** The targets of the network tests. Each map is keyed by board name. */
 interface Targets {
   readonly boards: ReadonlyMap<string, FleetBoard>;
   readonly servers: ReadonlyMap<string, string | undefined>;
   readonly services: ReadonlyMap<string, Service>;
 }
 
-/** `timeoutMs` is how long boards may take to start a pod. Leaves its objects behind, also if it throws. */
-export async function gatherEvidence(
+/** Runs the test pods and returns their results. The caller must delete them. `timeoutMs` limits a pod's start. */
+export async function runFleetTests(
   run: DoctorRun,
   nodes: readonly Node[],
   timeoutMs: number,
@@ -63,7 +63,10 @@ export async function gatherEvidence(
   const places = nodes.filter(isNodeReady).map((node, index): Place => {
     return { namespace, board: node.metadata.name, index, architecture: architectureOf(node), lifeSeconds };
   });
-  await run.create(storageClassResource, runStorageClass(await run.create(namespaceResource, runNamespace(namespace))));
+  await run.create(
+    storageClassResource,
+    buildStorageClass(await run.create(namespaceResource, buildTestNamespace(namespace))),
+  );
   const started = await startServers(trial, places, timeoutMs);
   const servers = new Map(places.map((at) => [at.board, runningAddress(started.get(objectName("server", at)))]));
   const serving = places.filter(({ board }) => servers.get(board) !== undefined);
@@ -75,21 +78,21 @@ export async function gatherEvidence(
   );
   const attempts = Map.groupBy(planAttempts(boards, backends), ({ from }) => from);
   const targets = { boards: new Map(boards.map((board) => [board.name, board])), servers, services };
-  await createEach(trial, "client", serving, async (place) => {
-    const words = (attempts.get(place.board) ?? []).map((attempt) => attemptArgument(attempt, targets, namespace));
+  await createPodPerBoard(trial, "client", serving, async (place) => {
+    const words = (attempts.get(place.board) ?? []).map((attempt) => formatTestArgument(attempt, targets, namespace));
     await run.create(podResource, clientPod(place, words));
   });
   const ended = await waitForPods(trial, serving, timeoutMs + 2 * trySeconds * 1_000, (place, pods) =>
     (["client", "volume"] as const).every((role) => hasEnded(pods.get(objectName(role, place)))),
   );
-  return readEvidence(trial, nodes, places, attempts, ended);
+  return readTestResults(trial, nodes, places, attempts, ended);
 }
 
 async function startServers(trial: Trial, places: readonly Place[], timeoutMs: number): Promise<Pods> {
   const { run } = trial;
-  await createEach(trial, "server", places, (place) => run.create(podResource, serverPod(place)));
-  await createEach(trial, "volume", places, async (place) => {
-    await run.create(persistentVolumeClaimResource, volumeClaim(place));
+  await createPodPerBoard(trial, "server", places, (place) => run.create(podResource, serverPod(place)));
+  await createPodPerBoard(trial, "volume", places, async (place) => {
+    await run.create(persistentVolumeClaimResource, buildTestClaim(place));
     await run.create(podResource, volumePod(place));
   });
   return waitForPods(trial, places, timeoutMs, (place, pods) => {
@@ -100,8 +103,8 @@ async function startServers(trial: Trial, places: readonly Place[], timeoutMs: n
   });
 }
 
-/** A pod that the API refuses affects only the results of its own board. */
-function createEach(
+/** Creates one pod for each board. If the API refuses a pod, only the results of that board are affected. */
+function createPodPerBoard(
   { run, refusals }: Trial,
   role: Parameters<typeof objectName>[0],
   places: readonly Place[],
@@ -121,7 +124,7 @@ function createEach(
 async function createServices(run: DoctorRun, places: readonly Place[]): Promise<ReadonlyMap<string, Service>> {
   const services = new Map<string, Service>();
   for (const place of places) {
-    const service = await run.create(serviceResource, serverService(place)).catch((cause: unknown) => {
+    const service = await run.create(serviceResource, buildService(place)).catch((cause: unknown) => {
       if (!isRefusal(cause)) throw cause;
       const remedy = "allow Services of the type NodePort in namespaces with the label bramble.io/doctor";
       throw new UsageError(`the API refused the doctor's Service (${cause.message}): ${remedy}`, { cause });
@@ -144,7 +147,7 @@ async function waitForPods(
   isDone: (place: Place, pods: Pods) => boolean,
 ): Promise<Pods> {
   let pods: Pods = new Map();
-  // Polls less often with many pods, because a long list loads a small voter.
+  // Poll less often with many pods, because long lists are expensive for a small voter.
   const everyMs = () => Math.min(200 + 5 * pods.size, 2_000);
   return poll(io, { everyMs, timeoutMs }, async (isLate) => {
     await run.sendHeartbeat();
@@ -153,8 +156,8 @@ async function waitForPods(
   });
 }
 
-/** Formats an attempt as an argument of `clientProgram`. */
-function attemptArgument(attempt: Attempt, { boards, servers, services }: Targets, namespace: string): string {
+/** Formats one network test as an argument of `clientProgram`. */
+function formatTestArgument(attempt: Attempt, { boards, servers, services }: Targets, namespace: string): string {
   const service = "backend" in attempt ? services.get(attempt.backend) : undefined;
   switch (attempt.check) {
     case "pods":
@@ -174,7 +177,7 @@ function attemptArgument(attempt: Attempt, { boards, servers, services }: Target
   }
 }
 
-async function readEvidence(
+async function readTestResults(
   { run, refusals }: Trial,
   nodes: readonly Node[],
   places: readonly Place[],
@@ -196,7 +199,7 @@ async function readEvidence(
     volumes.set(place.board, pods.get(volume)?.status.phase === "Succeeded" ? "ok" : problem(volume));
     const own = attempts.get(place.board);
     const errors = own && readResults(exitMessage(pods.get(client)), own.length);
-    // A server that has ended, as by an eviction, would look like a broken network.
+    // If the server pod has ended, for example by eviction, report that instead of a broken network.
     if (own === undefined || hasEnded(pods.get(server))) podProblems.set(place.board, problem(server));
     else if (errors === undefined) podProblems.set(place.board, problem(client));
     else outcomes.push(...own.map((attempt, index) => withError(attempt, errors[index])));

@@ -9,7 +9,7 @@ export const greetingPort = 7001;
 export const transferPort = 7002;
 const transferBytes = 65_536;
 
-/** Arguments: the board's name, and the two ports. */
+/** The Perl source of the test server. Its arguments are the board's name and the two ports. */
 export const serverProgram = String.raw`
 use strict; use Socket;
 my ($board, @ports) = @ARGV;
@@ -93,7 +93,7 @@ for my $index (0 .. $#attempts) {
 }
 1 while wait > 0;`;
 
-/** Argument: a directory. Writes a file there, flushes it to disk, and reads it back. */
+/** The Perl source of the volume test. It writes a file in the given directory, syncs it, and reads it back. */
 export const volumeProgram = String.raw`
 use strict; use IO::Handle;
 $SIG{TERM} = sub { exit 1 };
@@ -104,7 +104,7 @@ open($file, ">", $path) && syswrite($file, $data) == length($data) && $file->syn
 open($file, "<", $path) && defined(read($file, $back, 8192)) or die "reading from the volume failed: $!\n";
 $back eq $data or die "the volume returned other data than was written\n";`;
 
-/** The error of each of `count` attempts, or undefined for a success. Returns undefined if a line is missing. */
+/** Parses the client's output: an error or undefined for each of `count` tests. Undefined if a line is missing. */
 export function readResults(text: string, count: number): readonly (string | undefined)[] | undefined {
   const lines = new Map(Array.from(text.matchAll(/^(\d+) (.+)$/gm), ([, index, result]) => [Number(index), result]));
   const results = Array.from({ length: count }, (_, index) => lines.get(index));

@@ -6,7 +6,7 @@ import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import type { FleetBoard, PodProblem } from "../../doctor/fleet/evidence.ts";
 import { defaultPorts } from "../shared-options.ts";
 
-/** Taints with this prefix repeat a condition or a cordon. */
+/** The prefix of the built-in taints, which only mirror a Node's condition or cordon. */
 const ownTaints = "node.kubernetes.io/";
 
 export function boardOfNode({ metadata, spec, status }: Node): FleetBoard {
@@ -53,7 +53,7 @@ export function exitMessage(pod: Pod | undefined): string {
   return pod?.status.containerStatuses?.[0]?.state?.terminated?.message ?? "";
 }
 
-/** Explains why a pod gave no result. `events` are from its namespace; its claim has the pod's name. */
+/** Explains why a test pod gave no result. `events` are those of its namespace, including those of its claim. */
 export function diagnosePod(pod: Pod | undefined, events: readonly Event[]): PodProblem {
   if (pod === undefined) return { kind: "failed", message: "the pod was deleted before it gave a result" };
   const { terminated, waiting } = pod.status.containerStatuses?.[0]?.state ?? {};

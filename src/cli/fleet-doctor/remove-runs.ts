@@ -10,13 +10,13 @@ import { poll } from "../poll.ts";
 import { doctorLabel, runPrefix } from "./doctor-objects.ts";
 import { heartbeatAnnotation, type RunContext, retryRequest } from "./doctor-run.ts";
 
-/** A run whose heartbeat has not changed for this long was killed. */
+/** A doctor run counts as killed if its heartbeat has not changed for this long. */
 const silenceMs = 10_000;
-/** If nothing was removed for this long, the remaining objects wait for a board that is offline or hangs. */
+/** How long to wait without any object disappearing. After that, a board must be offline or stuck. */
 const stallMs = 10_000;
 const pollMs = 250;
 
-/** The runs that existed at one time. */
+/** The namespaces of all doctor runs, as listed at one moment. */
 export interface SeenRuns {
   readonly atMs: number;
   readonly namespaces: readonly Namespace[];
@@ -24,11 +24,11 @@ export interface SeenRuns {
 
 export async function listRuns({ client, io }: RunContext): Promise<SeenRuns> {
   const { items } = await retryRequest(io, () => client.list(namespaceResource, { labelSelector: doctorLabel }));
-  // The label alone may have been copied to a namespace of a user.
+  // Check the name too, because a user may have copied the label to another namespace.
   return { atMs: io.nowMs(), namespaces: items.filter(({ metadata }) => metadata.name.startsWith(runPrefix)) };
 }
 
-/** Returns the runs in `before` whose heartbeat has stopped. Waits only until that is certain. */
+/** Returns the doctor runs in `before` whose heartbeat has stopped. Waits only until that is certain. */
 export async function findKilledRuns(
   context: RunContext,
   before: SeenRuns,
@@ -45,7 +45,7 @@ export async function findKilledRuns(
   });
 }
 
-/** Deletes the named runs and waits until they are gone. Returns the leftovers, which the fleet keeps removing. */
+/** Deletes the objects of these doctor runs and waits for that. Returns the leftovers, which the fleet removes later. */
 export async function removeRuns(context: RunContext, names: readonly string[]): Promise<readonly string[]> {
   const { client, io } = context;
   for (const name of names) {
@@ -59,13 +59,13 @@ export async function removeRuns(context: RunContext, names: readonly string[]):
       });
     }
   }
-  const { pods, others } = await waitWhileShrinking(context, names);
+  const { pods, others } = await waitForRemoval(context, names);
   if (pods.length === 0) return others;
-  // A board removes the containers of deleted pods when it is back.
+  // Force the deletion. An offline board removes the pods' containers when it reconnects.
   await inParallel(pods, 8, async (pod) => {
     await retryRequest(io, () => client.remove(podResource, pod, { gracePeriodSeconds: 0 }));
   });
-  return (await waitWhileShrinking(context, names)).others;
+  return (await waitForRemoval(context, names)).others;
 }
 
 interface Leftovers {
@@ -74,7 +74,7 @@ interface Leftovers {
   readonly others: readonly string[];
 }
 
-async function waitWhileShrinking(context: RunContext, names: readonly string[]): Promise<Leftovers> {
+async function waitForRemoval(context: RunContext, names: readonly string[]): Promise<Leftovers> {
   const { io } = context;
   let fewest = { count: Number.POSITIVE_INFINITY, atMs: 0 };
   let count = 0;

@@ -3,12 +3,12 @@ import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import { selectorOption } from "../objects/object-options.ts";
 import {
+  addExecOptions,
+  addLogsOptions,
   type ExecFlags,
-  execOptions,
   type GivenLogsFlags,
-  logsFlagsOf,
-  logsOptions,
   requireSuccess,
+  toLogsFlags,
 } from "../objects/pod-commands.ts";
 import { dataDirOption } from "../shared-options.ts";
 import type { RestartOptions } from "./local-pods.ts";
@@ -30,11 +30,11 @@ export function addLocalCommands(program: Command, actions: CliActions, io: CliC
     .addOption(selectorOption())
     .option("--show-labels", "show the labels", false)
     .action(async (pods: string[], flags: LocalPlace & LocalListFlags) => (await open(flags)).list(pods, flags));
-  logsOptions(command("logs", "show the logs of a pod of this board").argument("[pod]")).action(
+  addLogsOptions(command("logs", "show the logs of a pod of this board").argument("[pod]")).action(
     async (pod: string | undefined, flags: LocalPlace & GivenLogsFlags) =>
-      (await open(flags)).logs(pod, logsFlagsOf(flags)),
+      (await open(flags)).logs(pod, toLogsFlags(flags)),
   );
-  execOptions(command("exec", "run a command in a pod of this board")).action(
+  addExecOptions(command("exec", "run a command in a pod of this board")).action(
     async (pod: string, words: string[], flags: LocalPlace & ExecFlags) =>
       requireSuccess(await (await open(flags)).exec(pod, { ...flags, command: words })),
   );

@@ -1,4 +1,4 @@
-/** The port to the pods of this board, which needs neither a voter nor the running bramble. */
+/** The interface to this board's pods. It needs neither a voter nor a running bramble process. */
 
 export interface LocalPod {
   readonly uid: string;
@@ -6,7 +6,7 @@ export interface LocalPod {
   readonly name: string;
   /** For example `Running`, `CrashLoopBackOff` or `Completed`. */
   readonly status: string;
-  /** The number of running containers. Only the running bramble has the results of probes, so readiness is unknown. */
+  /** The number of running containers. Readiness is unknown here: only the bramble process has the probe results. */
   readonly running: number;
   /** The number of containers that should run. */
   readonly desired: number;
@@ -15,7 +15,7 @@ export interface LocalPod {
   readonly createdAt: string | undefined;
   /** The pod's IP address; undefined on the host network, and while the pod has no sandbox. */
   readonly address: string | undefined;
-  /** Undefined if the pod's specification cannot be read. */
+  /** The pod's labels; undefined if its specification cannot be read. */
   readonly labels: Readonly<Record<string, string>> | undefined;
   /** Names of all containers, init containers first. */
   readonly containers: readonly string[];
@@ -45,7 +45,7 @@ export interface LocalCommand {
   readonly tty: boolean;
 }
 
-/** Each method throws a user-facing error, also if the container engine does not answer within seconds. */
+/** Access to this board's pods. Errors have messages for users, also if the engine does not answer within seconds. */
 export interface LocalPods {
   /** The board's name. */
   readonly node: string;
@@ -54,11 +54,11 @@ export interface LocalPods {
   log(pod: LocalPod, container: string, options: LocalLogOptions, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** Connects the command to the terminal of this process. Resolves with its exit code; kills it if `signal` aborts. */
   exec(pod: LocalPod, container: string, command: LocalCommand, signal: AbortSignal): Promise<number>;
-  /** Resolves when the containers run again. Stops nothing unless the agent will restart it. */
+  /** Restarts the containers and waits until they run. Stops a container only if the agent will start it again. */
   restart(pod: LocalPod, options: RestartOptions, progress: (line: string) => void): Promise<void>;
 }
 
-/** This machine as a board of the fleet that a command has tried to reach. */
+/** Describes this machine when it is a board of the fleet that a command failed to reach. */
 export interface BoardOfFleet {
   /** The board's name; absent if this user may not read it. */
   readonly name?: string;

@@ -10,7 +10,7 @@ import type { LocalCommand, LocalPod, LocalPods, RestartOptions } from "./local-
 
 export interface LocalPlace {
   readonly dataDir: string;
-  /** Undefined means all namespaces. */
+  /** The namespace to search; undefined means all namespaces. */
   readonly namespace?: string | undefined;
 }
 
@@ -79,7 +79,7 @@ export class LocalSession {
     await printLogs(logs, flags, this.#io);
   }
 
-  /** Resolves with the command's exit code. */
+  /** Runs a command in a pod, and resolves with its exit code. */
   exec(word: string, request: LocalCommand & { readonly container?: string }): Promise<number> {
     const pod = this.#findPod(word);
     const container = chooseContainer(pod, request.container);

@@ -33,7 +33,7 @@ export function fallBackToBoard(actions: CliActions, io: CliContext): FallBack {
   };
 }
 
-/** Runs the command in `args`. If it fails on a board because the fleet is unreachable, its error names `bramble local`. */
+/** Runs the command. If it fails on a board because the fleet is unreachable, the error suggests `bramble local`. */
 export async function runWithLocalHint(program: Command, args: readonly string[], actions: CliActions): Promise<void> {
   let flags: PlaceFlags | undefined;
   program.hook("preAction", (_, command) => {

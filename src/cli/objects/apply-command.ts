@@ -5,9 +5,9 @@ import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts"
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { findPruned, type PruneFlags } from "./find-pruned.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
-import { type OutputForm, printObjects } from "./output-form.ts";
+import { findObjectsToPrune, type PruneFlags } from "./find-pruned.ts";
+import { formatObjectName, type ObjectSession } from "./object-session.ts";
+import { formatObjects, type OutputForm } from "./output-form.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 
@@ -43,8 +43,8 @@ export async function applyObjects(
     tell(each.shown, describeOutcome(each, flags.dryRun));
   }
   const objects = applied.map(({ after }) => after);
-  if (isDocument) session.io.verbatim.out(printObjects(objects, flags.output, objects.length === 1));
-  for (const { kind, shown, live } of await findPruned(session, objects, flags)) {
+  if (isDocument) session.io.verbatim.out(formatObjects(objects, flags.output, objects.length === 1));
+  for (const { kind, shown, live } of await findObjectsToPrune(session, objects, flags)) {
     const { name, namespace, uid } = live.metadata;
     const options = {
       propagationPolicy: "Background",
@@ -84,7 +84,7 @@ export async function applyObject(
 ): Promise<Applied> {
   const name = requireName(manifest);
   const kind = session.kinds.ofObject(manifest.apiVersion, manifest.kind);
-  const shown = shownName(kind, name);
+  const shown = formatObjectName(kind, name);
   const namespace = manifest.metadata.namespace ?? session.namespace;
   const path = session.pathOf({ kind, name }, namespace);
   const found = await session.reply({ method: "GET", path });
@@ -101,7 +101,7 @@ export async function applyObject(
     body: manifest,
   });
   if (reply.status === 409) throw toConflictError(ApiError.fromReply(reply.status, reply.body), shown);
-  // A dry run has not created the namespace that an earlier manifest describes.
+  // In a dry run, a 404 is expected if the namespace comes from an earlier manifest: it was not really created.
   const awaitsNamespace =
     flags.dryRun && reply.status === 404 && earlier.some(({ after }) => isNamespace(after, namespace));
   const after = awaitsNamespace ? manifest : parsePlainObject(successBody(reply));
@@ -119,7 +119,7 @@ function isNamespace({ apiVersion, kind, metadata }: PlainObject, name: string |
 
 function describeOutcome({ before, after }: Applied, isDryRun: boolean): string {
   if (before === undefined) return "created";
-  // A dry run keeps the resource version, so there a new version only means that another client has written.
+  // A dry run never changes the resourceVersion, so a different one means that another client wrote the object.
   const isSameVersion = before.metadata.resourceVersion === after.metadata.resourceVersion;
   if (isDryRun && !isSameVersion)
     return sameJson(withoutStatusFields(before), withoutStatusFields(after)) ? "unchanged" : "configured";

@@ -6,7 +6,7 @@ import { deleteObjects } from "./delete-command.ts";
 import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
 import { ExitCode } from "./exit-code.ts";
 import type { FileFlags, InputFormat } from "./input-format.ts";
-import { type Mark, markObjects } from "./mark-commands.ts";
+import { labelOrAnnotate, type Mark } from "./mark-commands.ts";
 import {
   dryRunOption,
   type Flags,
@@ -86,13 +86,13 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
       .addOption(selectorOption())
       .option("--all", "all objects of the kind", false)
       .addOption(dryRunOption())
-      .action(async (words: string[], flags: Flags & Parameters<typeof markObjects>[3]) =>
-        markObjects(await open(flags), mark, words, flags),
+      .action(async (words: string[], flags: Flags & Parameters<typeof labelOrAnnotate>[3]) =>
+        labelOrAnnotate(await open(flags), mark, words, flags),
       );
   }
 }
 
-/** `diff` takes the options of `apply`, so that one command line serves both. */
+/** Adds the options that `apply` and `diff` share, so that one command line works for both. */
 function addManifestOptions(command: Command, input: InputFormat): Command {
   return input
     .addOptions(namespacedCommand(command))

@@ -5,7 +5,7 @@ import { UsageError } from "../../lib/errors.ts";
 export const shells = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof shells)[number];
 
-export function shellValue(text: string): Shell {
+export function parseShell(text: string): Shell {
   const shell = shells.find((known) => known === text);
   if (shell !== undefined) return shell;
   throw new UsageError(`${JSON.stringify(text)} is not a supported shell: use one of ${shells.join(", ")}`);

@@ -2,11 +2,11 @@
 import { messageOf } from "../../lib/errors.ts";
 import { type Applied, type ApplyFlags, applyObject, ConflictError, selectManifests } from "./apply-command.ts";
 import { ExitCode } from "./exit-code.ts";
-import { findPruned } from "./find-pruned.ts";
+import { findObjectsToPrune } from "./find-pruned.ts";
 import type { ObjectSession } from "./object-session.ts";
 import type { PlainObject } from "./plain-object.ts";
 
-/** The exit status, as with kubectl and diff: 0 for no differences, 1 for some, and this for an error. */
+/** The exit status for an error. As with `kubectl diff`, 0 means no differences and 1 means some. */
 export const diffFailed = 2;
 
 /** Runs `compare`, which returns whether there are differences, and turns the result into diff's exit status. */
@@ -17,7 +17,7 @@ export async function withDiffStatus(compare: () => Promise<boolean>): Promise<v
   if (differs) throw new ExitCode(1, "");
 }
 
-/** Returns whether anything would change. */
+/** Prints the differences between the manifests and the live objects. Returns whether there are any. */
 export async function diffObjects(
   session: ObjectSession,
   manifests: readonly PlainObject[],
@@ -39,7 +39,7 @@ export async function diffObjects(
   const objects = applied.map(({ after }) => after);
   const text = [
     ...applied.map(({ shown, before, after }) => objectDiff(shown, before, after)),
-    ...(await findPruned(session, objects, flags)).map(({ shown, live }) => objectDiff(shown, live, undefined)),
+    ...(await findObjectsToPrune(session, objects, flags)).map(({ shown, live }) => objectDiff(shown, live, undefined)),
   ].join("");
   session.io.out(text);
   return text !== "";

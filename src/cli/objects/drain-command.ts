@@ -11,7 +11,7 @@ import { type PlainObject, parsePlainList, parsePlainObject } from "./plain-obje
 
 export interface DrainFlags extends DrainChoices {
   readonly gracePeriod?: number;
-  /** 0 means no timeout. */
+  /** How long the drain may take; 0 means no timeout. */
   readonly timeoutMs: number;
 }
 
@@ -31,7 +31,7 @@ export interface Drain {
 const retryEvictionMs = 2_000;
 const askEveryMs = 250;
 
-/** Throws `UsageError` before any eviction if a pod needs an extra flag, and afterwards if a pod is still there. */
+/** Cordons the board and evicts its pods. Throws `UsageError` if a pod needs an extra flag, or is not evicted. */
 export async function drainBoard(
   session: ObjectSession,
   board: string,
@@ -110,7 +110,7 @@ async function evictAndWait(
   session.io.out(`pod/${name} evicted\n`);
 }
 
-/** A disruption budget may refuse for a while: retries until it allows the eviction, and prints each new reason. */
+/** Evicts a pod. Retries while a disruption budget forbids it, and prints each new reason. */
 async function evict(
   session: ObjectSession,
   path: string,

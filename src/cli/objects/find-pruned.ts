@@ -2,7 +2,7 @@
 import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prune.ts";
 import { successBody } from "../../client/reply.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
+import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainList } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 
@@ -24,17 +24,17 @@ interface Candidate {
 const listsAtOnce = 8;
 
 /**
- * Searches the namespaces of `applied`, and with a selector also cluster-scoped objects. Skips kinds that the user may
- * not list, with a warning.
+ * Finds the objects to prune in the namespaces of `applied`, and with a selector also cluster-scoped ones. Skips kinds
+ * that the user may not list, with a warning.
  */
-export async function findPruned(
+export async function findObjectsToPrune(
   session: ObjectSession,
   applied: readonly PlainObject[],
   { prune, selector, fieldManager, all, onlyKinds }: PruneFlags,
 ): Promise<readonly Candidate[]> {
   if (!prune) return [];
   const namespaces = [...new Set(applied.flatMap(({ metadata }) => metadata.namespace ?? []))];
-  // A selector also reaches a namespace whose last object has left the manifests, if the command names it.
+  // With a selector, also search the command's namespace: the manifests may no longer have any object in it.
   if (!all && onlyKinds === undefined && session.namespace !== undefined && !namespaces.includes(session.namespace))
     namespaces.push(session.namespace);
   const places = session.kinds
@@ -55,7 +55,7 @@ export async function findPruned(
     if (reply.status === 403) hidden.add(kind.plural);
     for (const live of reply.status === 403 ? [] : parsePlainList(successBody(reply)).items)
       if (wasApplied(live, fieldManager))
-        candidates.push({ kind, live, shown: shownName(kind, live.metadata.name ?? "") });
+        candidates.push({ kind, live, shown: formatObjectName(kind, live.metadata.name ?? "") });
   });
   if (hidden.size > 0)
     session.io.err(`Warning: kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`);
@@ -68,7 +68,7 @@ export async function findPruned(
   return remove;
 }
 
-/** Excludes the objects of a ManifestSource, which prunes them itself. */
+/** Whether this field manager applied the object. False for objects of a ManifestSource, which prunes them itself. */
 function wasApplied({ metadata }: PlainObject, fieldManager: string): boolean {
   const { managedFields = [], annotations } = metadata;
   return (

@@ -3,8 +3,8 @@ import { ApiError } from "../../api/api-error.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
-import { type ObjectSession, shownName, tableAccept } from "./object-session.ts";
-import { type OutputForm, printObjects } from "./output-form.ts";
+import { formatObjectName, type ObjectSession, tableAccept } from "./object-session.ts";
+import { formatObjects, type OutputForm } from "./output-form.ts";
 import { parsePlainList, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 import { parseTable, type ShownTable, type TableView, tableText } from "./table-text.ts";
@@ -31,7 +31,7 @@ export async function getObjects(session: ObjectSession, words: readonly string[
   if (output === "json" || output === "yaml") {
     const objects = (await Promise.all(targets.map((target) => fetchObjects(session, target, flags)))).flat();
     const single = targets.length === 1 && targets[0]?.name !== undefined;
-    if (objects.length > 0 || !single) session.io.verbatim.out(printObjects(objects, output, single));
+    if (objects.length > 0 || !single) session.io.verbatim.out(formatObjects(objects, output, single));
     return;
   }
   const tables = await Promise.all(
@@ -59,8 +59,8 @@ export async function getObjects(session: ObjectSession, words: readonly string[
 }
 
 /**
- * Returns the pod names in `words` (empty for all) if this board can answer instead of the fleet. Undefined for other
- * kinds, and for machine-readable output: a script would mistake one board for the whole fleet.
+ * Returns the pod names in `words` (empty for all) if the local board can answer this `get`. Undefined for other kinds,
+ * and for machine-readable output: a script would mistake one board for the whole fleet.
  */
 export function localPodNames(words: readonly string[], flags: GetFlags): readonly string[] | undefined {
   const isForPeople = (flags.output ?? "wide") === "wide" && flags.headers && !flags.ignoreNotFound;
@@ -148,14 +148,14 @@ function rowsText(
   several: boolean,
 ): string {
   if (flags.output === "name") {
-    return table.rows.map(({ object }) => `${shownName(kind, object?.metadata.name ?? "")}\n`).join("");
+    return table.rows.map(({ object }) => `${formatObjectName(kind, object?.metadata.name ?? "")}\n`).join("");
   }
   const view: TableView = {
     wide: flags.output === "wide",
     showNamespace: session.namespace === undefined && kind.namespaced,
     showLabels: flags.showLabels,
     headers: flags.headers,
-    namePrefix: several ? shownName(kind, "") : "",
+    namePrefix: several ? formatObjectName(kind, "") : "",
   };
   return tableText(table, view);
 }

@@ -13,7 +13,7 @@ export interface FileFlags extends PlaceFlags {
 
 export interface BatchFlags extends FileFlags, PruneFlags {
   readonly forceConflicts: boolean;
-  /** The command changes nothing: `diff`, or a dry run. */
+  /** Whether the command changes nothing, as in `diff` or a dry run. */
   readonly isPreview: boolean;
 }
 

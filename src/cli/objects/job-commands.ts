@@ -1,7 +1,7 @@
 /** `bramble create job` runs a CronJob now; `bramble suspend` and `resume` pause CronJobs and Jobs. */
 import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
+import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parseTarget, parseTargets } from "./targets.ts";
 
 export async function createJob(session: ObjectSession, name: string, from: string): Promise<void> {
@@ -11,7 +11,7 @@ export async function createJob(session: ObjectSession, name: string, from: stri
   const kind = session.kinds.ofObject("batch/v1", "Job");
   const path = session.pathOf({ kind, name: undefined });
   await session.ask({ method: "POST", path, body: buildManualJob(cronJob, { name }) });
-  session.io.out(`${shownName(kind, name)} created\n`);
+  session.io.out(`${formatObjectName(kind, name)} created\n`);
 }
 
 export async function setSuspended(
@@ -30,6 +30,6 @@ export async function setSuspended(
       contentType: "application/merge-patch+json",
       body: { spec: { suspend: isSuspended } },
     });
-    session.io.out(`${shownName(kind, name)} ${verb}\n`);
+    session.io.out(`${formatObjectName(kind, name)} ${verb}\n`);
   }
 }

@@ -1,4 +1,4 @@
-/** `bramble logs` for deleted pods, and with `--history`: the logs of many runs on many boards, sorted by time. */
+/** `bramble logs --history`, and logs of deleted pods. Merges container runs (start to exit) from all boards by time. */
 import { isNotFound } from "../../client/refusal.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type LogRun, logRunsPath, logRunsSchema, type RunFilter, runsMax } from "../../protocol/log-runs.ts";
@@ -13,18 +13,22 @@ export interface HistoryFlags extends LogsFlags {
 }
 
 interface Line {
-  /** RFC 3339 in UTC with nine digits, which sorts as text. */
+  /** The line's timestamp, in RFC 3339 and UTC with nanoseconds, so that it sorts as text. */
   readonly time: string;
   readonly text: string;
   readonly run: LogRun;
 }
 
-/** Limits open logs, since a voter has 128 streams for all clients. Further runs are printed one after another. */
+/** The most logs to read at once, since a voter has 128 streams for all clients. Further logs wait their turn. */
 const openMax = 32;
 const chunkLength = 32 * 1024;
 
-/** Lists the stored runs of a pod or workload, oldest first. Warns on standard error about runs that may be missing. */
-export async function findRuns(session: ObjectSession, word: string, flags: HistoryFlags): Promise<readonly LogRun[]> {
+/** Lists the stored container logs of a pod or workload, oldest first. Warns if some may be missing. */
+export async function findStoredLogs(
+  session: ObjectSession,
+  word: string,
+  flags: HistoryFlags,
+): Promise<readonly LogRun[]> {
   const { io, namespace = "" } = session;
   const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
   const filter: RunFilter = {
@@ -38,7 +42,7 @@ export async function findRuns(session: ObjectSession, word: string, flags: Hist
   if (isCut) io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
   const wanted = runs.filter(({ container }) => flags.container === undefined || container === flags.container);
   if (flags.history) return wanted;
-  // Selects as for an existing pod: the last run of the container, or the previous one.
+  // Without `--history`, take each container's last run in the latest pod, or with `--previous` the one before.
   const last = wanted.at(-1);
   const ofLastPod = Map.groupBy(
     wanted.filter(({ pod }) => pod === last?.pod),
@@ -55,8 +59,12 @@ export function requireHistoryFlags(word: string | undefined, { follow, previous
   return word;
 }
 
-/** Prints the logs of the runs, merged by time. `--tail` applies to each run. */
-export async function printRuns(session: ObjectSession, runs: readonly LogRun[], flags: HistoryFlags): Promise<void> {
+/** Prints the logs of several container runs, merged by time. `--tail` applies to each run. */
+export async function printStoredLogs(
+  session: ObjectSession,
+  runs: readonly LogRun[],
+  flags: HistoryFlags,
+): Promise<void> {
   const { untilMs } = timeRange(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
   const hasPrefix = flags.prefix || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1;
@@ -79,7 +87,7 @@ export async function printRuns(session: ObjectSession, runs: readonly LogRun[],
   }
 }
 
-/** Opens a run only when its start is reached, so that a week of Jobs needs one stream at a time. */
+/** Merges log lines by time. Opens each log only at its start time, so that a week of Jobs needs only one stream. */
 async function* mergeByTime(
   runs: readonly LogRun[],
   read: (run: LogRun) => AsyncGenerator<Line>,

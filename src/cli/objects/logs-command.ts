@@ -41,14 +41,14 @@ export interface ContainerLog {
 
 export class NoPodsError extends UsageError {}
 
-/** The logs in the fleet that the command asks for. Throws `NoPodsError` if there are none. */
+/** Finds the container logs that the command selects. Throws `NoPodsError` if there are none. */
 export async function findLogs(
   session: ObjectSession,
   words: readonly string[],
   flags: LogsFlags,
 ): Promise<readonly ContainerLog[]> {
   const logs = (await findTargetPods(session, words, flags)).flatMap((pod) =>
-    chooseContainers(pod, flags).map((container) => fleetLog(session, pod, container)),
+    chooseContainers(pod, flags).map((container) => remoteContainerLog(session, pod, container)),
   );
   if (logs.length === 0) throw new NoPodsError("no pods match: see `bramble get pods`");
   return logs;
@@ -83,7 +83,7 @@ async function findTargetPods(
   const target = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
   const object = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   if (target.kind.plural === "pods") return [object];
-  // A CronJob's pods belong to its Jobs; the boards' log history has the last one.
+  // A CronJob has no pods of its own. The caller finds its last Job's log in the boards' log history.
   if (target.kind.plural === "cronjobs") return [];
   const { matchLabels } = selectorSchema.parse(object).spec.selector;
   return list(
@@ -101,7 +101,7 @@ function chooseContainers(pod: PlainObject, { container, allContainers }: LogsFl
   return [pod.metadata.annotations?.["kubectl.kubernetes.io/default-container"] ?? names[0] ?? ""];
 }
 
-function fleetLog({ fleet, io }: ObjectSession, { metadata }: PlainObject, container: string): ContainerLog {
+function remoteContainerLog({ fleet, io }: ObjectSession, { metadata }: PlainObject, container: string): ContainerLog {
   const { namespace = "", name: pod = "" } = metadata;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
   return { pod, container, read: (flags) => fleet.text(path, { container, ...logQuery(flags) }, io.signal) };

@@ -1,6 +1,6 @@
 /** `bramble label` and `annotate`: `key=value` sets a value, `key-` removes it. */
 import { UsageError } from "../../lib/errors.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
+import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parsePlainList, parsePlainObject } from "./plain-object.ts";
 import { parseTargets } from "./targets.ts";
 
@@ -18,7 +18,7 @@ const said = {
   annotations: { set: "annotated", removed: "annotated", none: "not annotated" },
 } as const;
 
-export async function markObjects(
+export async function labelOrAnnotate(
   session: ObjectSession,
   mark: Mark,
   words: readonly string[],
@@ -36,11 +36,11 @@ export async function markObjects(
             ({ metadata }) => metadata.name ?? "",
           )
         : [name];
-    for (const each of names) await markOne(session, mark, { kind, name: each }, changes, flags);
+    for (const each of names) await patchMetadata(session, mark, { kind, name: each }, changes, flags);
   }
 }
 
-async function markOne(
+async function patchMetadata(
   session: ObjectSession,
   mark: Mark,
   target: Parameters<ObjectSession["pathOf"]>[0] & { readonly name: string },
@@ -63,7 +63,7 @@ async function markOne(
   }
   const outcome = !isChange ? "none" : Array.from(changes.values()).some((value) => value !== null) ? "set" : "removed";
   session.io.out(
-    `${shownName(target.kind, target.name)} ${said[mark][outcome]}${flags.dryRun ? " (server dry run)" : ""}\n`,
+    `${formatObjectName(target.kind, target.name)} ${said[mark][outcome]}${flags.dryRun ? " (server dry run)" : ""}\n`,
   );
 }
 

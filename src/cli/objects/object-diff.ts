@@ -7,10 +7,10 @@ import { canonicalJson } from "../../lib/canonical-json.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { PlainObject } from "./plain-object.ts";
 
-/** These annotations are hidden. The first repeats the whole manifest, including a Secret's values. */
+/** The annotations to hide in a diff. The first repeats the whole manifest, including a Secret's values. */
 const hiddenAnnotations = ["kubectl.kubernetes.io/last-applied-configuration", sourceAnnotation, templateAnnotation];
 
-/** Empty if nothing differs. `before` is undefined for a new object, and `after` for one that is pruned. */
+/** Returns a unified diff, empty if nothing differs. `before` is undefined for a new object, `after` for a pruned one. */
 export function objectDiff(shown: string, before: PlainObject | undefined, after: PlainObject | undefined): string {
   const live = renderForDiff(before, after, "before");
   const merged = renderForDiff(after, before, "after");

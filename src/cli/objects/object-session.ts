@@ -13,7 +13,7 @@ export class ObjectSession {
   readonly fleet: FleetConnection;
   readonly kinds: ServedKinds;
   readonly io: CliContext;
-  /** Undefined means all namespaces. */
+  /** The selected namespace; undefined means all namespaces. */
   readonly namespace: string | undefined;
 
   private constructor(fleet: FleetConnection, kinds: ServedKinds, io: CliContext, namespace: string | undefined) {
@@ -58,7 +58,7 @@ export class ObjectSession {
   }
 }
 
-/** Adds the namespace to the message: the object may be in another one. */
+/** Adds the namespace to a "not found" message, because the object may exist in another one. */
 function withNamespace(reply: ApiReply, path: string): ApiReply {
   const [, namespace] = /\/namespaces\/([^/]+)\/./.exec(path) ?? [];
   const { message, details } = ApiError.fromReply(reply.status, reply.body);
@@ -68,6 +68,6 @@ function withNamespace(reply: ApiReply, path: string): ApiReply {
 }
 
 /** Formats an object's name as kubectl does: `pod/web-0`, `daemonset.apps/web`. */
-export function shownName(kind: ServedKind, name: string): string {
+export function formatObjectName(kind: ServedKind, name: string): string {
   return `${kind.group === "" ? kind.singular : `${kind.singular}.${kind.group}`}/${name}`;
 }

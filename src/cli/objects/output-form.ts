@@ -6,14 +6,14 @@ import type { PlainObject } from "./plain-object.ts";
 const outputForms = ["wide", "name", "json", "yaml"] as const;
 export type OutputForm = (typeof outputForms)[number];
 
-export function outputFormValue(text: string): OutputForm {
+export function parseOutputForm(text: string): OutputForm {
   const form = outputForms.find((known) => known === text);
   if (form !== undefined) return form;
   throw new UsageError(`--output ${JSON.stringify(text)} is unknown: use one of ${outputForms.join(", ")}`);
 }
 
 /** Formats one object, or several as a `List`, so that `apply -f -` can read the text again. */
-export function printObjects(objects: readonly PlainObject[], form: "json" | "yaml", single: boolean): string {
+export function formatObjects(objects: readonly PlainObject[], form: "json" | "yaml", single: boolean): string {
   const [first] = objects;
   const whole =
     single && first !== undefined ? first : { apiVersion: "v1", items: objects, kind: "List", metadata: {} };
@@ -21,7 +21,7 @@ export function printObjects(objects: readonly PlainObject[], form: "json" | "ya
   return form === "json" ? `${JSON.stringify(shown, undefined, 4)}\n` : yamlText(shown);
 }
 
-/** Managed fields are long and rarely needed. */
+/** Removes `managedFields`, which are long and rarely needed. */
 function withoutManagedFields(value: unknown): unknown {
   return JSON.parse(JSON.stringify(value, (key, part: unknown) => (key === "managedFields" ? undefined : part)));
 }

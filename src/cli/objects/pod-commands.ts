@@ -7,27 +7,27 @@ import type { CliActions } from "../cli-actions.ts";
 import type { CommandStep } from "../command-set.ts";
 import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
-import { durationValue } from "../option-values.ts";
-import { administratorOptions } from "../shared-options.ts";
+import { durationParser } from "../option-values.ts";
+import { addConnectionOptions } from "../shared-options.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import { type Drain, type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";
-import { findRuns, type HistoryFlags, printRuns, requireHistoryFlags } from "./log-history.ts";
+import { findStoredLogs, type HistoryFlags, printStoredLogs, requireHistoryFlags } from "./log-history.ts";
 import { findLogs, type LogsFlags, NoPodsError, printLogs } from "./logs-command.ts";
 import { type Flags, graceOption, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
-import { naturalValue, optionalDuration } from "./object-values.ts";
+import { optionalDuration, parseWholeNumber } from "./object-values.ts";
 
 export function addBoardMaintenanceCommands(program: Command, open: Open, steps: readonly CommandStep<Drain>[]): void {
   for (const [word, schedulable, what] of [
     ["cordon", false, "stop scheduling new pods on a board"],
     ["uncordon", true, "schedule new pods on a board again"],
   ] as const) {
-    administratorOptions(program.command(word).description(what))
+    addConnectionOptions(program.command(word).description(what))
       .argument("<board>")
       .action(async (board: string, flags: Flags) => setSchedulable(await open(flags), board, schedulable));
   }
-  const drain = administratorOptions(
+  const drain = addConnectionOptions(
     program
       .command("drain")
       .description("move a board's claims and pods to other boards, and stop scheduling new ones on it"),
@@ -61,17 +61,17 @@ export interface ExecFlags {
 
 export function addPodCommands(program: Command, actions: CliActions, open: Open, fallBack: FallBack): void {
   const logs = namespacedCommand(program.command("logs").description("show the logs of a pod, also of a deleted one"));
-  logsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload"))
+  addLogsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload"))
     .option("--history", "also earlier containers and deleted pods, from all boards, sorted by time", false)
     .addOption(
       new Option("--until <duration>", "with the history: only lines older than this")
-        .argParser(durationValue("--until"))
+        .argParser(durationParser("--until"))
         .implies({ history: true }),
     )
     .action((pod: string | undefined, flags: Flags & GivenLogsFlags & HistoryFlags) =>
-      (flags.history ? showHistory : showLogs)(pod, { ...flags, ...logsFlagsOf(flags) }, open, fallBack),
+      (flags.history ? showHistory : showLogs)(pod, { ...flags, ...toLogsFlags(flags) }, open, fallBack),
     );
-  execOptions(namespacedCommand(program.command("exec").description("run a command in a pod"))).action(
+  addExecOptions(namespacedCommand(program.command("exec").description("run a command in a pod"))).action(
     async (word: string, command: string[], flags: Flags & ExecFlags) => {
       const pod = podNameOf(word);
       if (pod === undefined) throw new UsageError(`${word} is not a pod: name one that \`bramble get pods\` lists`);
@@ -82,17 +82,17 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
   );
 }
 
-/** Falls back to this board only before the first line is printed, so that no line is printed twice. */
+/** Prints a pod's logs. Falls back to the local board only before any output, so that no line is printed twice. */
 async function showLogs(pod: string | undefined, flags: Flags & HistoryFlags, open: Open, fallBack: FallBack) {
   let print: () => Promise<void>;
   try {
     const session = await open(flags);
     print = await findLogs(session, pod === undefined ? [] : [pod], flags).then(
       (logs) => () => printLogs(logs, flags, session.io),
-      (error: unknown) => findLastRuns(session, pod, flags, error),
+      (error: unknown) => findDeletedPodLogs(session, pod, flags, error),
     );
   } catch (error) {
-    // A board stores only pods, not their workloads.
+    // The local fallback works only for pods, because a board does not store workloads.
     if (pod !== undefined && podNameOf(pod) === undefined) throw error;
     const board = await fallBack(error, flags);
     print = () => board.logs(pod, flags);
@@ -100,45 +100,50 @@ async function showLogs(pod: string | undefined, flags: Flags & HistoryFlags, op
   await print();
 }
 
-/** Finds the last runs of deleted pods. Throws `error` again if the boards have no log either. */
-async function findLastRuns(session: ObjectSession, word: string | undefined, flags: HistoryFlags, error: unknown) {
+/** Returns a function that prints a deleted pod's last logs. Rethrows `error` if no board has them. */
+async function findDeletedPodLogs(
+  session: ObjectSession,
+  word: string | undefined,
+  flags: HistoryFlags,
+  error: unknown,
+) {
   if (word === undefined || !(isNotFound(error) || error instanceof NoPodsError)) throw error;
-  const runs = await findRuns(session, word, flags).catch(() => []);
+  const runs = await findStoredLogs(session, word, flags).catch(() => []);
   const [last] = runs;
   if (last === undefined) throw error;
   session.io.err(`the last log of ${word} is that of pod ${last.pod} on ${last.node}; --history shows all\n`);
-  return () => printRuns(session, runs, flags);
+  return () => printStoredLogs(session, runs, flags);
 }
 
 async function showHistory(word: string | undefined, flags: Flags & HistoryFlags, open: Open): Promise<void> {
   const name = requireHistoryFlags(word, flags);
   const session = await open(flags);
-  const runs = await findRuns(session, name, flags);
+  const runs = await findStoredLogs(session, name, flags);
   if (runs.length === 0)
     throw new UsageError(`no board has a log of ${name} in namespace ${session.namespace} for this time`);
-  await printRuns(session, runs, flags);
+  await printStoredLogs(session, runs, flags);
 }
 
-export function logsOptions(command: Command): Command {
-  const sinceValue = durationValue("--since");
+export function addLogsOptions(command: Command): Command {
+  const sinceValue = durationParser("--since");
   return command
     .option("-c, --container <name>", "logs of this container")
     .option("--all-containers", "logs of all containers", false)
     .option("-f, --follow", "keep showing new lines", false)
     .option("-p, --previous", "logs of the previous container", false)
     .option("--timestamps", "show the time of each line", false)
-    .addOption(new Option("--tail <lines>", "show only this many of the last lines").argParser(naturalValue))
+    .addOption(new Option("--tail <lines>", "show only this many of the last lines").argParser(parseWholeNumber))
     .addOption(new Option("--since <duration>", "show only lines newer than this, as in 10m").argParser(sinceValue))
-    .addOption(new Option("--limit-bytes <bytes>", "stop after this many bytes").argParser(naturalValue))
+    .addOption(new Option("--limit-bytes <bytes>", "stop after this many bytes").argParser(parseWholeNumber))
     .addOption(selectorOption())
     .option("--prefix", "begin each line with the pod's name", false);
 }
 
-export function logsFlagsOf(flags: GivenLogsFlags): LogsFlags {
+export function toLogsFlags(flags: GivenLogsFlags): LogsFlags {
   return { ...flags, ...(flags.since !== undefined && { sinceMs: flags.since }) };
 }
 
-export function execOptions(command: Command): Command {
+export function addExecOptions(command: Command): Command {
   return command
     .argument("<pod>")
     .argument("<command...>", "the command and its arguments, after --")

@@ -2,7 +2,7 @@
 import { type Command, Option } from "commander";
 import type { FallBack } from "../local/without-fleet.ts";
 import { textTable } from "../output.ts";
-import { administratorOptions } from "../shared-options.ts";
+import { addConnectionOptions } from "../shared-options.ts";
 import { describeObjects } from "./describe-command.ts";
 import { showEvents } from "./events-command.ts";
 import { type GetFlags, getObjects, localPodNames } from "./get-command.ts";
@@ -42,7 +42,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
     )
     .option("-w, --watch", "keep showing new events", false)
     .action(async (flags: Flags & Parameters<typeof showEvents>[1]) => showEvents(await open(flags), flags));
-  administratorOptions(program.command("api-resources").description("show the kinds that the fleet serves"))
+  addConnectionOptions(program.command("api-resources").description("show the kinds that the fleet serves"))
     .addOption(new Option("-o, --output <form>", "name").choices(["name"]))
     .addOption(
       new Option("--verbs <verbs>", "only kinds that allow these, as in list,delete")

@@ -1,6 +1,6 @@
 /** `bramble scale` sets a workload's number of pods; `bramble autoscale` lets the fleet choose it. */
 import { UsageError } from "../../lib/errors.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
+import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parseTarget, parseTargets } from "./targets.ts";
 
 export async function scaleWorkloads(
@@ -21,7 +21,7 @@ export async function scaleWorkloads(
       contentType: "application/merge-patch+json",
       body: { spec: { replicas } },
     });
-    session.io.out(`${shownName(kind, name)} scaled\n`);
+    session.io.out(`${formatObjectName(kind, name)} scaled\n`);
   }
 }
 
@@ -52,5 +52,5 @@ export async function autoscaleWorkload(
     },
   };
   await session.ask({ method: "POST", path: session.pathOf({ kind: autoscaler, name: undefined }), body });
-  session.io.out(`${shownName(autoscaler, name ?? target)} autoscaled\n`);
+  session.io.out(`${formatObjectName(autoscaler, name ?? target)} autoscaled\n`);
 }

@@ -6,7 +6,7 @@ import { UsageError } from "../../lib/errors.ts";
 import { nearestWord } from "../../lib/nearest-word.ts";
 
 export interface ServedKind {
-  /** Empty for the core group. */
+  /** The API group; empty for the core group. */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
@@ -16,7 +16,7 @@ export interface ServedKind {
   readonly categories: readonly string[];
   readonly namespaced: boolean;
   readonly verbs: readonly string[];
-  /** Whether it has a `scale` subresource. */
+  /** Whether the kind has a `scale` subresource. */
   readonly isScalable: boolean;
 }
 
@@ -43,7 +43,7 @@ const groupListSchema = z.object({
 export class ServedKinds {
   readonly #kinds: readonly ServedKind[];
 
-  /** `kinds` are in lookup order: the first group, and its first version, wins. */
+  /** The order of `kinds` matters: a name resolves to the first group and version that has it. */
   constructor(kinds: readonly ServedKind[]) {
     this.#kinds = kinds;
   }
@@ -111,7 +111,7 @@ export class ServedKinds {
     throw new UsageError(`the fleet does not serve ${kind} of ${apiVersion}: ${hint}see \`bramble api-resources\``);
   }
 
-  /** Returns the preferred version of each kind that has verbs and allows all of `verbs`. */
+  /** Returns the preferred version of each kind that supports all of `verbs`. Skips kinds without any verb. */
   preferred(verbs: readonly string[] = []): readonly ServedKind[] {
     return this.#kinds.filter(
       (kind) =>

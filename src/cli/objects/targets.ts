@@ -4,11 +4,11 @@ import type { ServedKind, ServedKinds } from "./served-kinds.ts";
 
 export interface Target {
   readonly kind: ServedKind;
-  /** Absent for all objects of the kind. */
+  /** The object's name; undefined selects all objects of the kind. */
   readonly name: string | undefined;
 }
 
-/** Throws `UsageError`. */
+/** Parses arguments such as `pod web-0` or `pod/web-0` into kinds and names. Throws `UsageError`. */
 export function parseTargets(kinds: ServedKinds, words: readonly string[]): Target[] {
   const [first, ...names] = words;
   if (first === undefined) throw new UsageError("name the objects with their kind, as in `pod web-0` or `pod/web-0`");

@@ -31,7 +31,7 @@ export async function topNodes(session: ObjectSession, name: string | undefined)
         item.metadata.name ?? "",
         formatCores(usage.cpu),
         formatPercentage(usage.cpu, allocatable?.cpu),
-        mebibytes(usage.memory),
+        formatMebibytes(usage.memory),
         formatPercentage(usage.memory, allocatable?.memory),
       ];
     });
@@ -53,7 +53,7 @@ export async function topPods(
     const { containers: used } = podMetricsSchema.parse(item);
     const pod = [...(withNamespace ? [item.metadata.namespace ?? ""] : []), item.metadata.name ?? ""];
     if (containers)
-      return used.map(({ name: of, usage }) => [...pod, of, formatCores(usage.cpu), mebibytes(usage.memory)]);
+      return used.map(({ name: of, usage }) => [...pod, of, formatCores(usage.cpu), formatMebibytes(usage.memory)]);
     const milliCores = used.reduce((sum, { usage }) => sum + quantityMilliValue(usage.cpu), 0);
     const bytes = used.reduce((sum, { usage }) => sum + quantityValue(usage.memory), 0);
     return [[...pod, `${milliCores}m`, `${Math.round(bytes / bytesPerMebibyte)}Mi`]];
@@ -72,7 +72,7 @@ function noMetricsMessage(what: string): string {
 }
 
 const formatCores = (cpu: string) => `${quantityMilliValue(cpu)}m`;
-const mebibytes = (memory: string) => `${Math.round(quantityValue(memory) / bytesPerMebibyte)}Mi`;
+const formatMebibytes = (memory: string) => `${Math.round(quantityValue(memory) / bytesPerMebibyte)}Mi`;
 
 function formatPercentage(used: string, of = "0"): string {
   const whole = quantityMilliValue(of);

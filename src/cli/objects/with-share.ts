@@ -6,18 +6,18 @@ import { type Overview, overviewOfNamespace } from "../../protocol/telemetry/ove
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import type { PlaceFlags } from "./object-options.ts";
 
-/** Returns actions whose connections repeat a refused request for the namespace's share of the fleet. */
-export function withNamespaceShare<Actions extends Pick<CliActions, "connect">>(actions: Actions): Actions {
+/** Wraps the actions so that a forbidden cluster-wide request is retried, limited to the user's namespace. */
+export function withNamespaceFallback<Actions extends Pick<CliActions, "connect">>(actions: Actions): Actions {
   return {
     ...actions,
     async connect(flags: PlaceFlags) {
       const fleet = await actions.connect(flags);
-      return { ...fleet, api: fallBackToShare(fleet.api, flags.namespace ?? fleet.namespace) };
+      return { ...fleet, api: retryInNamespace(fleet.api, flags.namespace ?? fleet.namespace) };
     },
   };
 }
 
-/** Limits the overview to the namespace of `-n`. Warns if the user asked for the whole fleet, and got only a share. */
+/** Limits the overview to the namespace of `-n`. Warns if the user asked for the whole fleet but may see only a part. */
 export function selectOverview(overview: Overview, { namespace }: PlaceFlags, io: CliContext): Overview {
   if (namespace !== undefined) return overviewOfNamespace(overview, namespace);
   if (overview.namespace !== undefined)
@@ -27,20 +27,20 @@ export function selectOverview(overview: Overview, { namespace }: PlaceFlags, io
   return overview;
 }
 
-function fallBackToShare(api: ApiTransport, namespace: string): ApiTransport {
+function retryInNamespace(api: ApiTransport, namespace: string): ApiTransport {
   return {
     watch: (request, signal) => api.watch(request, signal),
     async request(request, signal) {
       const reply = await api.request(request, signal);
       if (reply.status !== 403 || request.path.includes("/namespaces/")) return reply;
       const shared = await api.request({ ...request, path: sharePath(namespace, request.path) }, signal);
-      // The first refusal names the right that a request outside of the share needs.
-      return isOutsideShare(shared) ? reply : shared;
+      // If the retry is not supported, return the original 403, which names the missing permission.
+      return isUnsupportedPath(shared) ? reply : shared;
     },
   };
 }
 
-/** A voter of an earlier release has no such path. Its 404 must not pass for a missing object. */
-function isOutsideShare({ status, body }: ApiReply): boolean {
+/** Whether the API has no namespace-limited form of the request. Older voters answer 404 without an object name. */
+function isUnsupportedPath({ status, body }: ApiReply): boolean {
   return status === 405 || (status === 404 && ApiError.fromReply(status, body).details?.name === undefined);
 }

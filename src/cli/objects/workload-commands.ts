@@ -3,25 +3,25 @@ import { type Command, Option } from "commander";
 import { refuseCommand } from "../mistyped-commands.ts";
 import { createJob, setSuspended } from "./job-commands.ts";
 import { type Flags, namespacedCommand, type Open } from "./object-options.ts";
-import { naturalValue } from "./object-values.ts";
+import { parseWholeNumber } from "./object-values.ts";
 import { type AutoscaleFlags, autoscaleWorkload, scaleWorkloads } from "./scale-command.ts";
 
 export function addWorkloadCommands(program: Command, open: Open): void {
   namespacedCommand(program.command("scale").description("set the number of a workload's pods"))
     .argument("<objects...>", "as in deployment/web")
-    .addOption(new Option("--replicas <n>", "number of pods").argParser(naturalValue).makeOptionMandatory())
+    .addOption(new Option("--replicas <n>", "number of pods").argParser(parseWholeNumber).makeOptionMandatory())
     .action(async (words: string[], flags: Flags & { readonly replicas: number }) =>
       scaleWorkloads(await open(flags), words, flags.replicas),
     );
   namespacedCommand(program.command("autoscale").description("let the fleet choose the number of a workload's pods"))
     .argument("<object...>", "as in deployment/web")
-    .addOption(new Option("--min <n>", "lowest number of pods; by default 1").argParser(naturalValue))
-    .addOption(new Option("--max <n>", "highest number of pods").argParser(naturalValue).makeOptionMandatory())
+    .addOption(new Option("--min <n>", "lowest number of pods; by default 1").argParser(parseWholeNumber))
+    .addOption(new Option("--max <n>", "highest number of pods").argParser(parseWholeNumber).makeOptionMandatory())
     .addOption(
       new Option(
         "--cpu-percent <n>",
         "average CPU use to aim for, in % of what the pods request; by default 80",
-      ).argParser(naturalValue),
+      ).argParser(parseWholeNumber),
     )
     .option("--name <name>", "name of the HorizontalPodAutoscaler; by default the workload's")
     .action(async (words: string[], flags: Flags & AutoscaleFlags) =>

@@ -38,7 +38,7 @@ const customPriorities = { groupPriorityMinimum: 1_000, versionPriority: 100 };
  */
 const unlisted = new Set(["apiregistration.k8s.io", "metrics.k8s.io"]);
 
-/** Returns one entry for each kind, so an API may appear several times. */
+/** Returns the APIServices of the built-in kinds, one per kind, so the result may have duplicates. */
 function builtInApiServices({ resources }: KindTable): readonly ApiService[] {
   return resources
     .filter(({ group, isHidden }) => !isHidden && !unlisted.has(group))

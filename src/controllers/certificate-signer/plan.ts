@@ -28,7 +28,7 @@ export function planSigning(request: CertificateSigningRequest, nowMs: number): 
   if (isApproved && certificate === undefined && request.spec.signerName === clientSigner)
     return planApprovedRequest(request);
   const ageMsMax = types.size === 0 ? pendingMsMax : decidedMsMax;
-  // Another signer finishes the requests that were approved for it.
+  // An approved request without a certificate is waiting for another signer, so keep it as long as a pending one.
   const isOpen = isApproved && certificate === undefined;
   const leftMs = lastChangeMs(request, nowMs) + (isOpen ? pendingMsMax : ageMsMax) - nowMs;
   return leftMs <= 0 ? { step: "remove" } : { step: "wait", delayMs: leftMs };

@@ -13,8 +13,8 @@ import { planSigning } from "./plan.ts";
 /** Signs client certificates with the fleet's CA. Requests and certificates are base64-encoded PEM. */
 export interface ClientSigner {
   /**
-   * Throws `TerminalError` for a request that can never be signed: an invalid one, or one for the name of a board or
-   * voter.
+   * Returns the signed certificate. Throws `TerminalError` if the request is invalid, or asks for the name of a board
+   * or voter.
    */
   sign(request: string, lifetimeSeconds: number | undefined): Promise<string>;
 }

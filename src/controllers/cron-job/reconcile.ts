@@ -18,7 +18,7 @@ import { eventsForEndedJobs } from "./status.ts";
 /** The maximum number of steps in one reconcile, so that other CronJobs are not starved. */
 const stepsMax = 20;
 
-/** `fleetTimeMs` returns undefined while the time may be wrong: then no Job is started. */
+/** Creates the CronJob controller. No Job starts while `fleetTimeMs` returns undefined, as the clock may be wrong. */
 export function cronJobController(
   context: ControllerContext,
   fleetTimeMs: () => number | undefined,

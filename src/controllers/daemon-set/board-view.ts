@@ -30,15 +30,15 @@ export interface BoardView {
   /** Milliseconds until a ready pod becomes available, if there is one. */
   readonly availableInMs: number | undefined;
   /**
-   * Whether the board went away during its own update, which may have caused it. Other boards that are away do not
-   * count as unavailable.
+   * Whether the board went offline during its own update, which may have been the cause. Only such offline boards count
+   * as unavailable.
    */
   readonly vanishedDuringUpdate: boolean;
 }
 
 export interface Times {
   readonly nowMs: number;
-  /** How long boards have been away, by name. */
+  /** How long each offline board has been not Ready, by name. */
   readonly awayMs: ReadonlyMap<string, number>;
 }
 
@@ -88,8 +88,8 @@ function buildBoardView(targetOf: TargetOf, node: Node, pods: readonly Pod[], ti
 }
 
 /**
- * Whether the pod was being replaced by an update, or was created by one and never seen to run, when the board went
- * away.
+ * Whether the pod is in the middle of an update: an old pod that is terminating, or a new one that was never seen to be
+ * ready.
  */
 function isMidUpdate(pod: Pod, hash: string): boolean {
   const isCurrent = pod.metadata.labels?.[hashLabel] === hash;

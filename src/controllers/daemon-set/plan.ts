@@ -19,7 +19,7 @@ export interface DaemonSetSnapshot extends Times {
   readonly nodes: readonly Node[];
   /** Pods that the set controls. */
   readonly pods: readonly Pod[];
-  /** How much longer each board keeps its failed pod, so that a pod that cannot run is not recreated in a loop. */
+  /** The remaining back-off of each board before its failed pod is replaced, to avoid recreating it in a tight loop. */
   readonly failedPodsWaitMs: ReadonlyMap<string, number>;
   readonly gate?: DaemonSetRules | undefined;
   /** Returns the pod template of an earlier version, for boards that a staged rollout keeps on that version. */

@@ -32,8 +32,8 @@ import { podForBoard } from "./pod-for-board.ts";
 /** How long a board keeps its failed pod before the next try. */
 const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
 /**
- * Delay after changes of pods and Nodes. Each reconcile visits all boards, so the delay grows with their number.
- * Planning then takes the same share of the time in a fleet of any size.
+ * Returns the debounce time for changes of pods and Nodes. It grows with the number of boards, because each reconcile
+ * visits them all. Planning then takes the same share of the time in a fleet of any size.
  */
 const debounceMsForFleetSize = (boardCount: number) => Math.max(20, boardCount / 5);
 

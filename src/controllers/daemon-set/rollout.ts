@@ -20,13 +20,13 @@ export interface Rollout {
   readonly awaited: readonly BoardView[];
   /** How long the rollout waits for each offline board, counted from when the board went offline. */
   readonly timeoutMs: number;
-  /** Time until the first of these waits ends. */
+  /** Time until the rollout stops waiting for the first of the offline boards. */
   readonly recheckMs: number | undefined;
 }
 
 /**
- * Boards that were offline before their update are skipped: they get the new pod when they return. A board that went
- * offline during its update counts as unavailable for `rolloutTimeoutMs`.
+ * Chooses the boards to update now. Boards that were already offline are skipped, and updated when they return. A board
+ * that went offline during its update counts as unavailable for `rolloutTimeoutMs`.
  */
 export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: DaemonSetRules | undefined): Rollout {
   const wanted = boards.filter((board) => board.placement === "run");

@@ -7,8 +7,8 @@ import type { BoardView } from "./board-view.ts";
 import { isSurging, type Rollout } from "./rollout.ts";
 
 /**
- * Counts only boards that are Ready, so that a rollout ends when all of them have the new pod. A condition names the
- * boards that still need it.
+ * Computes the DaemonSet's status. It counts only Ready boards, so that offline boards do not block the end of a
+ * rollout. A condition names the boards that still need the new pod.
  */
 export function daemonSetStatus(
   set: DaemonSet,

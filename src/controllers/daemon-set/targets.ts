@@ -1,4 +1,4 @@
-/** Chooses the version that each board should run. Without a gate, all boards get the current version. Pure. */
+/** Chooses the version that each board should run. Without a staged rollout, all get the current one. Pure. */
 
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Node } from "../../api/kinds/node.ts";

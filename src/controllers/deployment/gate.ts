@@ -16,6 +16,6 @@ export interface StrategyStep {
   readonly current: ReplicaSet;
   readonly old: readonly ReplicaSet[];
   readonly sizes: Sizes;
-  /** Whether the sizes follow a change of `replicas`. */
+  /** Whether the ReplicaSets are being resized because `spec.replicas` has changed. */
   readonly isRescaling: boolean;
 }

@@ -13,7 +13,7 @@ export function rolloutLimits({ spec: { replicas, strategy } }: Deployment): Rol
   if (strategy.type === "Recreate") return { maxSurge: 0, minAvailable: replicas };
   const maxSurge = resolvePercent(strategy.rollingUpdate?.maxSurge ?? "25%", replicas, "up") ?? 0;
   const maxUnavailable = resolvePercent(strategy.rollingUpdate?.maxUnavailable ?? "25%", replicas, "down") ?? 0;
-  // Both percentages of a small number may round to 0, and then nothing could ever be replaced.
+  // With few replicas, `maxSurge` and `maxUnavailable` may both round to 0, and no pod could ever be replaced.
   const unavailable = maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable;
   return { maxSurge, minAvailable: Math.max(0, replicas - unavailable) };
 }

@@ -12,7 +12,7 @@ const nameLengthMax = 253;
 export function newReplicaSet(deployment: Deployment): ReplicaSet {
   const { metadata, spec, status } = deployment;
   const { template, selector, minReadySeconds } = spec;
-  // If another template already has the name, `collisionCount` gives the next one.
+  // `collisionCount` changes the hash when a ReplicaSet with another template already has the name.
   const text = `${canonicalTemplateText(template)}${status.collisionCount ?? ""}`;
   const hash = hashName(text);
   const hashed = { [templateHashLabel]: hash };

@@ -51,7 +51,7 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   const { paused: isPaused = false, strategy } = deployment.spec;
   const { current, old } = splitCurrentAndOldSets(deployment, sets);
   const isRolling = strategy.type === "RollingUpdate";
-  // Scaling comes first and uses the existing templates. The rollout continues once every set has the new number.
+  // Scale the existing ReplicaSets first. The rollout continues once all of them record the new replica count.
   const standsStill = isPaused || (isRolling && isRescaled(deployment, sets));
 
   const oldPods = observeOldPods(podsOwnedBy(old, snapshot.pods), snapshot.boardsAway, nowMs);

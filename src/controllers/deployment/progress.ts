@@ -47,7 +47,7 @@ export function computeProgress(deployment: Deployment, step: Step): Progress {
         ? known
         : unknownProgressCondition("DeploymentPaused", "Deployment is paused"),
     );
-  // Scaling after a completed rollout needs no progress.
+  // Scaling after a completed rollout does not restart the progress deadline.
   const isRolledOut = known?.reason === "NewReplicaSetAvailable" && figures.replicas === figures.updatedReplicas;
   if (isRolledOut && newSet === undefined) return rest(known);
   if (isComplete(deployment, figures))

@@ -13,7 +13,7 @@ import type { SetChange } from "./set-changes.ts";
 /** The maximum number of concurrent writes. */
 const writesMax = 8;
 
-/** Each method returns once the cache shows the change. */
+/** Writes a Deployment's ReplicaSets. Each write returns once the informer cache shows the change. */
 export class ReplicaSetWriter {
   readonly #context: ControllerContext;
   readonly #recorder: EventRecorder;
@@ -23,7 +23,7 @@ export class ReplicaSetWriter {
     this.#recorder = new EventRecorder(context, "deployment-controller");
   }
 
-  /** Throws `AlreadyExists` if another template has the name. */
+  /** Creates a ReplicaSet. Throws `AlreadyExists` if one with another template has the same name. */
   async create(deployment: Deployment, set: ReplicaSet, signal: AbortSignal): Promise<void> {
     const { client, informers } = this.#context;
     const created = await client.create(replicaSetResource, set, signal);

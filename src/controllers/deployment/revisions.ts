@@ -47,7 +47,7 @@ export function splitCurrentAndOldSets({ spec }: Deployment, sets: readonly Repl
   return { current, old: sets.filter((set) => set !== current).sort(compareByRevision) };
 }
 
-/** Sorts by revision before time, because a board's clock may have jumped between two ReplicaSets. */
+/** Sorts by revision, then by age. Age alone is unreliable, because a board's clock may jump. */
 function compareByRevision(a: ReplicaSet, b: ReplicaSet): number {
   const one = revisionOf(a);
   const other = revisionOf(b);

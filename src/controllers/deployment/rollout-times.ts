@@ -13,8 +13,8 @@ interface Rollout {
 }
 
 /**
- * All times are monotonic, because the clock of a board without a battery can jump by years. A new leader starts from
- * zero.
+ * The timers of each Deployment's rollout. They are monotonic, because the clock of a board without a battery can jump
+ * by years. A new leader starts from zero.
  */
 export class RolloutTimes {
   readonly #rollouts = new Map<string, Rollout>();

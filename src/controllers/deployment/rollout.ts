@@ -5,8 +5,8 @@ import { rolloutLimits } from "./limits.ts";
 import { availablePods, currentSizes, type Sizes, sum } from "./sizes.ts";
 
 /**
- * Removes as many old pods as the limits allow, starting with those that do not work, and adds new ones in their place.
- * `old` starts with the sets to be emptied first.
+ * Computes the next ReplicaSet sizes of a rolling update: removes as many old pods as the limits allow, unavailable
+ * ones first, and adds new ones. The sets in `old` are scaled down in their order.
  */
 export function rollingSizes(deployment: Deployment, current: ReplicaSet, old: readonly ReplicaSet[]): Sizes {
   const { replicas } = deployment.spec;
@@ -19,7 +19,7 @@ export function rollingSizes(deployment: Deployment, current: ReplicaSet, old: r
     return count;
   };
 
-  // Old pods that do not work may recover, so as many as the minimum needs stay until new ones are available.
+  // Unavailable old pods may recover, so keep enough of them for `minAvailable` until new pods are available.
   let removable = sum(old.map((set) => set.spec.replicas)) + availablePods(current) - minAvailable;
   for (const set of old) removable -= shrink(set, Math.min(removable, set.spec.replicas - availablePods(set)));
   let spare = sum([...old, current].map(availablePods)) - minAvailable;
@@ -30,7 +30,7 @@ export function rollingSizes(deployment: Deployment, current: ReplicaSet, old: r
   return sizes;
 }
 
-/** Scales old sets to 0. The current set gets its pods once `isClear`: when no old pod can still run. */
+/** Computes the sizes for `Recreate`: old sets get 0, and the new one grows once `isClear` (no old pod can still run). */
 export function recreatedSizes(
   { spec }: Deployment,
   current: ReplicaSet,

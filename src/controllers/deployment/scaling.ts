@@ -14,8 +14,8 @@ export function isRescaled({ spec }: Deployment, sets: readonly ReplicaSet[]): b
 }
 
 /**
- * A single set with pods gets all of them. Several sets share the change in proportion to their sizes: otherwise a
- * template that does not work would get more than its share during its rollout.
+ * Computes the ReplicaSet sizes after `replicas` has changed. If several sets have pods, they share the change in
+ * proportion to their sizes, so that a broken new template does not get more than its share.
  */
 export function rescaledSizes(
   deployment: Deployment,
@@ -36,8 +36,8 @@ export function rescaledSizes(
 }
 
 /**
- * `active` starts with the oldest set. The remainder of rounding goes to the largest set, or to the newest of equally
- * large ones.
+ * Scales the ReplicaSets in proportion to their sizes. `active` is sorted oldest first. The rounding remainder goes to
+ * the largest set.
  */
 function proportionalSizes(deployment: Deployment, active: readonly ReplicaSet[]): Sizes {
   const { replicas } = deployment.spec;

@@ -7,8 +7,8 @@ import { hashName } from "../../lib/hash-name.ts";
 import { memoize } from "../../lib/memoize.ts";
 
 /**
- * Equal for templates that differ only in the hash label, in empty lists or in defaults of pods. `kubectl rollout undo`
- * sends a ReplicaSet's template back without the label, and earlier releases stored the defaults in templates.
+ * Returns a text for comparing templates, ignoring the hash label, empty lists and pod defaults. `kubectl rollout undo`
+ * sends a template back without that label, and earlier releases stored the defaults in templates.
  */
 export function canonicalTemplateText({ metadata, spec }: PodTemplateSpec): string {
   const { [templateHashLabel]: _, ...labels } = metadata.labels ?? {};

@@ -7,7 +7,7 @@ import type { ApiClient } from "../../client/api-client.ts";
 import { findScale } from "../../client/find-scale.ts";
 import type { Scale } from "./plan.ts";
 
-/** Sums the desired replicas of the pods' controllers. A missing one gives `unknown`; other API errors are thrown. */
+/** Sums the desired replicas of the pods' controllers. Returns `unknown` if one is missing, and throws on API errors. */
 export async function sumOwnerReplicas(client: ApiClient, pods: readonly Pod[], signal: AbortSignal): Promise<Scale> {
   const replicasByUid = new Map<string, number>();
   const seen = new Set<string>();

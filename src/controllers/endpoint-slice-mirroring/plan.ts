@@ -25,7 +25,7 @@ export interface MirrorPlan extends SliceChanges {
   readonly skippedCount: number;
 }
 
-/** `current` are the slices that this controller created for Endpoints of this name. */
+/** Plans the EndpointSlices that mirror an Endpoints object. `current` are the mirrored slices that exist now. */
 export function planMirror(
   endpoints: Endpoints | undefined,
   service: Service | undefined,

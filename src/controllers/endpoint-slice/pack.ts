@@ -11,8 +11,8 @@ export interface PackedSlice extends SliceContent {
 }
 
 /**
- * The content of every slice, by `groups` of endpoints with the same ports. Slices that became empty are filled before
- * new ones are created. Existing slices that are not in the result are to be deleted.
+ * Distributes the endpoints over EndpointSlices; each of `groups` has the same ports. Reuses empty slices before it
+ * creates new ones. The caller must delete existing slices that are not in the result.
  */
 export function packSlices(
   groups: readonly SliceContent[],

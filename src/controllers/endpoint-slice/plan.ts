@@ -26,7 +26,7 @@ export interface EndpointSlicePlan extends SliceChanges {
   readonly missingPorts: readonly string[];
 }
 
-/** `current` are the slices of this controller for a Service of this name; `zoneOf` returns a node's zone. */
+/** Plans a Service's EndpointSlices. `current` are those that exist now; `zoneOf` returns a node's zone. */
 export function planEndpointSlices(
   service: Service,
   pods: readonly Pod[],
@@ -93,7 +93,7 @@ function missingPorts({ spec: { ports = [] } }: Service, groups: readonly SliceC
   return ports.flatMap(({ name = "", targetPort }) => (found.has(name) ? [] : `${targetPort}`));
 }
 
-/** Returns the time of the earliest change that a slice does not show yet. */
+/** Returns a function that computes an EndpointSlice's `last-change-trigger-time`: when its oldest new change occurred. */
 function createTriggerTimeLookup(service: Service, pods: readonly Pod[]): (packed: PackedSlice) => string | undefined {
   const podsByUid = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
   const since = service.metadata.creationTimestamp ?? "";

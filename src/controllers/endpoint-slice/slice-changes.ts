@@ -34,7 +34,7 @@ export function serviceKeyOfSlice({ metadata }: EndpointSlice, managedBy: string
   return service === undefined || labels?.[managedByLabel] !== managedBy ? [] : [`${namespace}/${service}`];
 }
 
-/** Whether the slice may be changed. A slice of an earlier owner with the same name is about to be deleted. */
+/** Whether the EndpointSlice has this owner or none. One from an earlier owner of the same name is about to be deleted. */
 export function belongsTo(slice: EndpointSlice, owner: ApiObject): boolean {
   const uid = controllerOf(slice)?.uid;
   return uid === undefined || uid === owner.metadata.uid;

@@ -42,7 +42,7 @@ export function planEndpoints(
     marked === mark
   )
     return undefined;
-  const time = triggerTime(pods, subsets, current) ?? (current === undefined ? creationTimestamp : undefined);
+  const time = computeTriggerTime(pods, subsets, current) ?? (current === undefined ? creationTimestamp : undefined);
   const annotations = {
     ...others,
     ...(mark !== undefined && { [overCapacityAnnotation]: mark }),
@@ -56,8 +56,8 @@ export function planEndpoints(
   return { apiVersion: "v1", kind: "Endpoints", metadata, subsets: [...subsets] };
 }
 
-/** The time of the earliest change that `current` does not show yet. */
-function triggerTime(
+/** Computes the `last-change-trigger-time` annotation: when the oldest pod change not yet in `current` occurred. */
+function computeTriggerTime(
   pods: readonly Pod[],
   subsets: readonly EndpointSubset[],
   current: Endpoints | undefined,

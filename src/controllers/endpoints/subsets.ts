@@ -13,7 +13,7 @@ import {
 type Port = NonNullable<EndpointSubset["ports"]>[number];
 
 interface PortUsers {
-  /** Undefined for pods behind a headless Service without ports. */
+  /** The port; undefined for a headless Service without ports. */
   readonly port: Port | undefined;
   readonly pods: Pod[];
 }

@@ -35,14 +35,14 @@ export type OwnerPlace =
   | { readonly type: "nowhere" }
   | { readonly type: "somewhere"; readonly resource: AnyResource; readonly name: string; readonly namespace?: string };
 
-/** Keeps only the metadata of objects. Events are left out: they have no owners or dependents, and there are many. */
+/** The graph of owners and dependents, with metadata only. Events are left out: they are many, and have neither. */
 export class ObjectGraph {
   readonly #informers: SharedInformers;
   readonly #kinds: KindTable;
   readonly #followed = new Map<string, Followed>();
   readonly #onChange: (resource: AnyResource, change: Change<ApiObject>) => void;
 
-  /** `onChange` is called for every object of every kind, including kinds that are defined later. */
+  /** Starts to watch all kinds, including those defined later. Calls `onChange` for each change of any object. */
   constructor(
     informers: SharedInformers,
     kinds: KindTable,

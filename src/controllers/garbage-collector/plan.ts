@@ -18,7 +18,7 @@ export type DependentPlan =
   | { readonly action: "delete"; readonly policy: NonNullable<DeleteOptions["propagationPolicy"]> }
   /** Keeps the object and removes these owners from it. */
   | { readonly action: "release"; readonly uids: readonly string[] }
-  /** Stops blocking the deletion of the object's owners, because they wait for each other in a circle. */
+  /** Clears `blockOwnerDeletion` on the object's owner references, to break a cycle of objects waiting for each other. */
   | { readonly action: "unblock" };
 
 const keep: DependentPlan = { action: "keep" };
@@ -43,7 +43,7 @@ export function planDependent(
   return { action: "delete", policy: propagationPolicyOf(object) };
 }
 
-/** Deletes the object's own dependents before the object, because its owners wait for it, too. */
+/** Plans a foreground deletion, so that the waiting owners also wait for this object's dependents. Breaks cycles. */
 function planForegroundDeletion(object: Collectable, dependents: readonly Collectable[]): DependentPlan {
   const isCircle = dependents.some((dependent) => isDeletingForeground(dependent));
   const blocks = object.metadata.ownerReferences?.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);

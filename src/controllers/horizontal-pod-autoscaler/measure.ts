@@ -26,7 +26,7 @@ export interface MeasuredPods {
   readonly selector: string;
 }
 
-/** One reading for each metric, in the same order. */
+/** Reads the autoscaler's metrics. Returns one reading for each, in the order of `spec.metrics`. */
 export async function measureMetrics(
   client: ApiClient,
   { spec }: HorizontalPodAutoscaler,

@@ -46,7 +46,7 @@ export interface AutoscalerEvent {
 }
 
 export interface AutoscalerPlan {
-  /** Undefined if the number of replicas does not change. */
+  /** The new number of replicas; undefined if it does not change. */
   readonly scaleTo: number | undefined;
   /** The reason for scaling. */
   readonly cause: string;
@@ -140,7 +140,7 @@ function planFromMetrics(snapshot: AutoscalerSnapshot, target: Extract<Target, {
       proposals,
     );
   }
-  // The current number counts as recommended so far, so that a new leader does not start by removing pods.
+  // Start an empty history with the current replica count, so that a new leader does not scale down at once.
   const history =
     snapshot.history.recommendations.length > 0
       ? snapshot.history

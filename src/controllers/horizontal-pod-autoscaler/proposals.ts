@@ -20,7 +20,7 @@ export type Proposal =
   | { readonly type: "made"; readonly replicas: number; readonly metric: string; readonly status: MetricStatus }
   | Failure;
 
-/** `reason` is Kubernetes' reason for the condition and the event. `subject` names the metric: `cpu resource`. */
+/** A metric that could not be read. `reason` is for the condition and event; `subject` is a name like `cpu resource`. */
 export interface Failure {
   readonly type: "failed";
   readonly reason: string;

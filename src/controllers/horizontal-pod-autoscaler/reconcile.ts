@@ -110,7 +110,7 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
   });
 }
 
-/** Ignores changes of the status alone. Otherwise each autoscaler would wake itself without a pause. */
+/** Returns the autoscaler's key unless only its status changed: its own status writes must not wake it in a loop. */
 function keyIfSpecChanged(change: Change<HorizontalPodAutoscaler>): readonly string[] {
   const hasNewSpec = change.type !== "updated" || change.old.metadata.generation !== change.object.metadata.generation;
   return hasNewSpec ? [change.key] : [];

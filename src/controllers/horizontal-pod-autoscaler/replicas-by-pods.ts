@@ -1,6 +1,6 @@
 /**
- * Computes how many replicas bring a metric of each pod to its target. Pods without a metric count so that they make
- * the change smaller, never larger. The rules and messages are those of Kubernetes' replica calculator.
+ * Computes how many replicas bring a per-pod metric to its target, with the rules and messages of Kubernetes' replica
+ * calculator. Pods without a metric can only make the change smaller, never larger.
  */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
@@ -36,7 +36,7 @@ export interface Measured {
 export interface TargetComparison {
   /** Compares the pods' values, in thousandths by pod name, with the target. `values` is never empty. */
   measure(values: ReadonlyMap<string, number>): Measured;
-  /** The assumed value of a pod without a metric, if the other pods alone would reduce the replicas. */
+  /** Returns the value to assume for a pod without a metric, when the other pods suggest scaling down. */
   assumed(pod: string): number;
 }
 

@@ -105,7 +105,7 @@ function replicaLimitFromPolicies(
     const recent = history.changes.filter(({ atMs }) => atMs > monotonicMs - periodSeconds * 1000);
     const before = replicas - recent.reduce((sum, { by }) => sum + by, 0);
     if (type === "Pods") return isUp ? before + value : before - value;
-    // Rounded away from the current number, because a percentage of few replicas could otherwise never change them.
+    // Round away from the current count, or a percentage of a few replicas might never allow a change.
     return isUp ? Math.ceil((before * (100 + value)) / 100) : Math.floor((before * (100 - value)) / 100);
   });
   // The policy with the largest change gives the highest number when scaling up, and the lowest when scaling down.

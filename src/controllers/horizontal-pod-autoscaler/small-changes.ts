@@ -9,7 +9,7 @@ import { quantityMilliValue } from "../../api/meta/quantity.ts";
 /** The change, as a share of the target, above which a value is written. It is half of the default tolerance. */
 const shareWorthWriting = 0.05;
 
-/** Returns `next` with the stored values, unless one of them has changed by more than a twentieth of its target. */
+/** Returns the new status, but keeps the old metric values unless one has changed by more than 5% of its target. */
 export function withoutSmallChanges(
   { metadata, spec, status }: HorizontalPodAutoscaler,
   next: HorizontalPodAutoscaler["status"],

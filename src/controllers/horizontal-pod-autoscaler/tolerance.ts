@@ -14,7 +14,7 @@ export function toleranceOf(behavior: ScalingBehavior | undefined): Tolerance {
   return { up: share(behavior?.scaleUp?.tolerance), down: share(behavior?.scaleDown?.tolerance) };
 }
 
-/** `ratio` is the metric divided by its target. */
+/** Whether a metric is close enough to its target to skip scaling. `ratio` is the metric divided by the target. */
 export function isWithinTolerance(ratio: number, { up, down }: Tolerance): boolean {
   return ratio >= 1 - down && ratio <= 1 + up;
 }

@@ -8,8 +8,8 @@ import { isJobFinished } from "./ending.ts";
 import { trackingFinalizer } from "./job-pod.ts";
 import { isManagedElsewhere } from "./plan.ts";
 
-/** Pods that have ended keep their owner, because they may have been counted already. */
-export function planJobClaims(job: Job, owned: readonly Pod[], orphans: readonly Pod[]): readonly Claim<Pod>[] {
+/** Plans which pods the Job adopts and releases. Finished pods keep their owner, as they may already be counted. */
+export function planJobAdoption(job: Job, owned: readonly Pod[], orphans: readonly Pod[]): readonly Claim<Pod>[] {
   if (isJobFinished(job) || isManagedElsewhere(job)) return [];
   const matches = ({ metadata }: Pod) => matchesLabelSelector(job.spec.selector, metadata.labels);
   return planOwnerChanges(job, owned.filter(isPodActive), orphans.filter(isPodActive), matches).map((claim) => {

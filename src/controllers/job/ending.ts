@@ -58,12 +58,12 @@ function findJobFailure(tally: Tally): Ending | undefined {
 /** How much longer the Job may be active; undefined if there is no limit, or while the Job is suspended. */
 export function msUntilDeadline({ spec, status }: Job, activeMs: number): number | undefined {
   if (spec.activeDeadlineSeconds === undefined || spec.suspend === true) return undefined;
-  // Time before the suspension does not count. The status only shows this after the Job is resumed.
+  // A Job that is just being resumed gets its full time again. Its `startTime` is reset only by the next status write.
   const isResumed = isConditionTrue(status.conditions, "Suspended");
   return Math.max(0, spec.activeDeadlineSeconds * 1000 - (isResumed ? 0 : activeMs));
 }
 
-/** For pods that restart in place, their container restarts count, except those after a restart of the board. */
+/** Whether container restarts have reached `backoffLimit`, with `OnFailure` only. Board reboots do not count. */
 function exceedsRestartLimit({ spec }: Job, pods: readonly Pod[]): boolean {
   if (spec.template.spec.restartPolicy !== "OnFailure") return false;
   const restarts = pods

@@ -16,8 +16,8 @@ const ignored: FailureVerdict = { isCounted: false, failsIndex: false };
 const counted: FailureVerdict = { isCounted: true, failsIndex: false };
 
 /**
- * If no rule matches, a pod that the fleet or the loss of its board has ended does not count. Boards lose power so
- * often that such pods would use up the limits.
+ * Applies the first matching rule of `podFailurePolicy`. Without one, a pod that was evicted or lost with its board
+ * does not count as a failure: boards lose power so often that such pods would use up the limits.
  */
 export function applyPodFailurePolicy({ spec }: Job, pod: Pod): FailureVerdict {
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {

@@ -16,8 +16,8 @@ export function hasTrackingFinalizer({ metadata }: Pod): boolean {
 }
 
 /**
- * Whether the pod is being deleted and its containers may still run. After its grace period, it only waits for its
- * finalizers.
+ * Whether the pod is being deleted and its containers may still run. Once its grace period is 0, only finalizers keep
+ * it.
  */
 export function isEnding(pod: Pod): boolean {
   return isTerminating(pod) && !isPodFinished(pod) && (pod.metadata.deletionGracePeriodSeconds ?? 0) > 0;

@@ -14,7 +14,7 @@ import { countJobPods, type JobSnapshot } from "./tally.ts";
 
 export type JobStep =
   | { readonly type: "create"; readonly pods: readonly NewPod[] }
-  /** Deletes pods that keep their finalizer until the status has counted them. */
+  /** Deletes running pods. Their finalizer stays until the Job's status has counted them. */
   | { readonly type: "end"; readonly pods: readonly Pod[] }
   /** Deletes pods that are not needed and do not count. */
   | { readonly type: "deleteUnneeded"; readonly pods: readonly Pod[] }

@@ -9,8 +9,8 @@ import type { Tally } from "./tally.ts";
 const delays = { delayMsMin: 10_000, delayMsMax: 600_000 };
 
 /**
- * 10 s, 20 s, 40 s … depending on the failures since the last success. The time is computed from the pods themselves,
- * so that a new leader waits as long. Pods that the fleet or the loss of their board has ended are replaced at once.
+ * Returns the remaining back-off before failed pods are replaced: 10 s, doubled for each further failure since the last
+ * success. It is computed from the pods, so it survives a change of leader. Disrupted pods cause no back-off.
  */
 export function replacementWaitMs({ job, pods, nowMs }: Tally): number {
   const successes = pods.filter(({ status }) => status.phase === "Succeeded").map((pod) => endedAtMs(pod, nowMs));

@@ -17,13 +17,13 @@ import { byControllerUid, byNodeName, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { PodWriter } from "../pod-writer.ts";
 import { ActiveTime } from "./active-time.ts";
-import { planJobClaims } from "./claims.ts";
+import { planJobAdoption } from "./claims.ts";
 import { isJobFinished } from "./ending.ts";
 import { eventsForStatusChange } from "./events.ts";
 import { isEnding } from "./job-pod.ts";
 import { type JobStep, planJob } from "./plan.ts";
 import { type NewPod, podForJob, podNamePrefix } from "./pod-for-job.ts";
-import { releasePods } from "./release-pods.ts";
+import { removeJobFinalizers } from "./release-pods.ts";
 
 const refusalBackoff = { delayMsMin: 1000, delayMsMax: 30_000 };
 /** Delay after changes of pods: the pods of a Job start together, and each reconcile counts all of them. */
@@ -49,7 +49,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     if (job === undefined || isJobFinished(job)) time.forget(key);
     if (job === undefined) return done;
     const { uid = "", namespace = "" } = job.metadata;
-    const claims = planJobClaims(job, podsByController.get(uid), orphans.get(namespace));
+    const claims = planJobAdoption(job, podsByController.get(uid), orphans.get(namespace));
     await writeOwnerChanges(context, { resource: jobResource, object: job }, podResource, claims, signal);
     for (let steps = 0; steps < stepsMax; steps += 1) {
       const current = jobs.cache.get(key);
@@ -79,7 +79,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
       case "end":
         return podWriter.remove(job, step.pods, signal);
       case "deleteUnneeded":
-        await releasePods(client, pods, step.pods, signal);
+        await removeJobFinalizers(client, pods, step.pods, signal);
         return podWriter.remove(job, step.pods, signal);
       case "record": {
         const written = await client.updateStatus(jobResource, { ...job, status: step.status }, signal);
@@ -87,7 +87,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
         return jobs.caughtUp(written.metadata.resourceVersion, signal);
       }
       case "release":
-        return releasePods(client, pods, step.pods, signal);
+        return removeJobFinalizers(client, pods, step.pods, signal);
     }
   }
 

@@ -1,4 +1,4 @@
-/** Removes the finalizer from pods that no Job must count any more. */
+/** Removes the tracking finalizer from pods that no Job needs to count any more. */
 import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
@@ -17,7 +17,7 @@ import { hasTrackingFinalizer, trackingFinalizer } from "./job-pod.ts";
 const writesMax = 32;
 
 /** Removes the tracking finalizer and waits for the cache. Throws a conflict if a pod has changed meanwhile. */
-export async function releasePods(
+export async function removeJobFinalizers(
   client: ApiClient,
   informer: Informer<Pod>,
   pods: readonly Pod[],
@@ -41,7 +41,7 @@ export async function releasePods(
   });
 }
 
-/** Handles pods whose Job is gone or has released them. Without this, their finalizer would keep them for ever. */
+/** Creates the controller that removes the finalizer from pods without a Job, which could otherwise never be deleted. */
 export function jobOrphansController(context: ControllerContext): Controller {
   const { client, informers } = context;
   const jobs = informers.for(jobResource);
@@ -64,7 +64,7 @@ export function jobOrphansController(context: ControllerContext): Controller {
     // The cache of Jobs may be behind that of pods, so the API is asked whether the Job exists.
     const name = { name: owner?.name ?? "", namespace: pod.metadata.namespace };
     const job = owner === undefined ? undefined : await client.find(jobResource, name, signal);
-    if (job === undefined || job.metadata.uid !== owner?.uid) await releasePods(client, pods, [pod], signal);
+    if (job === undefined || job.metadata.uid !== owner?.uid) await removeJobFinalizers(client, pods, [pod], signal);
     return done;
   }
 

@@ -15,7 +15,7 @@ const uncountedMax = 500;
 
 type Conditions = NonNullable<JobStatus["conditions"]>;
 
-/** Pods with a finalizer that have ended, or that the Job no longer waits for, by how they count. */
+/** The finished pods that still have the tracking finalizer, grouped by how they count for the Job. */
 export interface EndedPods {
   readonly succeeded: readonly Pod[];
   readonly failed: readonly Pod[];
@@ -61,8 +61,8 @@ export function podsCountedInStatus(job: Job, { succeeded, failed, others }: End
 }
 
 /**
- * Pods are counted in two steps, so that none is counted twice or missed, whenever a leader ends: first the status
- * lists the pod's uid, then the pod loses its finalizer, and then the pod is counted and its uid is removed.
+ * Computes the Job's next status. A finished pod is first listed in `uncountedTerminatedPods`, then loses its
+ * finalizer, and only then is counted. So a change of leader never counts a pod twice or misses one.
  */
 export function nextStatus(tally: Tally, ending: Ending | undefined, ended: EndedPods): JobStatus {
   const { job, active, ending: leaving, succeededIndexes, failedIndexes, nowMs } = tally;

@@ -22,7 +22,7 @@ export interface JobSnapshot {
 export interface Tally extends JobSnapshot {
   readonly active: readonly Pod[];
   readonly ending: readonly Pod[];
-  /** Pods whose finalizer stays until the status has counted them. */
+  /** The pods that still have the tracking finalizer, which stays until the status has counted them. */
   readonly tracked: readonly Pod[];
   readonly succeeded: number;
   readonly failed: number;

@@ -20,7 +20,7 @@ export interface UnknownContent {
 export type NamespaceStep<Kind> =
   | { readonly step: "none" }
   | { readonly step: "empty"; readonly remove: readonly { readonly kind: Kind; readonly object: ApiObject }[] }
-  /** All objects are being deleted, so it only remains to wait. The conditions describe the remaining objects. */
+  /** Waits for objects that are already being deleted. The conditions describe what remains. */
   | { readonly step: "wait"; readonly conditions: readonly WaitingCondition[] }
   | { readonly step: "finalize" };
 

@@ -24,8 +24,8 @@ export interface IpamPlan {
 }
 
 /**
- * The size of a board's range depends on how much of the fleet's network is in use. In a /16, 256 boards get as many
- * addresses as a board runs pods, and 1,024 boards get at least 29.
+ * The prefix length of a board's range, by how full the fleet's network is. In a /16, the first 256 boards get enough
+ * addresses for the most pods a board can run, and 1,024 boards get at least 29 each.
  */
 const sizes = [
   { bits: 24, takenShareMax: 2 / 16 },

@@ -15,7 +15,7 @@ import { type ConditionChange, planNodeIpam } from "./plan.ts";
 /** A single key for all boards, so that ranges are assigned one after another. */
 const allBoards = "boards";
 
-/** `podCidr` is the pod network of the whole fleet, such as `10.42.0.0/16`. */
+/** Creates the controller that gives each board a part of `podCidr`, the fleet's pod network. */
 export function nodeIpamController(context: ControllerContext, podCidr: string): Controller {
   const fleet = requirePrefix(podCidr);
   const { client, informers, clock } = context;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { areMostBoardsLost, holdMs, RecentLosses } from "./eviction-hold.ts";
+import { areMostBoardsLost, evictionDelayMs, RecentLosses } from "./eviction-hold.ts";
 
 describe("isMostLost", () => {
   it.each([
@@ -19,7 +19,7 @@ describe("isMostLost", () => {
 
 describe("a board that is lost again and again", () => {
   it("holds its pods longer each time, up to five minutes", () => {
-    expect([1, 2, 3, 4, 5, 6, 7, 50].map((losses) => holdMs(losses) / 1000)).toEqual([
+    expect([1, 2, 3, 4, 5, 6, 7, 50].map((losses) => evictionDelayMs(losses) / 1000)).toEqual([
       0, 10, 20, 40, 80, 160, 300, 300,
     ]);
   });

@@ -6,11 +6,11 @@
 import { doublingMs } from "../../lib/backoff.ts";
 
 /**
- * How long the pods of a lost board stay ready. Perhaps only the process `bramble` has ended, and the service manager
- * restarts it after 5 s. Other boards detect an unreachable board themselves, and sooner.
+ * How long the pods of a disconnected board stay Ready. Perhaps only the `bramble` process has ended, which the service
+ * manager restarts after 5 s. Other boards detect an unreachable board themselves, and sooner.
  */
 const restartMs = 20_000;
-/** The wait for a slow restart. If a new version of the program hangs, the old one is back within 90 s. */
+/** How long to wait for a board in a slow planned restart. If a new release hangs, the old one is back within 90 s. */
 const slowRestartMs = 120_000;
 /** How long a board's disconnection is remembered for the eviction delay. */
 const memoryMs = 600_000;
@@ -22,14 +22,14 @@ export function areMostBoardsLost(lostCount: number, boardCount: number): boolea
 }
 
 /**
- * How long a board's pods stay bound after its last loss: 0, 10 s, 20 s, 40 s …, depending on the number of losses in
- * the last ten minutes.
+ * Returns how long to delay evicting a disconnected board's pods: 0, 10 s, 20 s, 40 s …, by the number of its
+ * disconnections in the last ten minutes.
  */
-export function holdMs(lossCount: number): number {
+export function evictionDelayMs(lossCount: number): number {
   return lossCount <= 1 ? 0 : doublingMs(holds, lossCount - 2);
 }
 
-/** Counts the losses of each board. A new leader starts from zero. */
+/** Counts each board's recent disconnections. A new leader starts from zero. */
 export class RecentLosses {
   readonly #lossesMs = new Map<string, readonly number[]>();
 
@@ -49,9 +49,9 @@ export class RecentLosses {
     this.#lossesMs.delete(board);
   }
 
-  /** How much longer the pods of a lost board stay bound. */
+  /** Returns how much longer the eviction of a disconnected board's pods is delayed. */
   waitMs(board: string, nowMs: number): number {
     const losses = this.#lossesMs.get(board) ?? [];
-    return Math.max(0, (losses.at(-1) ?? 0) + holdMs(losses.length) - nowMs);
+    return Math.max(0, (losses.at(-1) ?? 0) + evictionDelayMs(losses.length) - nowMs);
   }
 }

@@ -20,7 +20,7 @@ import {
 } from "../../api/rules/scheduling/board-taints.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
-/** A `missing` board may be reconnecting to another voter, so nothing is written about it yet. */
+/** A board's connection state. A `missing` board may be moving to another voter, so its Node is not changed yet. */
 export type BoardState = "present" | "missing" | "lost";
 
 export interface NodeLifecyclePlan {
@@ -42,7 +42,7 @@ const lostWhileNotReady = "BoardUnreachableWhileNotReady";
 const neverReported = "NodeStatusNeverUpdated";
 const podReason = "BoardUnreachable";
 
-/** The effects of a board's loss that are delayed for its pods. */
+/** Options that protect the pods of a disconnected board for a while. */
 export interface PodsOfLostBoard {
   /** The pods are not evicted, whatever their tolerations. */
   readonly stayBound?: boolean;
@@ -51,7 +51,7 @@ export interface PodsOfLostBoard {
 }
 
 interface RestOfFleet {
-  /** Whether any board can run pods. If none can, a broken network adds no taint: pods could run nowhere else. */
+  /** Whether any board can run pods. If none can, a broken network adds no taint, as pods have nowhere else to go. */
   readonly hasUsableBoard?: boolean;
 }
 

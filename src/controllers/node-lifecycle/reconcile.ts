@@ -92,7 +92,7 @@ export function nodeLifecycleController(
     });
   }
 
-  /** Counts the lost boards. Wakes all Nodes when most boards become lost, and when that ends. */
+  /** Counts the disconnected boards. Reconciles all Nodes when they become the majority, and when that ends. */
   const watchLosses: Watch = (wake) => {
     const wakeAll = () => {
       for (const node of nodes.cache.values()) wake(node.metadata.name);

@@ -46,8 +46,8 @@ function maxRestartCount({ status }: Pod): number {
 }
 
 /**
- * Ages are compared by powers of two. Pods of about the same age are equal, so that it is not always the newest board
- * that loses its pod.
+ * Returns the age as a base-2 logarithm, rounded down. Pods of similar age then rank equally, so the newest board does
+ * not always lose its pod.
  */
 function ageBucket(since: string | undefined, nowMs: number): number {
   const sinceMs = parseTime(since ?? "");

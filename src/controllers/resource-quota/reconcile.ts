@@ -30,7 +30,8 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
   const quotasByNamespace = quotas.cache.indexBy(byNamespace);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    // Reads the quota before it counts: if admission adds to the quota after this read, the write below is a conflict.
+    // Read the quota before counting: if admission raises its usage after this read, the write below fails with a
+    // conflict.
     const quota = await client.find(resourceQuotaResource, parseObjectKey(key), signal);
     if (quota === undefined || quota.metadata.deletionTimestamp !== undefined) return done;
     const kinds = countedKinds(quota, builtInKinds.stored);
@@ -74,7 +75,7 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
 
 const followed = [podResource, serviceResource, persistentVolumeClaimResource] as const;
 
-/** A change of the usage alone comes from admission and needs no recount. */
+/** Whether the quota's limits have changed. A change of only its usage comes from admission, and needs no recount. */
 function needsRecount(before: ResourceQuota, after: ResourceQuota): boolean {
   return !sameJson(before.spec, after.spec) || !sameJson(after.status.hard, after.spec.hard);
 }

@@ -5,7 +5,7 @@ import { kubeVipAnnotation, requestAnnotations, sharingAnnotations } from "../..
 import { servicePortKeys } from "../../api/services/service-port-keys.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
-/** If the request lists IPv4 and IPv6 addresses, returns the first IPv4 address. */
+/** Returns the IP address that the Service requests. From a list of addresses, takes the first IPv4 one. */
 export function requestedAddress({ metadata, spec }: Service): string | undefined {
   const text =
     requestAnnotations.map((name) => metadata.annotations?.[name]).find((each) => each) ?? spec.loadBalancerIP;
@@ -34,7 +34,10 @@ export function sharingConflict(service: Service, holder: Service): string | und
     : `${has}, and with externalTrafficPolicy Local both must have that policy and the same pods`;
 }
 
-/** Only one board answers for an address. With the policy `Local`, that board must run a pod of the Service. */
+/**
+ * Returns a key that must be equal for Services to share an IP. With `Local`, the board with the IP must run their
+ * pods.
+ */
 function localTrafficKey({ metadata, spec }: Service): unknown {
   return spec.externalTrafficPolicy === "Local" ? [metadata.namespace, spec.selector ?? metadata.name] : null;
 }

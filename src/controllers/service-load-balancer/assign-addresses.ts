@@ -14,9 +14,9 @@ export interface Refusal {
 }
 
 /**
- * Returns the assignments by Service uid. A Service keeps its address as long as it is allowed to. If several request
- * the same address, the current holder gets it, or else the oldest. Services of Ingresses get a free address last,
- * since the boards' own addresses also reach their sites. `boards` are those addresses, which no Service gets.
+ * Assigns IP addresses to Services, by uid. A Service keeps its address while it may. If several request the same one,
+ * the current holder gets it, or else the oldest. Ingress Services come last, since Ingresses are also served on the
+ * boards' own addresses. Those addresses are in `boards`, and are never assigned.
  */
 export function assignAddresses(
   services: readonly Service[],

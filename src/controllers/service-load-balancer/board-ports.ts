@@ -7,7 +7,7 @@ import { compareAge } from "./address-wishes.ts";
 export interface HeldPorts {
   /** The ports on which the boards' Ingress proxies listen. */
   readonly ingress: ReadonlySet<number>;
-  /** Boards never forward these ports, so that no Service can lock out users and other boards. */
+  /** The ports that boards never forward to a Service, so that no Service can lock out users and other boards. */
   readonly kept: ReadonlySet<number>;
 }
 
@@ -21,7 +21,7 @@ export interface PortConflict {
 const remedy =
   "choose another port, or give the fleet a range of addresses for Services in the ConfigMap kube-system/load-balancer";
 
-/** Returns the conflicts by Service uid. A Service that is already served wins; among the others, the oldest. */
+/** Returns the port conflicts by Service uid. A Service that already has an address wins; otherwise the oldest. */
 export function findPortConflicts(services: readonly Service[], held: HeldPorts): ReadonlyMap<string, PortConflict> {
   const conflicts = new Map<string, PortConflict>();
   const holders = new Map<string, string>();

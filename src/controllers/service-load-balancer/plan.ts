@@ -39,7 +39,7 @@ export function planLoadBalancer(
   if (spec.type === "LoadBalancer" && !isBrambleLoadBalancer(service)) return status;
   const isTyped = spec.type === "LoadBalancer";
   const own = isTyped && assignment?.kind === "assigned" ? assignment.address : undefined;
-  // On the boards' own addresses, the Ingress proxies' Service would take the ports away from those proxies.
+  // The Ingress proxies' Service must not use the boards' addresses: it would take the ports from those proxies.
   const mayUseBoards = isTyped && assignment === undefined && !isProxyService(service);
   const addresses = own !== undefined ? [own] : mayUseBoards ? boards : [];
   const { conditions: _, ...others } = status;

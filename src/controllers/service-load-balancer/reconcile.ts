@@ -33,7 +33,7 @@ const settingsKey = "kube-system/load-balancer";
 const leftToHolderMs = 60_000;
 const adviceWithoutRange = `the fleet has no addresses for Services, so the boards' own are used: create the ConfigMap ${settingsKey}, with a range of your LAN under the key addresses`;
 
-/** `keptPorts` are the ports that boards do not forward on their own addresses. */
+/** Creates the controller for LoadBalancer Services. Boards do not forward `keptPorts` on their own addresses. */
 export function serviceLoadBalancerController(
   context: ControllerContext,
   keptPorts: readonly number[] = [],
@@ -141,7 +141,10 @@ export function serviceLoadBalancerController(
   });
 }
 
-/** Earlier releases let every user set external IPs. The author is not known, so all of them are reported. */
+/**
+ * Returns an event message if the Service has `externalIPs`. Earlier releases let any user set them, so all are
+ * reported.
+ */
 function describeExternalIps({ spec: { externalIPs = [] } }: Service): string | undefined {
   if (externalIPs.length === 0) return undefined;
   return `it asks every board for the traffic of ${externalIPs.join(", ")}, which needs the right to use externalips.bramble.io unless it was set before 0.7.0: remove spec.externalIPs if no administrator has agreed`;

@@ -12,8 +12,8 @@ import type { Claim } from "../claims.ts";
 import { controllerReference, type Owner } from "../pod-from-template.ts";
 
 /**
- * The owner according to the set's retention policy. `surplus` is the pod if the set no longer needs it: with the
- * policy `Delete`, the claim is deleted together with it.
+ * Returns the owner that a claim should have under the retention policy. `surplus` is the claim's pod if a scale-down
+ * removes it: with `whenScaled: Delete`, the claim is deleted with that pod.
  */
 export function claimOwner(set: StatefulSet, surplus: Pod | undefined): Owner | undefined {
   const { whenDeleted, whenScaled } = set.spec.persistentVolumeClaimRetentionPolicy;

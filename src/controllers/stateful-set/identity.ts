@@ -18,19 +18,19 @@ export interface Revision {
   readonly template: PodTemplateSpec;
 }
 
-export function memberName({ metadata }: StatefulSet, ordinal: number): string {
+export function statefulPodName({ metadata }: StatefulSet, ordinal: number): string {
   return `${metadata.name}-${ordinal}`;
 }
 
 /** Splits `web-3` into `web` and 3; undefined for other names. */
-export function parseMemberName(name: string): { readonly set: string; readonly ordinal: number } | undefined {
+export function parsePodName(name: string): { readonly set: string; readonly ordinal: number } | undefined {
   const [, set, digits = ""] = /^(.+)-(0|[1-9]\d{0,9})$/.exec(name) ?? [];
   return set === undefined ? undefined : { set, ordinal: Number(digits) };
 }
 
 /** Returns the pod's ordinal; undefined if its name does not belong to this StatefulSet. */
 export function ordinalOf(set: StatefulSet, { metadata }: Pick<Pod, "metadata">): number | undefined {
-  const parsed = parseMemberName(metadata.name);
+  const parsed = parsePodName(metadata.name);
   return parsed?.set === set.metadata.name ? parsed.ordinal : undefined;
 }
 
@@ -38,12 +38,12 @@ export function ordinalOf(set: StatefulSet, { metadata }: Pick<Pod, "metadata">)
 export function identityLabels(set: StatefulSet, ordinal: number): Readonly<Record<string, string>> {
   return {
     "apps.kubernetes.io/pod-index": `${ordinal}`,
-    "statefulset.kubernetes.io/pod-name": memberName(set, ordinal),
+    "statefulset.kubernetes.io/pod-name": statefulPodName(set, ordinal),
   };
 }
 
-export function buildMemberPod(set: StatefulSet, ordinal: number, { name: revision, template }: Revision): Pod {
-  const name = memberName(set, ordinal);
+export function buildStatefulPod(set: StatefulSet, ordinal: number, { name: revision, template }: Revision): Pod {
+  const name = statefulPodName(set, ordinal);
   const { metadata, spec, ...rest } = podFromTemplate(set, template, name);
   const { serviceName } = set.spec;
   const claims = claimNames(set, ordinal);
@@ -69,10 +69,10 @@ export function buildMemberPod(set: StatefulSet, ordinal: number, { name: revisi
 /** The pod's claims by the names of its volumes: `data` → `data-web-3`. */
 export function claimNames(set: StatefulSet, ordinal: number): ReadonlyMap<string, string> {
   const templates = set.spec.volumeClaimTemplates ?? [];
-  return new Map(templates.map(({ metadata: { name = "" } }) => [name, `${name}-${memberName(set, ordinal)}`]));
+  return new Map(templates.map(({ metadata: { name = "" } }) => [name, `${name}-${statefulPodName(set, ordinal)}`]));
 }
 
-export function buildMemberClaims(set: StatefulSet, ordinal: number): readonly PersistentVolumeClaim[] {
+export function buildPodClaims(set: StatefulSet, ordinal: number): readonly PersistentVolumeClaim[] {
   const { namespace } = set.metadata;
   const names = claimNames(set, ordinal);
   const owner = claimOwner(set, undefined);

@@ -43,8 +43,8 @@ export class MemberWriter {
   }
 
   /**
-   * Returns once the cache shows the pods. Starts with one pod and then doubles the number, because a refusal usually
-   * applies to all of them.
+   * Creates the pods and waits for the cache. Starts with one pod and then doubles the batch, because the API usually
+   * refuses either all of them or none.
    */
   async create(set: StatefulSet, pods: readonly Pod[], signal: AbortSignal): Promise<void> {
     const { client, informers } = this.#context;

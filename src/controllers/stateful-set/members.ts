@@ -16,10 +16,7 @@ export interface Member {
   readonly availableInMs: number | undefined;
   /** Whether the pod's board is not Ready, so that the pod cannot be started or stopped. */
   readonly isAway: boolean;
-  /**
-   * Whether the board went away while the pod was starting or ending. The set waits for such a board for a limited
-   * time.
-   */
+  /** Whether the StatefulSet still waits for the pod's board, which went offline while the pod was starting or ending. */
   readonly isAwaited: boolean;
   /** How long the board has been not Ready; 0 if it is Ready. */
   readonly awayMs: number;
@@ -31,7 +28,7 @@ export interface Members {
   readonly wanted: readonly number[];
   /** The pods whose ordinals are not wanted, the highest first. */
   readonly surplus: readonly Member[];
-  /** How long the set waits for boards that went away in the middle of a change. */
+  /** How long the StatefulSet waits for a board that went offline while its pod was starting or ending. */
   readonly timeoutMs: number;
 }
 
@@ -44,7 +41,7 @@ export interface MembersSnapshot {
   readonly nowMs: number;
 }
 
-export function buildMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Members {
+export function readPodStates({ set, pods, awayMs, nowMs }: MembersSnapshot): Members {
   const timeoutMs = rolloutTimeoutMs(pods.filter((pod) => wentOfflineDuringChange(pod, awayMs)).length);
   const members = pods.flatMap((pod): Member | [] => {
     const ordinal = ordinalOf(set, pod);

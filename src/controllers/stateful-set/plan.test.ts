@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-cl
 import type { Pod } from "../../api/kinds/pod.ts";
 import { makeClaim, makePod, makeStatefulSet, readyConditions } from "../../client/testing/objects.ts";
 import { controllerReference } from "../pod-from-template.ts";
-import { buildMemberPod, revisionLabel } from "./identity.ts";
+import { buildStatefulPod, revisionLabel } from "./identity.ts";
 import { planStatefulSet, type StatefulSetPlan, type StatefulSetSnapshot } from "./plan.ts";
 
 const nowMs = Date.parse("2026-01-02T00:00:00Z");
@@ -23,7 +23,7 @@ const revisions = (of: StatefulSet) => ({
 
 /** A pod of the set with this number; `board` is where it runs. */
 function member(of: StatefulSet, ordinal: number, version: Version, health: Health, board = `b${ordinal}`): Pod {
-  const pod = buildMemberPod(of, ordinal, { name: `web-${version}`, template: of.spec.template });
+  const pod = buildStatefulPod(of, ordinal, { name: `web-${version}`, template: of.spec.template });
   const isLeaving = health === "ending" || health === "evicted";
   const reason = { type: "DisruptionTarget", status: "True", reason: "DeletionByTaintManager" };
   const conditions = health === "ready" ? readyConditions : health === "evicted" ? [reason] : [];

@@ -9,20 +9,20 @@ import type { Claim } from "../claims.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import { isClaimBeingRemoved, planClaimOwner } from "./claim-owners.ts";
 import {
-  buildMemberClaims,
-  buildMemberPod,
+  buildPodClaims,
+  buildStatefulPod,
   claimNames,
   identityLabels,
-  memberName,
   type Revision,
+  statefulPodName,
 } from "./identity.ts";
-import { blocksOthers, buildMembers, type Member, type Members, type MembersSnapshot } from "./members.ts";
+import { blocksOthers, type Member, type Members, type MembersSnapshot, readPodStates } from "./members.ts";
 import { isBelowPartition, isDueForReplacement, planRollout, type Staging, withoutStages } from "./rollout.ts";
 
 export interface StatefulSetSnapshot extends MembersSnapshot {
   /** The templates before and after the current update. */
   readonly revisions: { readonly current: Revision; readonly update: Revision };
-  /** Absent if every ordinal should get `revisions.update` at once. */
+  /** The limits of a staged rollout; absent if all pods may get the new revision. */
   readonly staging?: Staging | undefined;
   /** Finds a claim in the set's namespace. */
   claim(name: string): PersistentVolumeClaim | undefined;
@@ -43,7 +43,7 @@ export interface StatefulSetPlan {
   readonly remove: readonly Pod[];
   /** Pods in `remove` that have failed. */
   readonly failed: readonly Pod[];
-  /** Names that belong to other pods, so that the set cannot create its own. */
+  /** The pod names that the StatefulSet needs, but that pods of other owners already use. */
   readonly taken: readonly string[];
   /** Time until the next reconcile, even if nothing changes. */
   readonly recheckMs: number | undefined;
@@ -57,12 +57,12 @@ type Step =
 
 export function planStatefulSet(snapshot: StatefulSetSnapshot): StatefulSetPlan {
   const { set } = snapshot;
-  const members = buildMembers(snapshot);
+  const members = readPodStates(snapshot);
   const isOrdered = set.spec.podManagementPolicy === "OrderedReady";
   const steps = planOrdinals(snapshot, members, isOrdered);
   const isSettled = steps.every(({ step }) => step.type === "settled");
-  const surplus = isOrdered && !isSettled ? [] : planSurplus(members, isOrdered);
-  // Surplus pods are deleted before new ones are created. Pods on absent boards are not waited for.
+  const surplus = isOrdered && !isSettled ? [] : planScaleDown(members, isOrdered);
+  // Delete surplus pods before the rolling update starts. Do not wait for those on boards that stay offline.
   const isScaled = surplus.length === 0 && members.surplus.every(({ isAway, isAwaited }) => isAway && !isAwaited);
   const isRolling = !isOrdered || (isSettled && isScaled);
   const replaced = isRolling ? planRollout(set, stagingOrDefault(snapshot), members) : [];
@@ -72,20 +72,20 @@ export function planStatefulSet(snapshot: StatefulSetSnapshot): StatefulSetPlan 
   const stuck = steps.flatMap(({ step }) => (step.type === "remove" ? step.pod : []));
   const waiting = members.wanted.filter((ordinal) => isWaitingForClaims(members.byOrdinal.get(ordinal)));
   return {
-    create: create.map((ordinal) => buildMemberPod(set, ordinal, revisionFor(snapshot, ordinal))),
+    create: create.map((ordinal) => buildStatefulPod(set, ordinal, revisionFor(snapshot, ordinal))),
     createClaims: [...create, ...waiting].flatMap((ordinal) =>
-      buildMemberClaims(set, ordinal)
+      buildPodClaims(set, ordinal)
         .filter(({ metadata }) => snapshot.claim(metadata.name) === undefined)
-        .map((claim) => ({ podName: memberName(set, ordinal), claim })),
+        .map((claim) => ({ podName: statefulPodName(set, ordinal), claim })),
     ),
     claimOwners: planClaimOwners(snapshot, members, create),
     relabel: planLabels(snapshot, members),
     remove: Array.from(new Set([...failed, ...stuck, ...surplus, ...replaced])),
     failed,
-    taken: steps.flatMap(({ ordinal, step }) => (step.type === "taken" ? memberName(set, ordinal) : [])),
+    taken: steps.flatMap(({ ordinal, step }) => (step.type === "taken" ? statefulPodName(set, ordinal) : [])),
     recheckMs: shortestWaitMs([
       ...steps.map(({ step }) => (step.type === "failed" && step.waitMs > 0 ? step.waitMs : undefined)),
-      ...Array.from(members.byOrdinal.values(), (member) => waitMs(member, members.timeoutMs)),
+      ...Array.from(members.byOrdinal.values(), (member) => msUntilRecheck(member, members.timeoutMs)),
     ]),
   };
 }
@@ -104,7 +104,7 @@ function planOrdinals(snapshot: StatefulSetSnapshot, { wanted, byOrdinal }: Memb
 }
 
 function stepForMissingPod({ set, claim, isTaken }: StatefulSetSnapshot, ordinal: number): Step {
-  const name = memberName(set, ordinal);
+  const name = statefulPodName(set, ordinal);
   if (isTaken(name)) return { type: "taken" };
   const claims = Array.from(claimNames(set, ordinal).values(), claim);
   return {
@@ -123,7 +123,7 @@ function stepForExistingPod(snapshot: StatefulSetSnapshot, member: Member, isOrd
   if (isPodFinished(pod) && !isTerminating(pod))
     return { type: "failed", pod, waitMs: failedWaitMs(pod.metadata.name) };
   if (!isOrdered || !blocksOthers(member)) return { type: "settled" };
-  // The pod cannot start with its old template, so waiting for it would never end.
+  // Replace an outdated pod that cannot start, because waiting for it would never end.
   const isStuck = !isTerminating(pod) && !member.isAway && (!hasStarted(pod) || staging.isGivenUp(pod));
   return isStuck && isDueForReplacement(set, staging, member) ? { type: "remove", pod } : { type: "wait" };
 }
@@ -137,7 +137,7 @@ function hasStarted({ status }: Pod): boolean {
  * Chooses the surplus pods to delete. An ordered set deletes ended pods at once, and others one at a time, the highest
  * ordinal first, and only while all lower ones are available.
  */
-function planSurplus({ surplus }: Members, isOrdered: boolean): readonly Pod[] {
+function planScaleDown({ surplus }: Members, isOrdered: boolean): readonly Pod[] {
   const leaving = surplus.filter(({ pod }) => !isTerminating(pod));
   const ended = leaving.filter(({ pod }) => isPodFinished(pod));
   if (!isOrdered || ended.length > 0) return (isOrdered ? ended : leaving).map(({ pod }) => pod);
@@ -167,7 +167,7 @@ function planClaimOwners(
   return [...byOrdinal.keys(), ...create].flatMap((ordinal) => {
     const surplusPod = surplus.find((member) => member.ordinal === ordinal)?.pod;
     return Array.from(claimNames(set, ordinal).values(), claim).flatMap((each) =>
-      each === undefined ? [] : (planClaimOwner(set, memberName(set, ordinal), each, surplusPod) ?? []),
+      each === undefined ? [] : (planClaimOwner(set, statefulPodName(set, ordinal), each, surplusPod) ?? []),
     );
   });
 }
@@ -181,7 +181,7 @@ function planLabels({ set }: StatefulSetSnapshot, { byOrdinal }: Members): State
 }
 
 /** Time until the pod becomes available, or until its board is no longer waited for. */
-function waitMs({ availableInMs, isAwaited, awayMs }: Member, timeoutMs: number): number | undefined {
+function msUntilRecheck({ availableInMs, isAwaited, awayMs }: Member, timeoutMs: number): number | undefined {
   if (isAwaited) return timeoutMs - awayMs;
   return availableInMs === 0 ? undefined : availableInMs;
 }

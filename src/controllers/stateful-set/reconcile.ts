@@ -30,12 +30,12 @@ import { StatusWriter } from "../status-writer.ts";
 import type { StatefulSetGate } from "../update-gates.ts";
 import {
   claimNames,
-  memberName,
   ordinalOf,
-  parseMemberName,
+  parsePodName,
   type Revision,
   revisionHashLabel,
   revisionLabel,
+  statefulPodName,
 } from "./identity.ts";
 import { MemberWriter } from "./member-writer.ts";
 import { planStatefulSet, type StatefulSetPlan } from "./plan.ts";
@@ -131,7 +131,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     return {
       revisionOf(ordinal, pod) {
         const hasCurrent = pod?.metadata.labels?.[revisionLabel] === update.name;
-        const version = gate.versionFor(memberName(set, ordinal), hasCurrent);
+        const version = gate.versionFor(statefulPodName(set, ordinal), hasCurrent);
         return version === versions.get(update.name) ? update : (revisionKeeper.find(set, version) ?? update);
       },
       mayReplace: (pod) => gate.mayReplace(pod, versionOf(pod)),
@@ -180,8 +180,8 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
   }
 
   /** The sets that may use a claim, by the claim's name. */
-  function setsOfClaim({ metadata: { name, namespace } }: PersistentVolumeClaim): readonly string[] {
-    const ordinal = parseMemberName(name)?.ordinal ?? 0;
+  function findSetsUsingClaim({ metadata: { name, namespace } }: PersistentVolumeClaim): readonly string[] {
+    const ordinal = parsePodName(name)?.ordinal ?? 0;
     return Array.from(sets.cache.values())
       .filter((set) => set.metadata.namespace === namespace && [...claimNames(set, ordinal).values()].includes(name))
       .map(objectKey);
@@ -200,7 +200,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     gatherMs,
     watches: [
       ...(gates?.watches(statefulSetResource.kind, sets) ?? []),
-      watch(claims, ({ type, object }) => (type === "deleted" ? setsOfClaim(object) : [])),
+      watch(claims, ({ type, object }) => (type === "deleted" ? findSetsUsingClaim(object) : [])),
       watch(nodes, (change) => {
         const states = oldAndNewObjects(change).map(isNodeReady);
         if (states.length === 2 && states[0] === states[1]) return [];

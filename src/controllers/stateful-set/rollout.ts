@@ -48,7 +48,7 @@ export function planRollout(set: StatefulSet, staging: Staging, members: Members
   let budget = maxUnavailable(set) - missing - present.filter(blocksOthers).length;
   const replace: Pod[] = [];
   for (const member of present.toReversed()) {
-    // The deletion of a pod on an absent board could not finish until the board returns.
+    // Skip pods on offline boards: their deletion could not finish until the board returns.
     if (!isDueForReplacement(set, staging, member) || isTerminating(member.pod) || member.isAway) continue;
     // Replacing a pod that is already unavailable uses none of the budget.
     if (blocksOthers(member)) replace.push(member.pod);

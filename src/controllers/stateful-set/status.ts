@@ -4,7 +4,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { withBoardsReachedCondition } from "../boards-reached.ts";
 import { revisionLabel } from "./identity.ts";
-import { buildMembers, type Members, type MembersSnapshot } from "./members.ts";
+import { type Members, type MembersSnapshot, readPodStates } from "./members.ts";
 import { isOutdated } from "./rollout.ts";
 
 export interface StatusSnapshot extends MembersSnapshot {
@@ -16,7 +16,7 @@ export interface StatusSnapshot extends MembersSnapshot {
 
 export function statefulSetStatus(snapshot: StatusSnapshot): StatefulSet["status"] {
   const { set, pods, current, update, collisions, nowMs } = snapshot;
-  const members = buildMembers(snapshot);
+  const members = readPodStates(snapshot);
   const ofRevision = (name: string) => pods.filter((pod) => !isTerminating(pod) && revisionOf(pod) === name).length;
   const available = Array.from(members.byOrdinal.values()).filter(({ availableInMs }) => availableInMs === 0);
   const status = {

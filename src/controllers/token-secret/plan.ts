@@ -30,7 +30,7 @@ export function planTokenSecret(secret: Secret, account: ServiceAccount | undefi
   if (uid === undefined || (knownUid !== undefined && knownUid !== uid)) return { step: "remove" };
   const known = { "ca.crt": base64OfText(caPem), namespace: base64OfText(metadata.namespace ?? "") };
   const isComplete = Object.entries(known).every(([key, value]) => data?.[key] === value);
-  // A rekey replaces the CA together with the key that signs tokens.
+  // A changed CA means that `bramble rekey` has also replaced the token signing key, so the token must be renewed.
   const isOfFormerCa = knownUid !== undefined && (data?.["ca.crt"] ?? known["ca.crt"]) !== known["ca.crt"];
   const needsToken = (data?.["token"] ?? "") === "" || isOfFormerCa;
   if (isComplete && !needsToken && knownUid === uid) return { step: "none" };

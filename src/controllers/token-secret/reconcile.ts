@@ -17,7 +17,7 @@ import { accountNameOf, planTokenSecret } from "./plan.ts";
 /** The longest lifetime that the API accepts. The token becomes invalid when its Secret is deleted. */
 const expirationSeconds = 2 ** 32;
 
-/** `caPem` is the fleet's certificate. */
+/** Creates the controller for ServiceAccount token Secrets. `caPem` is the CA certificate to put into them. */
 export function tokenSecretController(context: ControllerContext, caPem: string): Controller {
   const { client, informers } = context;
   const secrets = informers.for(secretResource);

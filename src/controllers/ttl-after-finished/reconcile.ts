@@ -17,7 +17,7 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
     const waitMs = cached && remainingTtlMs(cached, clock.nowMs());
     if (cached === undefined || waitMs === undefined) return done;
     if (waitMs > 0) return { kind: "after", delayMs: Math.min(waitMs, waitMsMax) };
-    // The cache may be behind, and a person may just have extended the time.
+    // Read the Job from the API, because a user may just have extended its TTL and the cache may not show that yet.
     const job = await client.find(jobResource, cached.metadata, signal);
     if (job === undefined || remainingTtlMs(job, clock.nowMs()) !== 0) return done;
     const { uid, resourceVersion } = job.metadata;

@@ -5,7 +5,7 @@ import { memoize } from "../../lib/memoize.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
 import { DomainCounts } from "../domain-counts.ts";
 
-export const awayFromPods: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => {
+export const podAntiAffinityFilter: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => {
   const terms = pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const avoided = new DomainCounts();
   for (const term of terms) {
@@ -21,7 +21,7 @@ const podsWithAntiAffinity = memoize((pods: readonly Pod[]) =>
   pods.filter(({ spec }) => spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
 );
 
-export const keptAwayByPods: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => {
+export const othersAntiAffinityFilter: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => {
   const closed = new DomainCounts();
   for (const { node, pods } of fleet) {
     for (const other of podsWithAntiAffinity(pods)) {

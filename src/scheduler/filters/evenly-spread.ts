@@ -7,7 +7,7 @@ import { countPodsByDomain, hasTopologyLabels } from "../spread-counts.ts";
 
 const uneven = "node(s) didn't match pod topology spread constraints";
 
-export const evenlySpread: FleetRule<Filter> = ({ pod }, fleet) => {
+export const topologySpreadFilter: FleetRule<Filter> = ({ pod }, fleet) => {
   const constraints = (pod.spec.topologySpreadConstraints ?? []).filter(
     ({ whenUnsatisfiable }) => whenUnsatisfiable === "DoNotSchedule",
   );

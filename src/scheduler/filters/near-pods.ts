@@ -5,7 +5,7 @@ import { ownValue } from "../../lib/own-value.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
 import { DomainCounts } from "../domain-counts.ts";
 
-export const nearPods: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => {
+export const podAffinityFilter: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => {
   const terms = pod.spec.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   if (terms.length === 0) return undefined;
   const isWanted = (other: Pod) => terms.every((term) => matchesPodTerm(term, pod, other, namespaceLabels));
@@ -14,7 +14,7 @@ export const nearPods: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet) => 
     const count = pods.filter(isWanted).length;
     if (count > 0) for (const { topologyKey } of terms) wanted.add(node, topologyKey, count);
   }
-  // The first of several pods that must be together has no other pod to be near to.
+  // The first pod of a group with affinity to itself has no pod to match yet, so any domain is allowed.
   const isFirst = wanted.isEmpty && isWanted(pod);
   const filter: Filter = {
     name: "near-pods",

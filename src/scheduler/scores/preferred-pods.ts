@@ -14,7 +14,7 @@ interface Preference {
 
 const none: readonly Preference[] = [];
 
-/** Positive weights attract the pod to the domain, negative ones keep it away. */
+/** Returns the preferred pod affinity terms with positive weights, and the anti-affinity terms with negative ones. */
 function weightedAffinityTerms(affinity: Affinity | undefined): readonly Preference[] {
   if (affinity === undefined) return none;
   const { podAffinity, podAntiAffinity } = affinity;
@@ -28,7 +28,7 @@ const podsWithPreferences = memoize((pods: readonly Pod[]) =>
 );
 
 /** Scores boards by this pod's preferred affinities and, equally, by those of other pods towards it. */
-export const preferredPods: FleetRule<Score> = ({ pod, namespaceLabels }, fleet) => {
+export const podAffinityScore: FleetRule<Score> = ({ pod, namespaceLabels }, fleet) => {
   const own = weightedAffinityTerms(pod.spec.affinity);
   const weights = new DomainCounts();
   for (const { node, pods } of fleet) {

@@ -3,7 +3,7 @@ import type { FleetRule, Score } from "../candidate.ts";
 import { countPodsByDomain, hasTopologyLabels } from "../spread-counts.ts";
 import { normalizeScores } from "./between-extremes.ts";
 
-export const preferredSpread: FleetRule<Score> = ({ pod }, fleet) => {
+export const topologySpreadScore: FleetRule<Score> = ({ pod }, fleet) => {
   const constraints = (pod.spec.topologySpreadConstraints ?? []).filter(
     ({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway",
   );

@@ -7,10 +7,10 @@ import type { TimeZone } from "../../../src/api/rules/cron-job/time-zone.ts";
 import {
   announcedVersion,
   buildReadinessCondition,
-  isSwitchOverdue,
+  checkTimeWindow,
+  isDeletionTooLate,
   type Readiness,
   readNextVersionReadiness,
-  reasonToWaitForHours,
 } from "../../../src/capabilities/rollouts/contract/next-version.ts";
 import { wentBackReason } from "../../../src/capabilities/rollouts/contract/trial.ts";
 
@@ -50,7 +50,7 @@ export class ModelBoard {
     const time = { nowMs: this.isClockTrusted ? nowMs : undefined, zone: this.zone };
     const image = imageOf(pod);
     if (isTerminating(pod)) {
-      const isKept = this.#running?.uid === pod.metadata.uid && isSwitchOverdue(pod, time);
+      const isKept = this.#running?.uid === pod.metadata.uid && isDeletionTooLate(pod, time);
       if (isKept) this.overdue += 1;
       else if (this.#running !== undefined)
         [this.#stopped, this.#running] = [{ from: this.#running.image, stoppedMs: nowMs }, undefined];
@@ -69,7 +69,7 @@ export class ModelBoard {
     if (next === undefined) return ran;
     const wanted = next.images[0]?.image ?? "";
     const answer = this.#fetch(wanted) ??
-      reasonToWaitForHours("switch", next.hours, time) ?? { reason: "Ready", message: "fetched" };
+      checkTimeWindow("switch", next.hours, time) ?? { reason: "Ready", message: "fetched" };
     if (readNextVersionReadiness(ran, next.version)?.reason === answer.reason) return ran;
     const conditions = withCondition(
       ran.status.conditions,

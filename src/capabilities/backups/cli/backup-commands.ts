@@ -4,13 +4,13 @@ import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { withNamespaceShare } from "../../../cli/objects/with-share.ts";
-import { nameValue } from "../../../cli/option-values.ts";
+import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
+import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import {
-  administratorOptions,
+  addBoardOptions,
+  addConnectionOptions,
   type BoardFlags,
-  boardOptions,
   startCommandLine,
   toBoardOptions,
 } from "../../../cli/shared-options.ts";
@@ -38,12 +38,12 @@ export function addBackupCommands(
     const session = await ObjectSession.open(await connector.connect(flags), io, flags);
     return Object.assign(session, { claims: claimsOf(session) });
   };
-  const openShare = (flags: PlaceFlags) => open(flags, withNamespaceShare(actions));
+  const openShare = (flags: PlaceFlags) => open(flags, withNamespaceFallback(actions));
   const backup = program.command("backup").description("make, list and restore the backups of a BackupSchedule");
-  administratorOptions(backup.command("now").description("make a backup, and wait until it is finished"))
+  addConnectionOptions(backup.command("now").description("make a backup, and wait until it is finished"))
     .addOption(scheduleOption())
     .action(async (flags: ScheduleFlags) => backUpNow(await open(flags), flags.schedule));
-  const list = administratorOptions(backup.command("list").description("show the backups in a repository"))
+  const list = addConnectionOptions(backup.command("list").description("show the backups in a repository"))
     .option("-n, --namespace <namespace>", "for a user of one namespace: that namespace; by default the kubeconfig's")
     .addOption(scheduleOption())
     .addOption(repositoryOption("read this repository from here, without a fleet").conflicts("schedule"));
@@ -61,7 +61,7 @@ export function addBackupCommands(
       io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : formatBackupTable(backups));
     });
 
-  administratorOptions(
+  addConnectionOptions(
     backup.command("release").description("stop keeping a backup of the earlier data of a claim or path"),
   )
     .argument("<backup>")
@@ -81,19 +81,19 @@ export function addBackupCommands(
       restoreClaim(await openShare(flags), claim, flags),
     );
   addRestoreOptions(
-    administratorOptions(
+    addConnectionOptions(
       restore.command("path").description("restore a path of a board; its current data is kept separately"),
     ),
   )
     .argument("<path>")
-    .requiredOption("--board <board>", "the board that had the path", nameValue("--board"))
+    .requiredOption("--board <board>", "the board that had the path", nameParser("--board"))
     .option("--to <board>", "another board that gets the data")
     .addOption(onlyOption())
     .action(async (path: string, flags: PlaceFlags & ClaimFlags & { board: string }) =>
       restorePath(await open(flags), path, flags),
     );
   addRestoreOptions(
-    administratorOptions(
+    addConnectionOptions(
       restore
         .command("namespace")
         .description("create a namespace's missing objects, and restore the data of its claims"),
@@ -110,7 +110,7 @@ export function addBackupCommands(
     .addOption(
       repositoryOption("a path on this board, sftp:USER@HOST:/PATH or s3:https://SERVER/BUCKET").makeOptionMandatory(),
     );
-  boardOptions(addCredentialOptions(fleet))
+  addBoardOptions(addCredentialOptions(fleet))
     .addOption(backupOption())
     .option(
       "--keep-board <board>",
@@ -119,7 +119,7 @@ export function addBackupCommands(
       [],
     )
     .option("--cordon", "place no pod on this board until it is uncordoned, so that others can join first", false)
-    .option("--fleet <name>", "a new name, to run beside the original fleet", nameValue("--fleet"))
+    .option("--fleet <name>", "a new name, to run beside the original fleet", nameParser("--fleet"))
     .action(async (flags: FleetFlags) => {
       const options = { ...flags, ...toBoardOptions(flags), keptBoards: flags.keepBoard };
       const restored = await io.interruptible((signal) =>

@@ -9,7 +9,7 @@ import { podResource } from "../../../api/kinds/pod.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
-import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
+import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainList } from "../../../cli/objects/plain-object.ts";
 import { list } from "../../../cli/objects/typed-requests.ts";
 import { ApiClient } from "../../../client/api-client.ts";
@@ -259,7 +259,7 @@ async function createIfMissing(session: ObjectSession, object: PlainObject): Pro
   const kind = session.kinds.ofObject(object.apiVersion, object.kind);
   try {
     await session.ask({ method: "POST", path: collectionPath(kind, object.metadata.namespace), body: object });
-    session.io.out(`${shownName(kind, object.metadata.name ?? "")} created\n`);
+    session.io.out(`${formatObjectName(kind, object.metadata.name ?? "")} created\n`);
   } catch (thrown) {
     if (!isAlreadyExists(thrown)) throw thrown;
   }

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { nameValue } from "../../../cli/option-values.ts";
+import { nameParser } from "../../../cli/option-values.ts";
 
 export interface ComposeFlags extends PlaceFlags {
   readonly projectName?: string;
@@ -22,7 +22,7 @@ export function addComposeOptions(command: Command): Command {
     .option(
       "--board <board>",
       "Compose: the board that has the file's absolute paths and devices",
-      nameValue("--board"),
+      nameParser("--board"),
     );
 }
 

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { addComposeOptions, type ComposeFlags } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";
@@ -18,7 +18,7 @@ export function addConvertCommand(program: Command, actions: CliActions, io: Cli
       "a Compose file and its overrides, a folder, or - for standard input; by default this folder",
     )
     .option("-n, --namespace <namespace>", "an existing namespace; by default one with the project's name");
-  administratorOptions(addComposeOptions(command)).action(
+  addConnectionOptions(addComposeOptions(command)).action(
     async (words: string[], flags: ComposeFlags & { readonly filename?: string[] }) => {
       const named = [...(flags.filename ?? []), ...words];
       const { projects } = readInput(named.length > 0 ? named : ["."], { onlyCompose: true });

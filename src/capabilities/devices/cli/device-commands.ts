@@ -6,9 +6,9 @@ import { findCondition } from "../../../api/meta/condition.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import type { CommandSet } from "../../../cli/command-set.ts";
-import { nameValue } from "../../../cli/option-values.ts";
+import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { successBody } from "../../../client/reply.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
@@ -44,14 +44,14 @@ export const deviceCommands: CommandSet = {
 
 function addDeviceCommands(program: Command, actions: CliActions, io: CliContext): void {
   const devices = program.command("devices").description("show what is plugged into the boards, and name it for pods");
-  administratorOptions(
+  addConnectionOptions(
     devices.command("list", { isDefault: true }).description("show the boards' devices; the default"),
   )
     .option("--board <name>", "only those of this board")
     .addOption(formatOption())
     .action(async (flags: ListFlags) => printDeviceList(await actions.connect(flags), flags, io));
-  administratorOptions(devices.command("name").description("make a Device, which pods can ask for without privileges"))
-    .argument("<name>", "as in zigbee", nameValue("the name"))
+  addConnectionOptions(devices.command("name").description("make a Device, which pods can ask for without privileges"))
+    .argument("<name>", "as in zigbee", nameParser("the name"))
     .argument("<path>", "as `bramble devices` shows it, or another file or folder below /dev")
     .option("--board <name>", "the board with this path, if there are several")
     .option(

@@ -7,9 +7,9 @@ import { findCondition } from "../../../api/meta/condition.ts";
 import { fullImageName, shortDigest, shortImageName, withDigest } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { nameValue } from "../../../cli/option-values.ts";
+import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -30,7 +30,7 @@ import { type LoadFlags, loadImage } from "./load-images.ts";
 export function addImageCommands(program: Command, actions: CliActions & ImageActions, io: CliContext): void {
   const image = program.command("image").description("load your own images into the fleet, without a registry");
   const command = (name: string, description: string) =>
-    administratorOptions(image.command(name).description(description));
+    addConnectionOptions(image.command(name).description(description));
   const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
   command("load", "send images to the fleet; only missing layers are sent")
     .argument(
@@ -46,7 +46,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     .option(
       "--board <board>",
       "the board that gets it first; by default one with the former build, or a voter",
-      nameValue("--board"),
+      nameParser("--board"),
     )
     .action(async (sources: string[], flags: LoadFlags & { readonly name?: string }) => {
       const client = await connectClient(flags);

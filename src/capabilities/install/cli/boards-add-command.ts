@@ -1,8 +1,8 @@
 /** Registers `bramble boards add`. */
 import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { nameValue } from "../../../cli/option-values.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { nameParser } from "../../../cli/option-values.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { engineNames } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -18,7 +18,7 @@ export function addBoardsAddCommand(boards: Command, actions: CliActions & Lapto
     .option(
       "--fleet <name>",
       "the fleet to join or found; by default the one of your kubeconfig, or of the first board",
-      nameValue("--fleet"),
+      nameParser("--fleet"),
     )
     .addOption(
       new Option("--voters <count>", "the least number of voters; by default three are proposed").choices([
@@ -35,7 +35,7 @@ export function addBoardsAddCommand(boards: Command, actions: CliActions & Lapto
     .option("--sudo-password-file <file>", "a file with the password that sudo asks for on the boards")
     .option("--no-reboot", "never reboot a board")
     .option("--yes", "agree to the reboot of new boards that need one, and to three voters", false);
-  administratorOptions(add).action(async (texts: readonly string[], flags: AddFlags) => {
+  addConnectionOptions(add).action(async (texts: readonly string[], flags: AddFlags) => {
     const given = parseBoardArguments(texts);
     const { addBoards } = await import("./add-boards.ts");
     await io.interruptible((signal) => addBoards(given, flags, actions, io, signal));
@@ -59,5 +59,5 @@ function parseBoardArgument(text: string): BoardArgument {
     );
   if (/^[^:]+:\d+$/.test(destination))
     throw new UsageError(`ssh takes a port only in a URL: write ssh://${destination}`);
-  return { destination, name: name === undefined ? undefined : nameValue(`${destination}:`)(name) };
+  return { destination, name: name === undefined ? undefined : nameParser(`${destination}:`)(name) };
 }

@@ -2,9 +2,9 @@
 import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { ttlOption } from "../../../cli/fleet-commands.ts";
-import { durationValue, labelValue, nameValue, serverValue } from "../../../cli/option-values.ts";
+import { durationParser, nameParser, parseLabelOption, parseServer } from "../../../cli/option-values.ts";
 import { retry } from "../../../cli/poll.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { engineNames } from "../../../lib/engines.ts";
 import { FleetUnreachableError } from "../../../lib/errors.ts";
 import { parseJoinToken } from "../../../lib/join-token.ts";
@@ -21,13 +21,13 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
     .command("prepare")
     .description("make a freshly written card install Bramble, and join or found a fleet")
     .argument("<boot-partition>", "the folder of the card's boot partition, such as /Volumes/bootfs");
-  administratorOptions(addReleaseOptions(prepare, { isRequired: false }))
+  addConnectionOptions(addReleaseOptions(prepare, { isRequired: false }))
     .addOption(
       new Option("--found <fleet>", "found a fleet of this name, which this laptop may then sign in to")
-        .argParser(nameValue("--found"))
+        .argParser(nameParser("--found"))
         .conflicts("join"),
     )
-    .option("--join <address>", "the voter to join at; by default the one in the kubeconfig", serverValue)
+    .option("--join <address>", "the voter to join at; by default the one in the kubeconfig", parseServer)
     .addOption(
       new Option("--token <token>", "a token from `bramble token create`; by default a new one is made")
         .env("BRAMBLE_TOKEN")
@@ -35,19 +35,19 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
     )
     .addOption(ttlOption("24h"))
     .option("--voter", "make the board a voter; a fleet has 1, 3 or 5 voters", false)
-    .option("--name <name>", "the board's name in the fleet; by default its host name", nameValue("--name"))
-    .option("--label <key=value>", "a label for the board; may be repeated", labelValue)
+    .option("--name <name>", "the board's name in the fleet; by default its host name", nameParser("--name"))
+    .option("--label <key=value>", "a label for the board; may be repeated", parseLabelOption)
     .addOption(
       new Option("--engine <name>", "by default podman on boards under 1 GB, else docker").choices(engineNames),
     )
     .addOption(new Option("--arch <name>", "the board's architecture").choices(["arm64", "amd64"]).default("arm64"))
     .action((path: string, flags: PrepareFlags) => prepareCard(path, flags, actions, io));
 
-  const waitValue = durationValue("--wait");
+  const waitValue = durationParser("--wait");
   card
     .command("sign-in")
     .description("get this laptop's kubeconfig from the board that has founded a fleet from its card")
-    .argument("<board>", "the board's host name or address, such as kitchen.local", serverValue)
+    .argument("<board>", "the board's host name or address, such as kitchen.local", parseServer)
     .addOption(
       new Option("--wait <duration>", "how long to wait for it").argParser(waitValue).default(waitValue("30m"), "30m"),
     )

@@ -5,8 +5,8 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { getObjects } from "../../../cli/objects/get-command.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { durationValue, nameValue } from "../../../cli/option-values.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { durationParser, nameParser } from "../../../cli/option-values.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -40,17 +40,17 @@ interface AddFlags extends AdministratorFiles, CredentialFlags {
 export function addAlertCommands(program: Command, actions: CliActions, io: CliContext): void {
   const alerts = program.command("alerts").description("choose where alerts about problems are sent");
   const command = (name: string, description: string) =>
-    administratorOptions(alerts.command(name).description(description));
+    addConnectionOptions(alerts.command(name).description(description));
   const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
   addCredentialOptions(command("add", "add or replace a receiver, and send it a test message"))
     .addArgument(new Argument("<type>").choices(receiverTypes))
     .argument("<url>", "as in https://ntfy.example/my-topic or mqtt://192.168.1.5")
-    .option("--name <name>", "the receiver's name; by default its type", nameValue("--name"))
+    .option("--name <name>", "the receiver's name; by default its type", nameParser("--name"))
     .option("--topic <topic>", "for mqtt: the topic of the messages")
     .option(
       "--interval <duration>",
       "for a heartbeat: the time between requests; by default 60s",
-      durationValue("--interval"),
+      durationParser("--interval"),
     )
     .addOption(
       new Option("--severity <severity>", "with critical, no warnings are sent").choices(["warning", "critical"]),
@@ -79,7 +79,7 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
     });
   command("silence", "send no new alerts for a while; `bramble cordon` silences one board")
     .argument("<duration>", "as in 3h; 0 ends the silence", (text) =>
-      text === "0" ? 0 : durationValue("the duration")(text),
+      text === "0" ? 0 : durationParser("the duration")(text),
     )
     .argument("[name]", "a receiver; by default all")
     .action(async (durationMs: number, name: string | undefined, flags: AdministratorFiles) =>

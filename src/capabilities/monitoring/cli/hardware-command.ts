@@ -3,14 +3,14 @@
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { successBody } from "../../../client/reply.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type BoardHardware, boardHardwareSchema, formatWifi } from "../../../protocol/board-hardware.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 
 export function addHardwareCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {
-  administratorOptions(program.command("hardware").description("show a board's model, disks, USB devices and Wi-Fi"))
+  addConnectionOptions(program.command("hardware").description("show a board's model, disks, USB devices and Wi-Fi"))
     .argument("[board]", "a board of the fleet; by default this machine")
     .addOption(formatOption())
     .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) => {

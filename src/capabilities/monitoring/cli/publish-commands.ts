@@ -3,8 +3,8 @@
 import { type Command, Option } from "commander";
 import { findCondition } from "../../../api/meta/condition.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { nameValue } from "../../../cli/option-values.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { nameParser } from "../../../cli/option-values.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -25,12 +25,12 @@ interface PublishFlags extends AdministratorFiles, CredentialFlags {
 
 const nameOption = () =>
   new Option("--name <name>", "the broker's name, if you have several")
-    .argParser(nameValue("--name"))
+    .argParser(nameParser("--name"))
     .default("broker");
 
 export function addPublishCommands(telemetry: Command, actions: CliActions, io: CliContext): void {
   addCredentialOptions(
-    administratorOptions(telemetry.command("publish").description("publish the topics on your own broker")),
+    addConnectionOptions(telemetry.command("publish").description("publish the topics on your own broker")),
   )
     .argument("<url>", "as in mqtt://192.168.1.5 or mqtts://broker.example:8883")
     .addOption(nameOption())
@@ -38,7 +38,7 @@ export function addPublishCommands(telemetry: Command, actions: CliActions, io: 
     .action(async (url: string, flags: PublishFlags) =>
       createTelemetryExport(await actions.connect(flags), url, flags, io),
     );
-  administratorOptions(
+  addConnectionOptions(
     telemetry
       .command("unpublish")
       .description("stop publishing on your broker; the broker then shows the fleet as offline"),

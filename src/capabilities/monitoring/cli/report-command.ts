@@ -18,7 +18,7 @@ import {
   defaultPodCidr,
   type FleetConnection,
 } from "../../../cli/cli-actions.ts";
-import { administratorOptions, defaultPorts } from "../../../cli/shared-options.ts";
+import { addConnectionOptions, defaultPorts } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { successBody } from "../../../client/reply.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -39,7 +39,7 @@ const hardwareBoardsMax = 20;
 const partsAtOnce = 4;
 
 export function addReportCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {
-  administratorOptions(
+  addConnectionOptions(
     program.command("report").description("write an archive to attach to a bug report, without secrets"),
   )
     .argument("[file]", "a new file; by default bramble-report-TIME.tar.gz")

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { successBody } from "../../../client/reply.ts";
 import { byteText } from "../../../lib/byte-text.ts";
@@ -18,7 +18,7 @@ const purposes = ["images", "fleet", "telemetry", "logs", "pods", "other"] as co
 const askedAtOnce = 16;
 
 export function addUplinkCommand(program: Command, actions: CliActions, io: CliContext): void {
-  administratorOptions(
+  addConnectionOptions(
     program.command("uplink").description("show the bytes that boards have moved over their uplinks this month"),
   )
     .argument("[board...]", "by default all")

@@ -50,7 +50,7 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     adjustSlice: (view) => rollouts?.localRollback.withStandIns(rollouts.nextVersions.withOverduePods(view)) ?? view,
     hasAdded: isStandIn,
     contextFor: (uid) => rollouts?.localRollback.contextFor(uid),
-    // A stand-in starts after its DaemonSet's pods have ended, and the next pod starts after the stand-in has ended.
+    // A fallback pod (stand-in) never overlaps with its DaemonSet's other pods: each waits for the other to end.
     mustWait: (pod, other) =>
       (isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === pod.workload,
     waitReason: (uid) => rollouts?.localRollback.prefetchProblem(uid),

@@ -13,11 +13,11 @@ export interface BoardRollouts {
 
 export interface RolloutsOptions {
   readonly localTime: LocalTime;
-  /** Whether the board is a voter without a leader. Its link to itself then does not reach the fleet. */
+  /** Whether the board is a voter that has no Raft leader, and so is cut off from the fleet. */
   readonly lacksLeader: () => boolean;
 }
 
-/** `keptRecords`: the contents of the board's `KeptStore` when the agent started. */
+/** Creates the rollout services of a board. `keptRecords` are the records that were on disk at the start. */
 export function openRollouts(
   host: ExtensionHost,
   options: RolloutsOptions,

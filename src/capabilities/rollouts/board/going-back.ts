@@ -1,4 +1,4 @@
-/** Saves each DaemonSet's last good pod, and runs it as a stand-in when `planLocalRollback` decides so. */
+/** Local rollback: saves each DaemonSet's last good pod, and runs it as a fallback ("stand-in") when needed. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
@@ -30,13 +30,13 @@ export class LocalRollback {
   readonly #isLinked: () => boolean;
   readonly #loop: PartLoop;
   readonly #histories: PodHistories;
-  /** The current state. It matches the disk unless writes fail. */
+  /** The rollback state of each DaemonSet. It matches the disk unless writes fail. */
   #sets: Sets;
   /** The pods of the slice, grouped by DaemonSet. */
   #pods: ReadonlyMap<string | undefined, readonly Pod[]> = new Map();
-  /** Image prefetches for pods that wait for a stand-in to end, by pod uid. */
+  /** The image downloads of pods that wait for a fallback pod to end, by pod uid. */
   readonly #prefetches = new Map<string, ImagePrefetch>();
-  /** When each state was first seen, by a key that names the state. */
+  /** The start time of each timed condition, such as "disconnected" or "DaemonSet has no pod". */
   #sinceMs: ReadonlyMap<string, number> = new Map();
   /** The uids of the pods whose rollback has been reported. */
   #reported: ReadonlySet<string> = new Set();
@@ -56,7 +56,7 @@ export class LocalRollback {
     this.#loop = new PartLoop(part, { ...context, health: board.health });
   }
 
-  /** Adds the stand-in pods to the view, and removes the pods that the board has rolled back. */
+  /** Returns the desired state with the fallback pods added, and the rolled-back pods removed. */
   withStandIns(view: SliceView): SliceView {
     this.#pods = Map.groupBy(view.pods.values(), owningDaemonSetKey);
     let shown = view;
@@ -68,7 +68,7 @@ export class LocalRollback {
     return shown;
   }
 
-  /** The context for a stand-in's worker, with its own values and images. */
+  /** Returns the agent context for a fallback pod, with its saved ConfigMaps, Secrets and images. */
   contextFor(uid: string): AgentContext | undefined {
     const { good } =
       this.#sets.values().find((set) => standInUid(set.good.pod.metadata.uid, set.standing.standIns) === uid) ?? {};
@@ -83,13 +83,13 @@ export class LocalRollback {
     };
   }
 
-  /** Called once the engine responds and each pod on the board has a worker. */
+  /** Starts the rollback loop. Called once the container engine responds and each pod has a worker. */
   begin(): void {
     this.#hasBegun = true;
     this.wake();
   }
 
-  /** Called when the slice, the link or the pods on the board have changed. */
+  /** Runs the rollback loop again. Called when the desired state, the connection or the pods have changed. */
   wake(): void {
     if (this.#hasBegun && this.#sets.size + this.#keptSets.stored.size > 0) this.#loop.wake();
   }
@@ -131,7 +131,7 @@ export class LocalRollback {
     try {
       await this.#keptSets.save(sets);
     } finally {
-      // The pods changed during the write. A new pod may be running, so plan again before starting a stand-in.
+      // The pods changed during the write. A new pod may be running, so plan again before starting a fallback pod.
       if (known !== this.#pods) this.#loop.wake();
       // Apply the decision even if the write fails: after a power cut the board just decides again.
       else this.#applyDecisions(sets);
@@ -195,8 +195,8 @@ export class LocalRollback {
   #applyDecisions(sets: Sets): void {
     const decisions = (of: Sets) => Array.from(of, ([name, { standing }]) => [name, standing]);
     const isNews = !sameJson(decisions(sets), decisions(this.#sets));
-    // Include the sets that are dropped now because the leader has deleted their pods.
-    this.#reportVerdicts([...sets.values(), ...this.#sets.values()]);
+    // Include the DaemonSets that are no longer tracked because the leader has just deleted their pods.
+    this.#reportRollbacks([...sets.values(), ...this.#sets.values()]);
     this.#sets = sets;
     this.#prefetchForNextPods();
     if (isNews) this.#host.readSliceAgain();
@@ -223,8 +223,8 @@ export class LocalRollback {
     }
   }
 
-  /** Reports each verdict once per process; the reporter retries until a voter has it. */
-  #reportVerdicts(sets: readonly KeptSet[]): void {
+  /** Reports each rollback once per process. The reporter retries until a voter has received it. */
+  #reportRollbacks(sets: readonly KeptSet[]): void {
     const { report, events, clock } = this.#context;
     const reported = new Set<string>();
     for (const { verdict } of sets.map(({ standing }) => standing)) {

@@ -1,4 +1,4 @@
-/** The saved last good pod of a DaemonSet, and the stand-in: a local pod that the board makes from it. Pure. */
+/** A DaemonSet's saved last good pod, and the fallback pod ("stand-in") that the board makes from it. Pure. */
 import { z } from "zod";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { type SliceView, viewSlice } from "../../../agent/slice/slice-view.ts";
@@ -75,12 +75,12 @@ const savedObjectsView = memoize(({ values, policies }: GoodPod) =>
   viewSlice(new Map([...values, ...policies].map((object) => [sliceKey(object), object])), "", () => {}),
 );
 
-/** Adds the stand-in, with those of its claims and policies that have left the slice together with the DaemonSet's pods. */
+/** Adds the fallback pod to the desired state, with its saved claims and NetworkPolicies if these are missing. */
 export function addStandInPod(view: SliceView, good: GoodPod, uid: string): SliceView {
   const kept = savedObjectsView(good);
   const pod = { ...good.pod, metadata: { ...good.pod.metadata, uid, resourceVersion: "0" } };
   const ofFleet = Array.from(view.pods).flatMap(([id, other]) => (isStandIn(id) ? [] : other));
-  // The slice has every policy that selects one of its pods, unless that policy was deleted.
+  // A saved policy that selects a regular pod needs no restoring: the board already has it, or it was deleted.
   const lacking = kept.networkPolicies.filter((policy) => !ofFleet.some((other) => selectsPod(policy, other)));
   return {
     ...view,
@@ -90,13 +90,13 @@ export function addStandInPod(view: SliceView, good: GoodPod, uid: string): Slic
     claim: (namespace, name) => view.claim(namespace, name) ?? kept.claim(namespace, name),
     persistentVolume(name) {
       const former = kept.persistentVolume(name);
-      // A volume with a directory on this board is in the slice until it is deleted.
+      // A local volume of this board is missing only if it was deleted, so its saved version is not used.
       return view.persistentVolume(name) ?? (former?.metadata.labels?.[boardLabel] === undefined ? former : undefined);
     },
   };
 }
 
-/** The slice with the stand-in's saved ConfigMaps and Secrets: new values may have broken the next version. */
+/** Returns the desired state with the saved ConfigMaps and Secrets, as newer values may have caused the failure. */
 export function withSavedConfiguration(view: SliceView, good: GoodPod): SliceView {
   const { configMap, secret } = savedObjectsView(good);
   return { ...view, configMap, secret };

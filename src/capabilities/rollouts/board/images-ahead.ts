@@ -32,7 +32,7 @@ export class ImagePrefetch {
   #failures = 0;
   #cancelRetry = () => {};
 
-  /** `nextVersion` is the pod's version if the pod is announced but not created yet. */
+  /** `nextVersion` is set when the images are for a future pod that does not exist yet. */
   constructor(context: AgentContext, nextVersion: string | undefined, onChange: () => void) {
     this.#context = context;
     this.#nextVersion = nextVersion;
@@ -43,7 +43,7 @@ export class ImagePrefetch {
     return this.#state;
   }
 
-  /** Starts fetching, and checks again when the pod's builds or Secrets change. Downloads pause unless `mayFetch`. */
+  /** Starts the prefetch, and repeats it when image digests or Secrets change. Downloads pause unless `mayFetch`. */
   update(pod: Pod, mayFetch: boolean): void {
     const builds = imageUsesOf(pod).map((use) => assignedBuild(pod, use, this.#context)?.digest);
     const fingerprint = [sliceFingerprint(pod, this.#context), ...builds].join(" ");

@@ -18,7 +18,7 @@ export class KeptSets {
   readonly #store: KeptStore;
   #stored: Sets;
 
-  /** Unreadable records are skipped, and replaced when the DaemonSet has a good pod again. */
+  /** Loads the saved records. An unreadable one is skipped, and replaced when the DaemonSet has a good pod again. */
   constructor(store: KeptStore, records: readonly SliceObject[]) {
     const sets = new Map<string, KeptSet>();
     for (const { kind, metadata, spec } of records) {
@@ -35,7 +35,7 @@ export class KeptSets {
     return this.#stored;
   }
 
-  /** Writes the differences in one step. A decision has a record of its own, because values can be large. */
+  /** Saves the changes in one write. The rollback state has its own record, because the saved pod can be large. */
   async save(sets: Sets): Promise<void> {
     const upserts = Array.from(sets).flatMap(([name, { good, standing }]) => {
       const before = this.#stored.get(name);

@@ -1,4 +1,4 @@
-/** Handles next-version announcements on this board's pods: prefetches their images, and observes the rollout hours. */
+/** Prefetches the images of each pod's next version, and keeps to the time windows allowed for the rollout. */
 
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
@@ -12,11 +12,11 @@ import {
   announcedVersion,
   type BoardTime,
   buildReadinessCondition,
-  isSwitchOverdue,
+  checkTimeWindow,
+  isDeletionTooLate,
   type NextVersion,
   type Readiness,
   readNextVersionReadiness,
-  reasonToWaitForHours,
 } from "../contract/next-version.ts";
 import { ImagePrefetch } from "./images-ahead.ts";
 
@@ -56,7 +56,7 @@ export class NextVersions {
     this.#localTime = localTime;
   }
 
-  /** Returns the view with the deletion removed from pods that must keep running (`isSwitchOverdue`). */
+  /** Returns the desired state without the pod deletions that arrived after the rollout's time window closed. */
   withOverduePods(view: SliceView): SliceView {
     const deleted = Array.from(view.pods).filter(([, pod]) => isTerminating(pod));
     const overdue = deleted.filter(([uid, pod]) => !this.#ending.has(uid) && this.#isOverdue(pod));
@@ -69,7 +69,7 @@ export class NextVersions {
     };
   }
 
-  /** Called when the view has changed and the engine responds. */
+  /** Updates the prefetches. Called when the desired state has changed and the container engine responds. */
   update({ pods }: SliceView): void {
     for (const [uid, { next }] of this.#announced) {
       const pod = pods.get(uid);
@@ -134,8 +134,8 @@ export class NextVersions {
     }
     const { nowMs, zone } = time;
     return {
-      fetch: reasonToWaitForHours("fetch", hours, time),
-      switch: reasonToWaitForHours("switch", hours, time),
+      fetch: checkTimeWindow("fetch", hours, time),
+      switch: checkTimeWindow("switch", hours, time),
       againMs: nowMs === undefined ? untrustedCheckMs : Math.min(checkMsMax, msUntilWindowChange(windows, zone, nowMs)),
     };
   }
@@ -164,10 +164,10 @@ export class NextVersions {
   #isOverdue(pod: Pod): boolean {
     const next = announcedVersion(pod);
     if (next?.hours === undefined || isPodFinished(pod)) return false;
-    // With an untrusted clock the deletion is not part of a rollout, and waiting for the hours might never end.
+    // If the clock is unreliable, the rollout did not delete this pod, and waiting for the time window might never end.
     if (readNextVersionReadiness(pod, next.version)?.reason === "ClockNotTrusted") return false;
     const time = this.#localTimeFor(next.hours);
-    return typeof time !== "string" && isSwitchOverdue(pod, time);
+    return typeof time !== "string" && isDeletionTooLate(pod, time);
   }
 
   #dropAnnouncement(uid: string): void {

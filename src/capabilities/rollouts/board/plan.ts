@@ -1,4 +1,4 @@
-/** Decides when a board returns to the last good pod of a DaemonSet by itself, and when that stand-in ends. Pure. */
+/** Decides when a board falls back to the last good pod of a DaemonSet by itself, and when that fallback ends. Pure. */
 import { z } from "zod";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../api/kinds/pod-state.ts";
@@ -16,17 +16,17 @@ import {
 
 /** How long the link must be down before a rollback. A change of leader or a voter's restart takes less time. */
 export const linkAwayMs = 45_000;
-/** Replaces `linkAwayMs` if the link was never up: after a power cut, voters and routers need time to start. */
+/** How long to wait for the first connection before a rollback: after a power cut, voters and routers start slowly. */
 const linkAwayAfterStartMs = 90_000;
-/** How long the link must be down before a stand-in fills the gap between two pods. Short, as the risk is low. */
+/** How long a board must be offline between an old pod and its replacement before it runs the saved pod. Low risk. */
 const gapAwayMs = 15_000;
-/** If the link returns within this time after a rollback, the pod on trial is blamed for the outage. */
+/** If the connection returns within this time after a rollback, the new pod is taken to have caused the outage. */
 const linkBackMs = 60_000;
 /** If a connected board has no pod of a DaemonSet for this long, the DaemonSet no longer targets the board. */
 export const unwantedMs = 120_000;
 
 const verdictSchema = z.object({
-  /** The uid of the pod on trial. */
+  /** The uid of the new pod that was rolled back. */
   uid: z.string(),
   /** Why the board stopped the pod. */
   cause: z.string(),
@@ -37,10 +37,10 @@ export type Verdict = z.infer<typeof verdictSchema>;
 
 /** The board's rollback state for one DaemonSet. The board saves it to disk before acting on it. */
 export const standingSchema = z.object({
-  /** The DaemonSet's last pod here was on trial or about to be replaced, so another pod is expected after it. */
+  /** Whether a replacement pod is expected: the DaemonSet's last pod here was still being tested, or was outdated. */
   expectsSuccessor: z.boolean(),
   hasStandIn: z.boolean(),
-  /** How many stand-ins there have been. Each has a uid of its own. */
+  /** The number of fallback pods started so far. It gives each of them a different uid. */
   standIns: z.number(),
   verdict: verdictSchema.optional(),
 });
@@ -48,13 +48,13 @@ export type Standing = z.infer<typeof standingSchema>;
 
 export const firstStanding: Standing = { expectsSuccessor: false, hasStandIn: false, standIns: 0 };
 
-/** The input for one DaemonSet's plan. Durations count from this process's start at most: earlier time is unknown. */
+/** The input for one DaemonSet's rollback decision. No duration reaches back before the start of this process. */
 export interface SetFacts {
   readonly good: Pod;
-  /** The DaemonSet's pods in the slice. */
+  /** The DaemonSet's pods that are assigned to this board. */
   readonly pods: readonly Pod[];
   readonly link: { readonly isUp: boolean; readonly wasEverUp: boolean; readonly forMs: number };
-  /** How long `pods` has been empty. */
+  /** How long the DaemonSet has had no pod on this board. */
   readonly vacantMs: number;
   /** Time since the rolled-back pod was completely removed. */
   readonly backMs: number;
@@ -83,8 +83,8 @@ export function planLocalRollback(before: Standing, facts: SetFacts): Standing |
     pods.length === 0
       ? before.expectsSuccessor
       : pods.some((pod) => isOnTrial(pod) || announcedVersion(pod) !== undefined);
-  const standing = { ...before, expectsSuccessor, verdict: before.verdict && updateVerdict(before.verdict, facts) };
-  // The next pod takes over only while the link is up, so that a later link loss can be blamed on that pod.
+  const standing = { ...before, expectsSuccessor, verdict: before.verdict && updateRollback(before.verdict, facts) };
+  // End the fallback only while connected, so that a later loss of the connection can be traced to the new pod.
   if (standing.hasStandIn) return { ...standing, hasStandIn: !(link.isUp && live.some(facts.hasImages)) };
   if (link.isUp) return standing;
   const onTrial = live.find((pod) => isOnTrial(pod) && pod.metadata.uid !== good.metadata.uid);
@@ -94,7 +94,7 @@ export function planLocalRollback(before: Standing, facts: SetFacts): Standing |
   return { ...standing, verdict, hasStandIn: needsStandIn, standIns: standing.standIns + Number(needsStandIn) };
 }
 
-/** The pods that the board should run, now or after the stand-in. */
+/** Returns the active pods, except the one that was rolled back. */
 export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verdict">): readonly Pod[] {
   return pods.filter((pod) => isPodActive(pod) && pod.metadata.uid !== verdict?.uid);
 }
@@ -122,8 +122,8 @@ function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | 
   return { uid, cause: "the board lost its link after the pod began" };
 }
 
-/** Decides the reason of a rollback if it is still open. Drops the verdict once the fleet has received it. */
-function updateVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
+/** Sets the rollback's reason once it is known. Returns undefined after the fleet has learned of the rollback. */
+function updateRollback(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
   const { uid, cause, reason } = verdict;
   if (reason !== undefined)
     return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isPodActive(pod)) ? verdict : undefined;

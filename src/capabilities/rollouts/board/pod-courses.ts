@@ -17,7 +17,7 @@ interface TrackedPod {
   begunAtMs?: number;
   /** When the pod became unready. Undefined while the pod is Ready or waits for an image. */
   unreadyAtMs?: number | undefined;
-  /** A snapshot from when the containers last became Ready. Values that changed later are untested. */
+  /** The pod's containers and configuration when it last became Ready. Later configuration changes are untested. */
   proof?: { readonly containers: string; readonly values: readonly SliceObject[]; images?: GoodPod["images"] };
 }
 
@@ -31,7 +31,7 @@ export class PodHistories {
     this.#slice = slice;
   }
 
-  /** Records a worker's check of the pod. `good` is its DaemonSet's saved pod. Returns whether anything changed. */
+  /** Records the pod's latest status. `good` is its DaemonSet's saved pod. Returns whether anything changed. */
   recordStatus(pod: Pod, status: PodStatus | undefined, good: GoodPod | undefined): boolean {
     const { uid = "" } = pod.metadata;
     const known = this.#trackedPods.get(uid);
@@ -54,7 +54,7 @@ export class PodHistories {
     this.#trackedPods.delete(uid);
   }
 
-  /** Call this regularly: the pod's status does not show downloads. `isWaiting` means the pod may not start yet. */
+  /** Returns the pod's status and timers. Call it regularly, to notice downloads. `isWaiting`: it may not start yet. */
   podHistory(pod: Pod, isWaiting: boolean): PodHistory {
     const tracked = this.#trackedPods.get(pod.metadata.uid ?? "") ?? { status: {} };
     const { status, begunAtMs } = tracked;

@@ -1,6 +1,6 @@
-/** A stand-in's uid distinguishes it from the fleet's pods, even when only its containers are left. */
+/** The uid of a fallback pod ("stand-in") has a suffix, so that even its leftover containers can be recognized. */
 
-/** `count` gives each stand-in of the pod a different uid. */
+/** Returns the uid for a fallback pod. `count` makes it differ from earlier fallbacks of the same pod. */
 export function standInUid(podUid: string | undefined, count: number): string {
   return `${podUid}-standin${count}`;
 }

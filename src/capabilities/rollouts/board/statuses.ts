@@ -1,4 +1,4 @@
-/** The statuses that the board reports for pods that a stand-in replaces or delays. Pure. */
+/** Builds the statuses of pods that were rolled back, or that wait for a fallback pod to end. Pure. */
 
 import type { Problem } from "../../../agent/pod/container-status.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";

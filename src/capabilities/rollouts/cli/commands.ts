@@ -3,8 +3,8 @@
 import { type Command, Option } from "commander";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
-import { naturalValue, optionalDuration } from "../../../cli/objects/object-values.ts";
-import { withNamespaceShare } from "../../../cli/objects/with-share.ts";
+import { optionalDuration, parseWholeNumber } from "../../../cli/objects/object-values.ts";
+import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { showRolloutStatus } from "./rollout-status.ts";
 import { approveStage, restartRollout, setPaused, showRolloutHistory, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
@@ -13,7 +13,7 @@ export const rolloutCommands: CommandSet = {
   extend: (actions, io) => ({
     commands: {
       afterAnnotate: (program) => addRolloutCommands(program, sessionOpener(actions, io)),
-      afterResume: (program) => addValuesCommands(program, sessionOpener(withNamespaceShare(actions), io)),
+      afterResume: (program) => addValuesCommands(program, sessionOpener(withNamespaceFallback(actions), io)),
     },
   }),
 };
@@ -50,7 +50,7 @@ function addRolloutCommands(program: Command, open: Open): void {
     .addOption(
       new Option("--to-revision <n>", "revision to return to; 0 for the previous one")
         .default(0)
-        .argParser(naturalValue),
+        .argParser(parseWholeNumber),
     )
     .action(async (words: string[], flags: Flags & { readonly toRevision: number }) =>
       undoRollout(await open(flags), words, flags.toRevision),

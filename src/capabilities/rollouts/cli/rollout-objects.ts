@@ -23,7 +23,7 @@ export async function readRolloutStatus(
   return state && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
 }
 
-/** Returns each board's step. Empty for kinds other than DaemonSet, and if the user may not list Nodes or pods. */
+/** Returns the rollout progress on each board. Empty unless it is a DaemonSet and the user may list Nodes and pods. */
 export async function readBoardSteps(
   session: ObjectSession,
   workload: PlainObject,

@@ -5,7 +5,7 @@ import { oneLine } from "../../../lib/one-line.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
-/** Returns a table at first, unless all boards are done; later, a line for each board whose step has changed. */
+/** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
 export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
   const cells = ({ node, step, why = "" }: NodeStep) => [node, step, oneLine(why)];
   if (before === undefined)

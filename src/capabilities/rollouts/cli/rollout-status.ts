@@ -1,6 +1,6 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
-import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
+import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { successBody } from "../../../client/reply.ts";
@@ -62,7 +62,7 @@ async function waitForWorkloadChange(
     over.abort();
   }
   const reply = await session.api.request({ method: "GET", path: session.pathOf({ kind, name }) });
-  if (reply.status === 404) throw new UsageError(`${shownName(kind, name)} was deleted`);
+  if (reply.status === 404) throw new UsageError(`${formatObjectName(kind, name)} was deleted`);
   return parsePlainObject(successBody(reply));
 }
 
@@ -87,12 +87,12 @@ function createProgressPrinter(
     const steps = await readBoardSteps(session, workload, status);
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
-    // Until the workload's controller has seen a change, the state may be that of the version before.
+    // Ignore the status until the controller has seen the latest change: it may describe the previous version.
     const known = isGenerationObserved(workload) ? status : undefined;
     const isAcknowledged = known?.phase === "Undone" && rollbackWarnings({ metadata }).length === 0;
     const failed = known === undefined || isAcknowledged ? undefined : formatRolloutFailure(known);
     if (known !== undefined && failed !== undefined) {
-      // A version is stopped a moment before it is undone.
+      // The phase Stopped may change to Undone a moment later, so check once more.
       const mayBeUndone = watch && known.phase === "Stopped" && !wasStopped;
       wasStopped = true;
       if (mayBeUndone) return false;

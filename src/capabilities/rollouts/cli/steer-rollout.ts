@@ -1,6 +1,6 @@
 import { formatTime } from "../../../api/meta/time.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
-import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
+import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { parsePlainList, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { textTable } from "../../../cli/output.ts";
@@ -21,7 +21,7 @@ export async function restartRollout(session: ObjectSession, words: readonly str
   requireRollout(target);
   const annotations = { "kubectl.kubernetes.io/restartedAt": formatTime(session.io.nowMs()) };
   await mergePatch(session, target, { spec: { template: { metadata: { annotations } } } });
-  session.io.out(`${shownName(target.kind, target.name)} restarted\n`);
+  session.io.out(`${formatObjectName(target.kind, target.name)} restarted\n`);
 }
 
 /** Pauses or resumes a workload. A paused workload keeps its pods even if its template changes. */
@@ -31,13 +31,13 @@ export async function setPaused(session: ObjectSession, words: readonly string[]
   if (group !== "apps" || revisionResource(plural) === undefined)
     throw new UsageError(`a ${singular} cannot be paused or resumed: use a deployment, daemonset or statefulset`);
   await mergePatch(session, target, pausePatch(plural, isPaused));
-  session.io.out(`${shownName(target.kind, target.name)} ${isPaused ? "paused" : "resumed"}\n`);
+  session.io.out(`${formatObjectName(target.kind, target.name)} ${isPaused ? "paused" : "resumed"}\n`);
 }
 
 export async function approveStage(session: ObjectSession, words: readonly string[]): Promise<void> {
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
-  const shown = shownName(target.kind, target.name);
+  const shown = formatObjectName(target.kind, target.name);
   const workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const { approval, message } = (await readRolloutStatus(session, workload)) ?? {};
   if (approval === undefined)
@@ -59,7 +59,9 @@ export async function showRolloutHistory(session: ObjectSession, words: readonly
   const target = parseTarget(session.kinds, words);
   const revisions = await readRevisions(session, target);
   const rows = revisions.map(({ revision, cause = "<none>" }) => [String(revision), oneLine(cause)]);
-  session.io.out(`${shownName(target.kind, target.name)}\n${textTable([["REVISION", "CHANGE-CAUSE"], ...rows])}`);
+  session.io.out(
+    `${formatObjectName(target.kind, target.name)}\n${textTable([["REVISION", "CHANGE-CAUSE"], ...rows])}`,
+  );
   const workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const { failures = [] } = (await readRolloutStatus(session, workload)) ?? {};
   for (const { revision } of revisions) {
@@ -86,10 +88,10 @@ export async function undoRollout(session: ObjectSession, words: readonly string
     contentType: "application/strategic-merge-patch+json",
     body: chosen.data,
   });
-  session.io.out(`${shownName(target.kind, target.name)} rolled back\n`);
+  session.io.out(`${formatObjectName(target.kind, target.name)} rolled back\n`);
 }
 
-/** Throws `UsageError` for kinds without revisions. */
+/** Reads the workload's revisions. Throws `UsageError` for kinds without revisions. */
 async function readRevisions(session: ObjectSession, target: Target): Promise<readonly WorkloadRevision[]> {
   const { singular, plural, group } = target.kind;
   const kept = group === "apps" ? revisionResource(plural) : undefined;

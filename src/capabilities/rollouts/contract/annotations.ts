@@ -1,4 +1,4 @@
-/** The annotations by which a workload asks for a careful rollout, and those that the fleet sets for it. */
+/** The workload annotations for staged rollouts: those that users set, and those that the fleet sets. */
 import { oneLine } from "../../../lib/one-line.ts";
 
 interface Annotated {

@@ -53,7 +53,7 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
-/** Checks `ContainersReady` instead of `Ready`, because pods on a disconnected board are never Ready. */
+/** Whether the pod's containers are ready. Ignores `Ready`, which is always false on a disconnected board. */
 function hasReadyContainers(pod: Pod): boolean {
   return !isTerminating(pod) && isConditionTrue(pod.status.conditions, "ContainersReady");
 }

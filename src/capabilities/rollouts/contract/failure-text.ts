@@ -8,7 +8,7 @@ export function describeFailure({ version, revision, node, cause }: RolloutFailu
   return `${which} failed${where}: ${cause}`;
 }
 
-/** The failure behind the message of a Stopped or Undone rollout; otherwise the current version's first failure. */
+/** Returns the failure that stopped or undid the rollout, or else the current version's first failure. */
 export function findMainFailure({
   phase,
   version,

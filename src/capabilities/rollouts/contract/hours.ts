@@ -1,4 +1,4 @@
-/** Hours of the week in which a rollout may fetch or switch, written as `Mon-Fri 22:00-05:00`. */
+/** Weekly time windows in which a rollout may download images or replace pods, such as `Mon-Fri 22:00-05:00`. */
 
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { remembered } from "../../../lib/remembered.ts";
@@ -6,7 +6,7 @@ import { remembered } from "../../../lib/remembered.ts";
 export interface RolloutHours {
   readonly fetch?: readonly string[] | undefined;
   readonly switch?: readonly string[] | undefined;
-  /** If absent, each board uses its own time zone. */
+  /** The time zone of the windows. If absent, each board uses its own. */
   readonly timeZone?: string | undefined;
 }
 

@@ -38,8 +38,8 @@ export function announcedVersion(pod: Pod): NextVersion | undefined {
 }
 
 /**
- * A placeholder for the announced pod, with the images, pins and pull Secrets that the real pod will have. Its name and
- * uid are those of `pod`.
+ * Builds a placeholder for the pod that will replace `pod`, with the future image names, pinned digests and pull
+ * Secrets. It has the name and uid of `pod`.
  */
 export const announcedPodPlaceholder = memoize((pod: Pod): Pod | undefined => {
   const next = announcedVersion(pod);
@@ -90,7 +90,7 @@ export function buildReadinessCondition(version: string, { reason, message }: Re
   return { type: nextVersionCondition, status, reason, message: `${version}: ${message}` };
 }
 
-/** The board's answer to the announcement of this version; undefined if it has not answered yet. */
+/** Returns whether the board is ready for this next version, and why; undefined if it has not reported yet. */
 export function readNextVersionReadiness(pod: Pod, version: string): Readiness | undefined {
   const { reason, message = "" } = findCondition(pod.status.conditions, nextVersionCondition) ?? {};
   const known = reasons.find((one) => one === reason);
@@ -99,14 +99,14 @@ export function readNextVersionReadiness(pod: Pod, version: string): Readiness |
 }
 
 export interface BoardTime {
-  /** Undefined while the clock may be wrong. */
+  /** The current time; undefined while the clock may be wrong. */
   readonly nowMs: number | undefined;
   /** The time zone of the rollout hours, or the board's own zone if they name none. */
   readonly zone: TimeZone;
 }
 
-/** Returns why the rollout hours forbid fetching or switching now; undefined if they allow it. */
-export function reasonToWaitForHours(
+/** Returns why the time windows forbid downloading images or replacing pods now; undefined if they allow it. */
+export function checkTimeWindow(
   purpose: "fetch" | "switch",
   hours: RolloutHours | undefined,
   { nowMs, zone }: BoardTime,
@@ -124,10 +124,10 @@ export function reasonToWaitForHours(
  * Whether the board keeps a deleted pod running: the pod was deleted for a rollout within the hours, but the board saw
  * the deletion only after they ended. Pods that a user deletes outside the hours end at once.
  */
-export function isSwitchOverdue(pod: Pod, time: BoardTime): boolean {
+export function isDeletionTooLate(pod: Pod, time: BoardTime): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
   const hours = announcedVersion(pod)?.hours;
-  if (deletionTimestamp === undefined || reasonToWaitForHours("switch", hours, time) === undefined) return false;
+  if (deletionTimestamp === undefined || checkTimeWindow("switch", hours, time) === undefined) return false;
   const deletedMs = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000;
   return isWithinHours(hours?.switch, time.zone, deletedMs);
 }

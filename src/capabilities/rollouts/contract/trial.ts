@@ -1,6 +1,6 @@
 /**
- * A pod of a version that has not proved itself is on trial. If it fails while its board is cut off, or cuts the board
- * off, the board runs the last good pod of the DaemonSet instead, and later reports the pod as failed.
+ * A pod is "on trial" until its version has passed the rollout. If it fails while its board is offline, or breaks the
+ * board's connection, the board runs the DaemonSet's last good pod instead, and reports the failure later.
  */
 
 import { z } from "zod";

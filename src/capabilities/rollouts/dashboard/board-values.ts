@@ -21,11 +21,11 @@ const forbidden = 403;
 
 export interface StoredFamily extends Family {
   readonly base: Values;
-  /** False if the user may read the object, but not list others. */
+  /** Whether the variants could be listed. False if the user may read only the object itself. */
   readonly isComplete: boolean;
 }
 
-export async function readFamily(api: KubeApi, place: ObjectPlace): Promise<StoredFamily> {
+export async function readWithVariants(api: KubeApi, place: ObjectPlace): Promise<StoredFamily> {
   const { resource, namespace, name } = place;
   const kind = resource === "secrets" ? "Secret" : "ConfigMap";
   const base = { ...valuesSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body), kind };
@@ -48,7 +48,7 @@ export async function changeValue(
   key: string,
   text: string | undefined,
 ): Promise<readonly string[]> {
-  const { base, variants } = await readFamily(api, place);
+  const { base, variants } = await readWithVariants(api, place);
   const changes = new Map([[key, text === undefined ? undefined : new TextEncoder().encode(text)]]);
   const warnings: string[] = [];
   for (const { request } of planValueChange(base, variants, selector, changes))

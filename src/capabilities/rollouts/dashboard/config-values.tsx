@@ -14,7 +14,7 @@ import {
   valuesStoredIn,
 } from "../contract/values/family.ts";
 import { variantBaseName, variantSelection, variantSelectorText } from "../contract/values/variant.ts";
-import { changeValue, readFamily, type StoredFamily } from "./board-values.ts";
+import { changeValue, readWithVariants, type StoredFamily } from "./board-values.ts";
 import { SetValue } from "./set-value.tsx";
 
 const everyMs = 5_000;
@@ -28,7 +28,7 @@ interface FamilyProps {
 
 export function ConfigValues({ place, board }: Pick<FamilyProps, "place" | "board">) {
   const changes = useSignal(0);
-  const answer = useAnswer((api) => readFamily(api, place), String(changes.value), everyMs);
+  const answer = useAnswer((api) => readWithVariants(api, place), String(changes.value), everyMs);
   return (
     <Answered answer={answer}>
       {(family) => <FamilyValues place={place} family={family} board={board} onChanged={() => (changes.value += 1)} />}

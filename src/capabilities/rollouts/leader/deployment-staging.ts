@@ -11,7 +11,7 @@ export function replicaSetVersion({ spec }: ReplicaSet): string {
   return templateVersion(spec.template);
 }
 
-/** Limits the ReplicaSets' sizes to the stage. `isClosed`: a board with an old pod is outside its switch hours. */
+/** Limits the ReplicaSets' sizes to the stage. `isClosed`: an old pod's board is outside its update time window. */
 export function limitSizesToStage(
   { spec: { replicas, strategy } }: Deployment,
   { current, old, sizes, isRescaling }: StrategyStep,

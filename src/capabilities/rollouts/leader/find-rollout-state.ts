@@ -5,7 +5,7 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import { type RolloutState, rolloutStateName } from "../contract/rollout-state.ts";
 
-/** Ignores the state of an earlier workload with the same name. */
+/** Returns the workload's RolloutState. Ignores one left by an earlier workload with the same name. */
 export function findRolloutState(
   states: ObjectCache<RolloutState>,
   { kind, metadata: { name, namespace, uid } }: Pick<ApiObject, "kind" | "metadata">,

@@ -34,7 +34,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
   const isOutsideSwitchHours = ({ spec }: Pod, gate: TimedGate) =>
     gate.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 
-  /** Every DaemonSet has a gate, because boards fetch the next version first even without a policy. */
+  /** Returns the rules for updating a DaemonSet. They apply even without a policy, as boards always prefetch images. */
   function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): DaemonSetGate | "pending" {
     const current = templateHash(set);
     const gate = gates.of(set, () => current);
@@ -59,7 +59,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
         const notice = planNotice(plan.boards, notices);
         events.report(set, { type: "Warning", reason: "FailedFetch" }, notice?.message);
         if (notice === undefined) return;
-        // The new pod causes another reconcile, which gives it its status.
+        // Creating the pod triggers another reconcile, which then writes the pod's status.
         if (notice.pod === undefined) await writer.create(set, [notice], buildNoticePod, signal);
         else await noticeWriter.write(notice.pod, buildNoticePodStatus(notice.pod, notice.message), undefined, signal);
       },
@@ -70,7 +70,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
     const current = () => templateVersion(workload.spec.template);
     const gate = gates.of(workload, current);
     if (gate === undefined || gate === "pending") return gate;
-    // Any old pod may be deleted next, so all their boards must be within the switch hours.
+    // Any old pod may be deleted next, so all their boards must be within the update time window.
     const isClosed = sets
       .filter((set) => replicaSetVersion(set) !== current())
       .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))

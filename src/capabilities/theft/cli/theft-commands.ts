@@ -2,9 +2,9 @@
 import { type Command, Option } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import type { CommandSet } from "../../../cli/command-set.ts";
-import { nameValue } from "../../../cli/option-values.ts";
+import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { assert } from "../../../lib/assert.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -44,14 +44,14 @@ function addCommands(program: Command, actions: CliActions, io: CliContext): voi
   const boards = program.commands.find((command) => command.name() === "boards");
   assert(boards !== undefined, "`bramble boards` is registered before `bramble snapshot`");
   const connect = async (flags: AdministratorFiles) => new ApiClient((await actions.connect(flags)).api);
-  administratorOptions(boards.command("stolen").description("show what stolen boards had, and what is left to replace"))
-    .argument("[node]", "the board's name; all by default", nameValue("the name"))
+  addConnectionOptions(boards.command("stolen").description("show what stolen boards had, and what is left to replace"))
+    .argument("[node]", "the board's name; all by default", nameParser("the name"))
     .addOption(formatOption())
     .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) =>
       io.out(await describeThefts(await connect(flags), board, flags.output)),
     );
-  administratorOptions(boards.command("dismiss").description("take items of a stolen board off the list"))
-    .argument("<node>", "the board's name", nameValue("the name"))
+  addConnectionOptions(boards.command("dismiss").description("take items of a stolen board off the list"))
+    .argument("<node>", "the board's name", nameParser("the name"))
     .argument("[items...]", "as `bramble boards stolen` shows them")
     .option("--all", "dismiss all of its items", false)
     .action(async (board: string, ids: readonly string[], flags: AdministratorFiles & { all: boolean }) => {

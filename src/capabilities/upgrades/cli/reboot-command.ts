@@ -4,7 +4,7 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
@@ -22,7 +22,7 @@ interface RebootFlags extends AdministratorFiles {
 }
 
 export function addRebootCommand(program: Command, actions: CliActions, io: CliContext): void {
-  administratorOptions(program.command("reboot").description("reboot boards, one at a time and the leader last"))
+  addConnectionOptions(program.command("reboot").description("reboot boards, one at a time and the leader last"))
     .argument("[board...]")
     .option("-l, --selector <labels>", "the boards with these labels, as in site=barn")
     .addOption(new Option("--all", "all boards").conflicts("selector"))

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import type { CliContext } from "../../../cli/cli-actions.ts";
-import { durationValue } from "../../../cli/option-values.ts";
+import { durationParser } from "../../../cli/option-values.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { UpgradeActions } from "./upgrade-actions.ts";
 
@@ -31,7 +31,7 @@ export function addReleaseCommands(program: Command, actions: UpgradeActions, io
     .option(
       "--valid-for <duration>",
       "how long upgrades to it can be started (default: 365d)",
-      durationValue("--valid-for"),
+      durationParser("--valid-for"),
     )
     .option("--as <version>", "list the files as they are now, under this version")
     .action(async (directory: string, flags: { key: string; validFor?: number; as?: string }) => {

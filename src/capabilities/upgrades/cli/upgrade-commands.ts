@@ -3,9 +3,9 @@
 import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { nameValue } from "../../../cli/option-values.ts";
+import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { upgradeName } from "../contract/orders.ts";
@@ -28,7 +28,7 @@ const noWait = ["--no-wait", "do not wait; the fleet continues by itself"] as co
 export function addUpgradeCommands(program: Command, actions: CliActions & UpgradeActions, io: CliContext): void {
   const upgrade = program.command("upgrade").description("upgrade all boards to a signed release: --to RELEASE");
   const command = (name: string, description: string, isDefault = false) =>
-    administratorOptions(upgrade.command(name, { isDefault }).description(description));
+    addConnectionOptions(upgrade.command(name, { isDefault }).description(description));
   const requireCurrentUpgrade = async (flags: AdministratorFiles) => {
     const session = await FleetSession.open(actions, flags, io);
     const found = await session.find(upgradeResource, upgradeName);
@@ -110,7 +110,7 @@ function skipOption(): Option {
   return new Option("--skip <boards>", "boards that stay as they are, separated by commas").argParser(
     (text, given: readonly string[] = []) => [
       ...given,
-      ...text.split(",").map((name) => nameValue("--skip")(name.trim())),
+      ...text.split(",").map((name) => nameParser("--skip")(name.trim())),
     ],
   );
 }

@@ -1,7 +1,7 @@
 /** Registers the `bramble volume` commands for data without a claim, and for claims without their data. */
 import type { Command } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
 import { type ClaimFlags, createClaimFromDirectory } from "./claim-directory.ts";
 import type { TransferArchive } from "./copy-volume.ts";
@@ -43,7 +43,7 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
     .option("--yes", "do not ask", false)
     .action(async (ids: string[], flags: Flags & EmptyFlags) => emptyTrash(await open(flags), ids, flags));
 
-  administratorOptions(volume.command("strays").description("show the directories that belong to no volume")).action(
+  addConnectionOptions(volume.command("strays").description("show the directories that belong to no volume")).action(
     async (flags: Flags) => {
       const session = await open(flags);
       const strays = await readStrays(session);
@@ -56,7 +56,7 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
       const session = await open(flags);
       await createClaimFromDirectory(session, findStray(await readStrays(session), id), flags, transferFor(flags));
     });
-  administratorOptions(volume.command("discard").description("move a stray directory to the trash"))
+  addConnectionOptions(volume.command("discard").description("move a stray directory to the trash"))
     .argument("<id>", "from `bramble volume strays`")
     .action(async (id: string, flags: Flags) => discardStray(await open(flags), id));
   namespacedCommand(volume.command("start-empty").description("give an empty volume to a claim whose data is missing"))
@@ -67,11 +67,11 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
 }
 
 function withNamespaceFilter(command: Command): Command {
-  return administratorOptions(command).option("-n, --namespace <namespace>", "only the trash of this namespace");
+  return addConnectionOptions(command).option("-n, --namespace <namespace>", "only the trash of this namespace");
 }
 
 function claimCreationCommand(command: Command): Command {
-  return administratorOptions(command)
+  return addConnectionOptions(command)
     .option("-n, --namespace <namespace>", "namespace of the claim; with an ID, by default its former one")
     .option("--as <name>", "the claim's name; by default its former one")
     .option("--replace", "if the claim exists: stop its pods, and move its present data to the trash", false)

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
-import { selectOverview, withNamespaceShare } from "../../../cli/objects/with-share.ts";
+import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
 import { formatDataLossTable, readOverview } from "./claim-losses.ts";
 import { restoreVolume, saveVolume, type TransferArchive } from "./copy-volume.ts";
@@ -19,7 +19,7 @@ const progressEveryMs = 5_000;
 export function addVolumeCommands(program: Command, actions: CliActions & VolumeActions, io: CliContext): void {
   const open = sessionOpener(actions, io);
   // Archives are unpacked as root, and the trash outlives namespaces, so the commands for those do not use the share.
-  const openShare = sessionOpener(withNamespaceShare(actions), io);
+  const openShare = sessionOpener(withNamespaceFallback(actions), io);
   const volume = program
     .command("volume")
     .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");

@@ -15,7 +15,7 @@ import { defineController, watch } from "../../../../client/define-controller.ts
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { waitForDeletion } from "../../../../client/wait-for-deletion.ts";
-import { releasePods } from "../../../../controllers/job/release-pods.ts";
+import { removeJobFinalizers } from "../../../../controllers/job/release-pods.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { projectLabel } from "../../contract/annotations.ts";
 import {
@@ -58,7 +58,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
       else await patchClaim(known, claim.metadata, signal);
     }
     // Remove the pod's Job finalizer first, or its Job would count the deleted pod as failed.
-    await releasePods(client, pods, [pod], signal);
+    await removeJobFinalizers(client, pods, [pod], signal);
     await client.remove(podResource, pod, {}, signal);
     await waitForDeletion(pods, key, pod.metadata.uid, signal);
     return done;

@@ -1,11 +1,11 @@
-/** `bramble values set` and `unset`. */
+/** Implements `bramble values set` and `bramble values unset`. */
 import { closeSync, openSync, readSync } from "node:fs";
 import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
 import { configKey, dnsSubdomain } from "../../../../api/validation/names.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { boardSelector, planValueChange, type ValueChanges } from "../../contract/values/value-change.ts";
-import { formatKindAndName, missingBaseError, readFamily } from "./read-families.ts";
+import { formatKindAndName, missingBaseError, readWithVariants } from "./read-families.ts";
 
 export interface ChangeFlags {
   readonly board?: string;
@@ -20,7 +20,7 @@ export async function changeValues(
   changes: ValueChanges,
   { board, group }: ChangeFlags,
 ): Promise<void> {
-  const { kind, name, base, variants } = await readFamily(session, word);
+  const { kind, name, base, variants } = await readWithVariants(session, word);
   if (base === undefined) throw missingBaseError(session, kind, name);
   if (board !== undefined && dnsSubdomain(board) !== undefined)
     throw new UsageError(`no board can have the name ${JSON.stringify(board)}: \`bramble get nodes\` lists them`);

@@ -26,15 +26,15 @@ const kindsByWord: ReadonlyMap<string, ValuesKind> = new Map([
 export const formatKindAndName = (kind: string, name: string) => `${kind.toLowerCase()}/${name}`;
 
 /** Reads the namespace's ConfigMaps and Secrets with their variants. Skips Secrets with a warning if forbidden. */
-export async function readFamilies(session: ObjectSession, only?: ValuesKind): Promise<readonly NamedFamily[]> {
+export async function readAllWithVariants(session: ObjectSession, only?: ValuesKind): Promise<readonly NamedFamily[]> {
   const client = new ApiClient(session.api);
   const options = { namespace: session.namespace ?? "default" };
   const families: NamedFamily[] = [];
   if (only !== "Secret")
-    families.push(...groupIntoFamilies("ConfigMap", (await client.list(configMapResource, options)).items));
+    families.push(...groupVariantsByBase("ConfigMap", (await client.list(configMapResource, options)).items));
   try {
     if (only !== "ConfigMap")
-      families.push(...groupIntoFamilies("Secret", (await client.list(secretResource, options)).items));
+      families.push(...groupVariantsByBase("Secret", (await client.list(secretResource, options)).items));
   } catch (error) {
     if (only !== undefined || !isForbidden(error)) throw error;
     session.io.err("Warning: Secrets are left out, because your roles do not allow listing them\n");
@@ -43,13 +43,13 @@ export async function readFamilies(session: ObjectSession, only?: ValuesKind): P
 }
 
 /** Reads `configmap/NAME`, `secret/NAME` or `NAME` with its variants. Throws `UsageError`. */
-export async function readFamily(session: ObjectSession, word: string): Promise<NamedFamily> {
+export async function readWithVariants(session: ObjectSession, word: string): Promise<NamedFamily> {
   const slash = word.indexOf("/");
   const kind = kindsByWord.get(word.slice(0, Math.max(0, slash)).toLowerCase());
   if (slash >= 0 && kind === undefined)
     throw new UsageError(`${word} has no values: write configmap/NAME or secret/NAME`);
   const name = word.slice(slash + 1);
-  const all = await readFamilies(session, kind);
+  const all = await readAllWithVariants(session, kind);
   const [found, other] = all.filter((family) => family.name === name);
   if (other !== undefined)
     throw new UsageError(`a ConfigMap and a Secret have this name: write configmap/${name} or secret/${name}`);
@@ -67,7 +67,7 @@ export function missingBaseError({ namespace }: ObjectSession, kind: ValuesKind 
   );
 }
 
-/** Throws `UsageError` if there is no such board. */
+/** Reads a board's name and labels. Throws `UsageError` if there is no such board. */
 export async function readBoard(session: ObjectSession, name: string): Promise<Board> {
   const node = await new ApiClient(session.api).find(nodeResource, { name });
   if (node === undefined) throw new UsageError(`there is no board ${name}: \`bramble get nodes\` lists them`);
@@ -88,7 +88,7 @@ function isForbidden(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "Forbidden";
 }
 
-function groupIntoFamilies(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
+function groupVariantsByBase(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
   const byName = new Map(objects.map((object) => [object.metadata.name, object]));
   const groups = Map.groupBy(objects, (object) => variantBaseName(object) ?? object.metadata.name);
   return Array.from(groups, ([name, members]) => ({

@@ -11,7 +11,7 @@ import {
   valuesStoredIn,
 } from "../../contract/values/family.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
-import { formatKindAndName, readBoard, readBoards, readFamilies, readFamily } from "./read-families.ts";
+import { formatKindAndName, readAllWithVariants, readBoard, readBoards, readWithVariants } from "./read-families.ts";
 
 export interface ShowFlags {
   readonly board?: string;
@@ -26,8 +26,8 @@ export async function showValues(session: ObjectSession, word: string | undefine
   const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
   const families =
     word === undefined
-      ? (await readFamilies(session)).filter(({ variants }) => variants.length > 0)
-      : [await readFamily(session, word)];
+      ? (await readAllWithVariants(session)).filter(({ variants }) => variants.length > 0)
+      : [await readWithVariants(session, word)];
   const rows = families.flatMap((family) => {
     const { kind, name, base, variants } = family;
     const values = board

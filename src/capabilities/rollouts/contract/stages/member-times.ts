@@ -1,6 +1,6 @@
 /**
- * Tracks how long each member has been in its state, by the leader's monotonic clock. A new leader restarts the timers,
- * unless a pod's timestamps are plausible: otherwise a day-long stage would never survive nightly power cuts.
+ * Tracks how long each board or pod of a rollout has been in its state. A new leader restarts the timers, unless a
+ * pod's timestamps are plausible: otherwise nightly power cuts would keep a day-long stage from ever ending.
  */
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
@@ -10,7 +10,7 @@ import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
 export interface Times {
   /** How long the pod's containers have been ready without a restart. */
   readonly steadyMs: number;
-  /** Total time that the member has been unready since it was last healthy, not counting downloads and waits. */
+  /** Total time that the pod has been unready since it was last healthy, not counting downloads and waits. */
   readonly lateMs: number;
   /** Time since the member's board last disconnected or reconnected. */
   readonly presenceMs: number;
@@ -34,7 +34,7 @@ export class MemberTimes {
   #atMs = 0;
   #seen = new Map<string, Seen>();
 
-  /** Returns the times by member name. Must be called whenever a member has changed. */
+  /** Updates and returns the timers of each rollout member, by name. Call it whenever a member has changed. */
   observe(version: string, members: readonly Member[], { monotonicMs, nowMs }: Moment): ReadonlyMap<string, Times> {
     const passedMs = monotonicMs - this.#atMs;
     const isSame = this.#version === version;

@@ -17,7 +17,7 @@ export interface Member {
   readonly pod: Pod | undefined;
   /** The member's pod of another version, even if it is terminating. */
   readonly old: Pod | undefined;
-  /** Whether the member should have a pod of the version by now, but none can be created. */
+  /** Whether a pod of the new version should exist by now, but cannot be created. */
   readonly isMissing: boolean;
   /** Whether the new version excludes this board, although the last good version runs on it. */
   readonly isLeft: boolean;
@@ -58,7 +58,7 @@ function explainUnreadyPod(pod: Pod): Cause | undefined {
   if (pod.spec.nodeName === undefined)
     return { words: findCondition(conditions, "PodScheduled")?.message ?? "no board can take its pod" };
   const containers = [...initContainerStatuses, ...containerStatuses];
-  // A pod's containers start one after the other, so one that runs may be waiting for a later one's image.
+  // Containers start in order, so a running container may be waiting for the image of a later one.
   const init = initContainerStatuses.find(({ ready }) => !ready);
   const next = init ?? containers.find(({ state }) => state.waiting) ?? containers.find(({ ready }) => !ready);
   if (next === undefined) return containers.length === 0 ? undefined : { words: "its readiness gates are not met" };

@@ -1,4 +1,4 @@
-/** Divides the members among the stages, and decides whether a stage has passed. Pure. */
+/** Divides a rollout's boards or pods among its stages, and decides whether a stage has passed. Pure. */
 
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
@@ -15,12 +15,12 @@ export interface Choice {
   /** The members that are in no earlier stage, in the order in which they are chosen. */
   readonly free: readonly Member[];
   readonly total: number;
-  /** The members that the stage had before. */
+  /** The names of the boards or pods that were already chosen for this stage. */
   readonly chosen: ReadonlySet<string>;
   readonly hasPassed: boolean;
 }
 
-/** Chooses a stage's members. A stage with a `count` replaces a board that disconnected before its turn. */
+/** Chooses the boards or pods of a stage. With a `count`, a board that goes offline before its update is replaced. */
 export function chooseStageMembers(
   { nodeSelector, count }: RolloutStage,
   { free, total, chosen, hasPassed }: Choice,
@@ -45,8 +45,8 @@ export function chooseStageMembers(
 }
 
 /**
- * A Deployment's replicas are taken in order, and only their number matters. A stage with a selector gets one replica
- * per old pod on its boards when it begins, or one replica if they have no old pod but could run one.
+ * Chooses the Deployment replicas of a stage, in order. A stage with a selector gets one replica per old pod on its
+ * boards when it begins, or one replica if those boards have no old pod but could run one.
  */
 export function chooseStageReplicas(
   stage: RolloutStage,
@@ -85,7 +85,7 @@ export interface StageProgress {
   readonly proved: number;
   /** Connected members that have no Ready pod of the version. */
   readonly pending: readonly Member[];
-  /** Members that disconnected with the version, perhaps because of it. The stage waits for them until the deadline. */
+  /** Members that went offline with the new version, perhaps because of it. The stage waits until the deadline. */
   readonly awaited: readonly Member[];
   /** Time until the next member passes or reaches its deadline; undefined if no member is waiting for a timer. */
   readonly recheckMs: number | undefined;

@@ -1,8 +1,8 @@
-/** Evaluates a policy's switch hours on the leader, with the leader's clock and each board's time zone. Pure. */
+/** Checks the time windows for replacing pods, with the leader's clock and each board's time zone. Pure. */
 import type { Node } from "../../../../api/kinds/node.ts";
 import { isTimeZone, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
 import type { RolloutHours } from "../hours.ts";
-import { reasonToWaitForHours, timeZoneAnnotation } from "../next-version.ts";
+import { checkTimeWindow, timeZoneAnnotation } from "../next-version.ts";
 
 /** Why pods on this board must not be replaced now; undefined if they may. */
 export type ClosedFor = (node: Node | undefined) => string | undefined;
@@ -21,13 +21,13 @@ export function createHoursCheck(
     if (!byZone.has(name))
       byZone.set(
         name,
-        reasonToWaitForHours(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message,
+        checkTimeWindow(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message,
       );
     return byZone.get(name);
   };
 }
 
-/** Rollout hours are checked each minute: they begin at whole minutes, and timers miss changes of the clock. */
+/** Time until the next check of the time windows. They open at whole minutes, and long timers miss clock changes. */
 export function msUntilNextMinute(nowMs: number | undefined): number {
   return 60_000 - ((nowMs ?? 0) % 60_000);
 }

@@ -1,18 +1,18 @@
-/** A family: a ConfigMap or Secret with its variants. For code without a cache: commands, dashboard, admission. */
+/** Helpers for a "family": a ConfigMap or Secret with its per-board variants. For code that has no cache. */
 import { bytesOfBase64 } from "../../../../api/meta/base64.ts";
 import { dataEntries, type Entry, resolveValues, variantPriority } from "./resolve.ts";
 import { type Board, selectsBoard, type Values, variantSelection, variantSelectorText } from "./variant.ts";
 import { findVariantFaults, type VariantFault } from "./variant-faults.ts";
 
 export interface Family {
-  /** Undefined if the base object does not exist. */
+  /** The ConfigMap or Secret that the variants override; undefined if it does not exist. */
   readonly base: Values | undefined;
   readonly variants: readonly Values[];
 }
 
 export interface ShownValue {
   readonly key: string;
-  /** Undefined if the value is not UTF-8. */
+  /** The value as text; undefined if it is not UTF-8. */
   readonly text: string | undefined;
   readonly from: Values;
 }

@@ -1,4 +1,4 @@
-/** The values that one board gets: those of the base, overlaid key by key with the variants that select the board. */
+/** Computes one board's view of a ConfigMap or Secret, by overriding its keys with the variants for that board. */
 
 import { base64ByteLength } from "../../../../api/meta/base64.ts";
 import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
@@ -41,8 +41,8 @@ export const dataEntries = memoize((from: Values): ReadonlyMap<string, Entry> =>
 });
 
 /**
- * Merges `base` with those `candidates` that select the board. In a conflict, or if the result is too large, the
- * variant changed last loses, so the faulty edit has no effect on any voter. A base that is a variant gets no variants.
+ * Merges `base` with the variants that select the board. In a conflict, or if the result is too large, the most
+ * recently changed variant loses, on every voter alike. If `base` is itself a variant, nothing is merged.
  */
 export function resolveValues(base: Values, candidates: readonly Values[], board: Board): Resolved {
   const matching =
@@ -87,7 +87,7 @@ export function variantPriority(variant: Values): number {
   return reaches.indexOf(variantSelection(variant)?.reach ?? "group");
 }
 
-/** An object that is not stored yet has no resourceVersion, and counts as the newest. */
+/** Returns the resourceVersion as a number. An object that is not stored yet counts as the newest. */
 function resourceVersionNumber({ metadata }: Values): number {
   return Number(metadata.resourceVersion ?? Number.MAX_SAFE_INTEGER);
 }

@@ -33,8 +33,8 @@ export function boardSelector(board: string): string {
 }
 
 /**
- * Each key goes to the variant with this selector that has it, or else to the first with this selector, or to a new one. A
- * variant without keys is deleted. Empty if nothing changes. Throws `UsageError`.
+ * Plans the requests that apply `changes`. A key goes to the variant with this selector that has it, else to the first
+ * with this selector, else to a new one. A variant left without keys is deleted. Throws `UsageError`.
  */
 export function planValueChange(
   base: Values,

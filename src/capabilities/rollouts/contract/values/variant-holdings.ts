@@ -1,4 +1,4 @@
-/** The variants that a stolen board had of its Secrets. */
+/** Finds the per-board variants of Secrets that a stolen board had received. */
 import { secretResource } from "../../../../api/kinds/secret.ts";
 import { type HoldingFinder, secretHolding } from "../../../theft/contract/holding.ts";
 import { selectsBoard, variantBaseName } from "./variant.ts";

@@ -55,7 +55,7 @@ export function variantSelectorText({ metadata }: Pick<Values, "metadata">): str
   return ownValue(metadata.annotations, nodesAnnotation)?.trim() ?? "";
 }
 
-/** Returns the selection, or why the text is invalid. */
+/** Parses a variant's board selector. Returns an error message if the text is invalid. */
 export function parseSelection(text: string): Selection | { readonly mistake: string } {
   const parsed = parseLabelSelector(text);
   const example = `write a selector of the boards' labels, such as room=kitchen or ${hostnameLabel}=NAME`;
@@ -73,7 +73,7 @@ export const variantSelection = memoize((variant: Pick<Values, "metadata">): Sel
   return "mistake" in selection ? undefined : selection;
 });
 
-/** Matches the board's real name, not its label `kubernetes.io/hostname`, which a board could forge. */
+/** Whether the variant applies to the board. Uses the board's name, since a board could forge its hostname label. */
 export function selectsBoard(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {
   const selection = variantSelection(variant);
   return selection !== undefined && matchesRequirements(selection.requirements, { ...labels, [hostnameLabel]: name });

@@ -1,4 +1,4 @@
-/** The leader's side of "fetch first, switch later": announces the next version, and decides when old pods may end. Pure. */
+/** Announces a DaemonSet's next version so that boards prefetch its images, and decides when old pods may end. Pure. */
 
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
@@ -24,14 +24,14 @@ import type { TimedGate } from "../stages/gate.ts";
 
 interface AnnotationChange {
   readonly pod: Pod;
-  /** A `null` value removes the annotation. */
+  /** The annotations to change. A `null` value removes one. */
   readonly annotations: Readonly<Record<string, string | null>>;
 }
 
 /** Whether the old pods of this outdated board may be replaced now. */
 function mayReplaceOldPods(board: BoardView, gate: TimedGate | undefined): boolean {
   const isHeld = gate !== undefined && (gate.isHalted || gate.closedFor(board.node) !== undefined);
-  if (isHeld && !isGivenUp(board, gate)) return false;
+  if (isHeld && !arePodsAbandoned(board, gate)) return false;
   const pod = choosePodForAnnouncement(board, gate);
   return pod === undefined || readNextVersionReadiness(pod, board.target.hash)?.reason === "Ready";
 }
@@ -42,7 +42,7 @@ export function daemonSetRules(current: string, gate: TimedGate | undefined): Da
     versionFor(node, live) {
       if (gate === undefined) return current;
       const hasCurrent = live.some((pod) => versionOfPod(pod) === current);
-      // A pod that ends outside the hours, for whatever reason, is replaced by one of the same version.
+      // A pod that ends outside the rollout's time window is replaced by a pod of the previous version.
       const isClosed = live.length === 0 && gate.closedFor(node) !== undefined;
       return isClosed ? gate.fallbackOf(node.metadata.name) : gate.targetOf(node.metadata.name, hasCurrent);
     },
@@ -52,7 +52,7 @@ export function daemonSetRules(current: string, gate: TimedGate | undefined): Da
   };
 }
 
-/** The changes to the annotations of the pods that the plan keeps. */
+/** Plans the annotation changes for the pods that are not being deleted. */
 export function planAnnotations(
   { boards, remove }: DaemonSetPlan,
   gate: TimedGate | undefined,
@@ -61,12 +61,12 @@ export function planAnnotations(
   return boards.flatMap((board) => planBoardAnnotations(board, gate)).filter(({ pod }) => !removed.has(pod));
 }
 
-/** Plans the annotations of a board's pods. An offline board gets no new announcement, which could be outdated later. */
+/** Plans the annotations of a board's pods. No new version is announced to an offline board: it could become stale. */
 function planBoardAnnotations(board: BoardView, gate: TimedGate | undefined): readonly AnnotationChange[] {
   const announced = isOutdated(board) ? choosePodForAnnouncement(board, gate) : undefined;
   return board.pods.flatMap((pod) => {
     const present = pod.metadata.annotations ?? {};
-    // A board may keep a pod whose deletion arrived after the hours, for as long as the announcement exists.
+    // A board keeps a pod whose deletion arrived after the time window, for as long as the pod has this annotation.
     const stands = isTerminating(pod) && (gate?.hours === undefined || isReplacementStillPlanned(board, pod, gate));
     const next =
       pod === announced
@@ -83,7 +83,7 @@ function planBoardAnnotations(board: BoardView, gate: TimedGate | undefined): re
   });
 }
 
-/** Annotates a new pod with whether it is on trial. */
+/** Returns the new pod with the annotation that controls automatic rollback on its board. */
 export function withTrialAnnotation(pod: Pod, gate: TimedGate | undefined): Pod {
   const trial = trialAnnotationValue(gate, versionOfPod(pod));
   if (trial === undefined) return pod;
@@ -103,11 +103,11 @@ export function findFetchError(board: BoardView): string | undefined {
   return answers.find((answer) => answer?.reason === "FetchFailed" || answer?.reason === "FetchDelayed")?.message;
 }
 
-/** The pod that gets the announcement, if any. A broken pod is replaced without one, unless the policy has hours. */
+/** Chooses the pod to annotate with the next version. A broken pod is skipped, unless the policy has time windows. */
 function choosePodForAnnouncement(board: BoardView, gate: TimedGate | undefined): Pod | undefined {
   if (!supportsImagePrefetch(board.node)) return undefined;
   const bound = board.live.filter(({ spec }) => spec.nodeName !== undefined);
-  if (gate?.hours !== undefined && !isGivenUp(board, gate)) return bound[0];
+  if (gate?.hours !== undefined && !arePodsAbandoned(board, gate)) return bound[0];
   return bound.find(({ status }) => isConditionTrue(status.conditions, "ContainersReady"));
 }
 
@@ -115,7 +115,7 @@ function isReplacementStillPlanned({ name }: BoardView, pod: Pod, gate: TimedGat
   return gate.targetOf(name, false) !== versionOfPod(pod) && !gate.isGivenUp(name, versionOfPod(pod));
 }
 
-function isGivenUp({ name, live }: BoardView, gate: TimedGate): boolean {
+function arePodsAbandoned({ name, live }: BoardView, gate: TimedGate): boolean {
   return live.every((pod) => gate.isGivenUp(name, versionOfPod(pod)));
 }
 
@@ -130,7 +130,7 @@ function nextVersionAnnotationValue(board: BoardView, old: Pod, gate: TimedGate 
     version: target.hash,
     images: targetImages(target),
     pullSecrets: secrets.flatMap(({ name }) => name ?? []),
-    hours: gate === undefined || isGivenUp(board, gate) ? undefined : gate.hours,
+    hours: gate === undefined || arePodsAbandoned(board, gate) ? undefined : gate.hours,
   };
   return nextVersionOrder.text(next);
 }

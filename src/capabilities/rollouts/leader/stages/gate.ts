@@ -8,31 +8,31 @@ import type { Trial } from "../../contract/trial.ts";
 import { fallbackVersionOf } from "./plan.ts";
 
 export interface Gate {
-  /** The versions that members may still get. Their revisions must not be deleted. */
+  /** The versions that new pods may still get. Their revisions must not be deleted. */
   readonly versions: ReadonlySet<string>;
   readonly good: string | undefined;
   /** Versions that were replaced before they passed their rollout. */
   readonly abandoned: readonly string[];
   readonly hours: RolloutHours | undefined;
-  /** Whether the rollout has its own deadline, and is either waiting deliberately or about to be undone. */
+  /** Whether the rollout enforces its own deadline: it is in progress, or about to be rolled back. */
   readonly isProgressing: boolean;
-  /** How many members may have the current version. */
+  /** How many boards or pods may run the current version. */
   readonly admitted: number;
   /** Returns the version that the member should run. `hasCurrent`: it already has a pod of the current version. */
   targetOf(member: string, hasCurrent: boolean): string;
-  /** The version that the member runs until its turn comes. */
+  /** Returns the version that a board or pod runs until the rollout reaches it. */
   fallbackOf(member: string): string;
-  /** Whether the member's pod of this version is abandoned, and so replaced at any hour, even during a pause. */
+  /** Whether this version is abandoned on the member. Its pod is then replaced at any hour, even during a pause. */
   isGivenUp(member: string, version: string): boolean;
   /** Whether a failure of this version on this member is not yet recorded. The pod must stay until it is. */
   awaitsVerdict(member: string, version: string): boolean;
   /** Whether working pods must not be replaced. */
   readonly isHalted: boolean;
-  /** The trial settings for a pod of this version; undefined if the workload has no automatic rollback. */
+  /** Returns the automatic rollback settings for a pod of this version; undefined if automatic rollback is off. */
   trialOf(version: string): Trial | undefined;
 }
 
-/** A gate that also checks the switch hours against the current time. */
+/** The limits of a rollout, plus a check of whether a board's pods may be replaced at the current time. */
 export interface TimedGate extends Gate {
   readonly closedFor: ClosedFor;
 }
@@ -60,7 +60,7 @@ export function buildGate(status: RolloutStatus, terms: RolloutSettings): Gate {
     isHalted,
     targetOf,
     fallbackOf: (member) => fallbackVersionOf(status, member) ?? version,
-    // An abandoned version that is replaced by another untested version still waits for the switch hours.
+    // Replacing an abandoned version with another untested version must still wait for the time window.
     isGivenUp: (member, of) =>
       returnsTo(member, of) !== undefined ||
       (abandoned.includes(of) && (isOpen || targetOf(member, false) !== version)),

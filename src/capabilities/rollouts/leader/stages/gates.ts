@@ -1,4 +1,4 @@
-/** Reads the gate of each workload's rollout from the caches. */
+/** Reads from the caches the limits ("gates") that rollouts set for the workload controllers. */
 
 import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
@@ -27,7 +27,7 @@ export class RolloutGates {
     this.#context = context;
   }
 
-  /** Returns the workload's gate, if any. `pending` means that its state is outdated, so no pod may change yet. */
+  /** Returns the rollout's limits, if any. `pending`: the RolloutState is outdated, so no pod may change yet. */
   of(workload: Workload, version: () => string): TimedGate | "pending" | undefined {
     if (!isUnderRollout(workload)) return undefined;
     const status = this.findState(workload)?.status;
@@ -40,7 +40,7 @@ export class RolloutGates {
     return findRolloutState(this.#states.cache, workload);
   }
 
-  /** The boards of the current stage, if the ReplicaSet's Deployment is in a stage with a selector. */
+  /** Returns the node selector of the current rollout stage of the ReplicaSet's Deployment, if there is one. */
   currentStageSelector(set: ApiObject): { readonly version: string; readonly nodes: LabelSelector } | undefined {
     const owner = controllerOf(set);
     if (owner?.kind !== "Deployment") return undefined;
@@ -58,7 +58,7 @@ export class RolloutGates {
     return createHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
   }
 
-  /** Time until the hours must be checked again; undefined if there are none. */
+  /** Returns the time until the rollout's time windows must be checked again; undefined if there are none. */
   hoursRecheckMs({ hours }: Pick<RolloutSettings, "hours">): number | undefined {
     return hours?.switch?.length ? msUntilNextMinute(this.#context.timeMs()) : undefined;
   }

@@ -31,7 +31,7 @@ export class RolloutJudge {
     const begun =
       previous?.version === version ? previous : beginVersion({ previous, version, previousMembers, running });
     const status = { ...begun, abandoned: begun.abandoned?.filter((other) => running.has(other)) };
-    // For a member that no stage includes yet, a missing pod is not the new version's fault.
+    // A missing pod counts against the new version only after the rollout has reached that board or pod.
     const admitted = new Set(status.stages?.flatMap(({ members = [] }) => members));
     const members = view
       .membersFor(version, status.good)

@@ -25,7 +25,7 @@ export async function readLastLogLines(
   try {
     const limited = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     const request =
-      pod.status.reason === wentBackReason ? await lastRunRequest(boards, pod, limited) : logRequest(pod, container);
+      pod.status.reason === wentBackReason ? await lastRunLogRequest(boards, pod, limited) : logRequest(pod, container);
     if (request === undefined) return undefined;
     const write = await openBoardLog(boards, pod.spec.nodeName ?? "", request, limited);
     await write(client);
@@ -42,8 +42,8 @@ function logRequest({ metadata: { name, namespace = "", uid = "" } }: Pod, conta
   return { ...parseLogOptions(query, 0), type: "log", namespace, pod: name, uid, container } as const;
 }
 
-/** A board removes the containers of a pod that it rolls back, but keeps their logs. A crashing container starts last. */
-async function lastRunRequest(boards: BoardStreams, { metadata, spec }: Pod, signal: AbortSignal) {
+/** Builds the log request for a rolled-back pod, whose containers are gone. Its last run is the one that crashed. */
+async function lastRunLogRequest(boards: BoardStreams, { metadata, spec }: Pod, signal: AbortSignal) {
   const { name: pod, namespace = "" } = metadata;
   const listing = { type: "logRuns", namespace, filter: { pod } } as const;
   const answer = await readAnswer(boards, spec.nodeName ?? "", listing, { signal, answerMsMax: timeoutMs });

@@ -25,10 +25,10 @@ const causeLengthMax = 400;
 export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
   if (status.version === status.good) return planLateFailures(snapshot);
-  // A first version is retried for as long as it is current: its dependencies may appear later.
+  // A workload's first version is never stopped after a failure, because its dependencies may appear later.
   if (status.good === undefined)
-    return planUnprovedVersion({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
-  return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : planUnprovedVersion(snapshot);
+    return planVersionUnderTest({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
+  return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : planVersionUnderTest(snapshot);
 }
 
 /** Handles failures that a board reports late, even by days. Each board keeps the version that it now runs. */
@@ -40,7 +40,7 @@ function planLateFailures(snapshot: RolloutSnapshot): RolloutPlan {
   return { status: { ...status, failures }, found, recheckMs: undefined };
 }
 
-function planUnprovedVersion(snapshot: RolloutSnapshot): RolloutPlan {
+function planVersionUnderTest(snapshot: RolloutSnapshot): RolloutPlan {
   const { status, terms, members, times } = snapshot;
   const { version, good, attempt, earlier, abandoned } = status;
   const failing = new Set(members.filter((member) => findFailureCause(member, snapshot)).map(({ name }) => name));
@@ -70,7 +70,7 @@ function planUnprovedVersion(snapshot: RolloutSnapshot): RolloutPlan {
   return { status: { ...base, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
 }
 
-/** Returns the good version or, if that has failed on this member, the version that the member returned to. */
+/** Returns the last good version or, if that also failed on this board or pod, the version it rolled back to. */
 export function fallbackVersionOf({ good, failures = [] }: RolloutStatus, member: string): string | undefined {
   return failures.find((failure) => failure.member === member && failure.version === good)?.returnsTo ?? good;
 }

@@ -77,7 +77,7 @@ function rolloutController<T extends Workload>(
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
-  /** One judge per workload key. Changes of pods and boards wake only these workloads. */
+  /** The rollout evaluator of each workload, by key. Changes of pods and boards wake only these workloads. */
   const judges = new Map<string, RolloutJudge>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {

@@ -30,7 +30,7 @@ export function rolledBackWorkload<T extends Workload>(
 
 const causeMark = "undone, because ";
 
-/** Annotation changes that a revision needs for `rollout history`, if any. They are removed if it proves good later. */
+/** Returns the annotation changes that mark a revision as failed in `rollout history`, or unmark it once it is good. */
 export function revisionAnnotationChanges(
   { version, object }: Revision,
   status: RolloutStatus,

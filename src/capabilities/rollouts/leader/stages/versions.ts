@@ -7,7 +7,7 @@ import { countRestarts, type Member } from "../../contract/stages/member.ts";
 export interface VersionChange {
   readonly previous: RolloutStatus | undefined;
   readonly version: string;
-  /** The members, computed for the previous version. */
+  /** The boards or pods of the previous version's rollout. */
   readonly previousMembers: readonly Member[];
   /** The number of Ready pods of each version that has pods. */
   readonly running: ReadonlyMap<string, number>;
@@ -43,7 +43,7 @@ function countsAsGood({ phase, failures = [], version }: RolloutStatus, members:
   return phase === "Progressing" && present.length > 0 && present.every(isHealthy);
 }
 
-/** Without a proved version, the version with the most Ready pods is the best rollback target. */
+/** Returns the other version with the most Ready pods. It is the rollback target if no version is known to be good. */
 function mostReadyVersion(running: ReadonlyMap<string, number>, current: string): string | undefined {
   const others = Array.from(running).filter(([version, ready]) => version !== current && ready > 0);
   return others.sort(([, one], [, other]) => other - one)[0]?.[0];

@@ -1,4 +1,4 @@
-/** Finds the versions and the members of each kind of workload. Pure. */
+/** Finds the versions of each kind of workload, and the boards or pods that its rollout updates. Pure. */
 import { type ControllerRevision, controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
 import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
@@ -18,7 +18,7 @@ import { templateOf } from "../../../../api/rules/template-revision.ts";
 import { boardOfPod } from "../../../../controllers/daemon-set/pod-for-board.ts";
 import { revisionOf } from "../../../../controllers/deployment/annotations.ts";
 import { templateVersion } from "../../../../controllers/deployment/template-text.ts";
-import { memberName, revisionHashLabel, revisionLabel } from "../../../../controllers/stateful-set/identity.ts";
+import { revisionHashLabel, revisionLabel, statefulPodName } from "../../../../controllers/stateful-set/identity.ts";
 import { isBelowPartition } from "../../../../controllers/stateful-set/rollout.ts";
 import { isNoticePod } from "../../contract/notice-pod.ts";
 import type { Member } from "../../contract/stages/member.ts";
@@ -73,7 +73,7 @@ export function statefulSetView(
   const { replicas, ordinals, updateStrategy } = set.spec;
   const names = Array.from({ length: replicas }, (_, index) => (ordinals?.start ?? 0) + index)
     .filter((ordinal) => !isBelowPartition(set, ordinal, updateStrategy.rollingUpdate?.partition))
-    .map((ordinal) => memberName(set, ordinal))
+    .map((ordinal) => statefulPodName(set, ordinal))
     .reverse();
   const membersFor = (version: string) => {
     const byName = Map.groupBy(pods, ({ metadata }) => metadata.name);
@@ -88,7 +88,7 @@ export function statefulSetView(
   return { version: templateHash(set), revisions, pods, layout: { type: "pods" }, versionOf, membersFor };
 }
 
-/** A Deployment's pods have no identity. Its members are numbered slots, which the version's pods fill by age. */
+/** Returns the rollout view of a Deployment. Its pods have no fixed names, so they fill numbered slots by age. */
 export function deploymentView(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
@@ -102,7 +102,7 @@ export function deploymentView(
     const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod)).sort(compareByAge);
     const [tried, old] = [true, false].map((is) => staying.filter((pod) => (versionOf(pod) === version) === is));
     const set = sets.find((_, index) => revisions[index]?.version === version);
-    // The ReplicaSet replaces failed pods, so they belong to no member and are checked here.
+    // The ReplicaSet replaces failed pods, so they fill no slot and need this separate check.
     const hasFailedPods = pods.some((pod) => versionOf(pod) === version && isPodFinished(pod));
     const isRefused = isConditionTrue(set?.status.conditions, "ReplicaFailure") || hasFailedPods;
     return Array.from({ length: deployment.spec.replicas }, (_, index): Member => {

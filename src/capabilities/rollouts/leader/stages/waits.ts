@@ -54,7 +54,7 @@ export function describeUntestedVersion(subject: string, away: readonly string[]
   return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
 }
 
-export function describeUnstagedMembers(members: readonly Member[]): Wait {
+export function describeMissingStage(members: readonly Member[]): Wait {
   const message = `no stage of the policy has ${formatBoardNames(boardOrMemberNames(members))}: label them, or add a last stage with only a name`;
   return { message, needsAttention: true };
 }

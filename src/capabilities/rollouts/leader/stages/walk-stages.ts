@@ -14,8 +14,8 @@ import {
 import { oneStage, type RolloutSettings } from "../../contract/stages/terms.ts";
 import {
   boardOrMemberNames,
+  describeMissingStage,
   describeStageWait,
-  describeUnstagedMembers,
   describeUntestedVersion,
   type Wait,
   waits,
@@ -80,9 +80,7 @@ export function evaluateStages(snapshot: RolloutSnapshot, failed: ReadonlySet<st
     if (outcome !== undefined) return { ...outcome, stages: [...stages, entry] };
     stages.push({ ...entry, passed: true });
   }
-  return free.length === 0
-    ? { type: "passed", stages }
-    : { type: "waits", stages, wait: describeUnstagedMembers(free) };
+  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: describeMissingStage(free) };
 }
 
 function haltReason({ status, terms, members }: RolloutSnapshot): Wait | undefined {
@@ -97,7 +95,7 @@ function reasonNotToStartStage({ name, approval }: RolloutStage, { status, terms
   return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
 }
 
-/** Returns a `waits` outcome with the reason; undefined if the stage passes now. */
+/** Returns why the stage has not passed yet; undefined if it passes now. */
 function reasonNotToPassStage(
   stage: RolloutStage,
   members: readonly Member[],

@@ -25,7 +25,7 @@ export interface Revision {
   template(): PodTemplateSpec;
 }
 
-/** How a workload's members are identified. */
+/** The unit that a rollout updates: boards (DaemonSet), pods (StatefulSet) or replicas (Deployment). */
 export type Layout =
   | { readonly type: "boards" | "pods" }
   /** `hosts`: the boards to which a new pod could go. */
@@ -37,11 +37,11 @@ export interface WorkloadView {
   readonly pods: readonly Pod[];
   readonly layout: Layout;
   versionOf(pod: Pod): string | undefined;
-  /** Returns the members for a rollout of `version`. Members outside the started stages run `good`. */
+  /** Returns the boards or pods that a rollout of `version` updates. Those that it has not reached yet run `good`. */
   membersFor(version: string, good: string | undefined): readonly Member[];
 }
 
-/** The cached objects that a view is made of. */
+/** The cached nodes and pods from which a `WorkloadView` is built. */
 export interface CachedObjects {
   readonly nodes: ReadonlyMap<string, Node>;
   podsOf(owner: ApiObject): readonly Pod[];

@@ -2,7 +2,7 @@
 import type { HiddenFromBoard } from "../../../../apiserver/authorization/node/board-objects.ts";
 import { selectsBoard, variantBaseName } from "../../contract/values/variant.ts";
 
-/** True for a variant that does not select the board, and for a base whose values a variant replaces on the board. */
+/** Whether to hide the object from a board: it is a variant for other boards, or a variant overrides it on this one. */
 export const hasValuesOfOtherBoards: HiddenFromBoard = (object, board, siblings) =>
   variantBaseName(object) === undefined
     ? siblings.some((other) => variantBaseName(other) === object.metadata.name && selectsBoard(other, board))

@@ -1,4 +1,4 @@
-/** Admission of variants. A variant changes its base on some boards, so its writer needs rights on the base. */
+/** Admission checks for variants. Writing one requires rights on the ConfigMap or Secret that it overrides. */
 import { ApiError } from "../../../../api/api-error.ts";
 import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";

@@ -24,7 +24,7 @@ function baseAndBoardIndexKeys(variant: Values): readonly string[] {
   return boards.map((board) => `${variant.metadata.namespace}/${variantBaseName(variant)} ${board}`);
 }
 
-function byBase(variant: Values): readonly string[] {
+function baseIndexKeys(variant: Values): readonly string[] {
   const base = variantBaseName(variant);
   return base === undefined ? [] : [`${variant.metadata.namespace}/${base}`, anyBoard];
 }
@@ -33,14 +33,14 @@ export class FleetValues {
   readonly #kinds;
   readonly #nodes;
 
-  /** Must be called before `informers` start. */
+  /** Adds indexes to the caches, so it must be called before `informers` start. */
   constructor(informers: SharedInformers) {
     const configMaps = informers.for(configMapResource);
     const secrets = informers.for(secretResource);
     const indexed = <I extends typeof configMaps | typeof secrets>(informer: I) => ({
       informer,
       byBoard: informer.cache.indexBy(baseAndBoardIndexKeys),
-      byBase: informer.cache.indexBy(byBase),
+      byBase: informer.cache.indexBy(baseIndexKeys),
     });
     this.#kinds = { ConfigMap: indexed(configMaps), Secret: indexed(secrets) };
     this.#nodes = informers.for(nodeResource);
@@ -61,7 +61,7 @@ export class FleetValues {
     return this.#kinds[kind].informer.cache.get(`${namespace}/${name}`);
   }
 
-  /** All variants of the kind, or those of one base. */
+  /** Returns all variants of the kind, or only those that override the object `base`. */
   variants(kind: ValuesKind, base?: { readonly namespace: string; readonly name: string }): readonly Values[] {
     return this.#kinds[kind].byBase.get(base === undefined ? anyBoard : `${base.namespace}/${base.name}`);
   }

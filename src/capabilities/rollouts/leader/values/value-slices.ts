@@ -1,4 +1,4 @@
-/** Overlays the ConfigMaps and Secrets of a slice with the board's variants. No other board's values leave the voter. */
+/** Merges a board's variants into the ConfigMaps and Secrets sent to it. Values for other boards are never sent. */
 
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";

@@ -14,7 +14,7 @@ import type { RestartRules } from "./restart-rules.ts";
 export const digestAnnotation = "bramble.io/values-digest";
 /** Set on a pod that is stopped because its values changed, and on its replacement until that is available. */
 export const restartingAnnotation = "bramble.io/values-restarting";
-/** The digest of a pod for which the scheduler has found no board. */
+/** The value of the digest annotation on a pod that could not be scheduled. */
 const noBoard = "none";
 
 export interface PodValues {
@@ -29,7 +29,7 @@ export interface ValuesSnapshot {
   readonly pods: readonly Pod[];
   /** Pods of a Deployment that have left their ReplicaSet, and serve until others are available. */
   readonly released: readonly Pod[];
-  /** The values that a bound pod would get now. */
+  /** Returns the digest of the ConfigMap and Secret values that a scheduled pod would get now. */
   readonly valuesOf: (pod: Pod) => PodValues;
   /** The digest of a pod's values when this leader saw it bound; undefined if it was bound before. */
   readonly digestAtBinding: (pod: Pod) => string | undefined;
@@ -50,7 +50,7 @@ export interface ValuesPlan {
   readonly mark: readonly PodMarks[];
   /** Pods to mark as restarting, and to replace as `RestartRules.method` specifies. */
   readonly restart: readonly Pod[];
-  /** Pods that an earlier restart has left behind. */
+  /** Pods to delete, because they are left over from an earlier restart. */
   readonly remove: readonly Pod[];
   /** Why pods with old values are waiting, with the remedy; undefined if there are none, or if restarts proceed. */
   readonly waitsFor: string | undefined;
@@ -62,7 +62,7 @@ export interface ValuesPlan {
 export const recordedValuesDigest = ({ metadata }: Pod) => metadata.annotations?.[digestAnnotation];
 export const isRestarting = ({ metadata }: Pod) => metadata.annotations?.[restartingAnnotation] !== undefined;
 const isLive = (pod: Pod) => !isTerminating(pod) && !isPodFinished(pod);
-/** Workload templates cannot set `activeDeadlineSeconds`, so the restart method `stop` must have set it. */
+/** Whether a restart is stopping the pod. Only that sets `activeDeadlineSeconds`: workload templates cannot. */
 const isStopping = ({ spec }: Pod) => spec.activeDeadlineSeconds !== undefined;
 const hasDigest = (pod: Pod) => pod.spec.nodeName !== undefined && (recordedValuesDigest(pod) ?? noBoard) !== noBoard;
 
@@ -83,7 +83,7 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
   }
   const outdated = live.filter((pod) => hasDigest(pod) && recordedValuesDigest(pod) !== valuesOf(pod).digest);
   const mark = planPodAnnotations(snapshot, live, outdated.length + snapshot.released.length > 0);
-  // The annotations decide which pods may restart, and writing them causes the next reconcile.
+  // Write the annotations first: they decide which pods may restart, and the write triggers the next reconcile.
   if (mark.length > 0 || outdated.length === 0) return { ...rest, mark };
   const fault = outdated.map((pod) => valuesOf(pod).fault).find((each) => each !== undefined);
   const sound = outdated.filter((pod) => valuesOf(pod).fault === undefined && !isStopping(pod));

@@ -139,7 +139,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
   }
 
-  /** The uid prevents the patch from changing a later pod of the same name. */
+  /** Patches the pod and waits for the cache. The uid keeps the patch from changing a later pod of the same name. */
   async function patchPod(pod: Pod, metadata: object, spec: object | undefined, signal: AbortSignal): Promise<void> {
     const body = { metadata: { ...metadata, uid: pod.metadata.uid }, ...(spec && { spec }) };
     const written = await client.mergePatch(podResource, pod.metadata, body, signal);
@@ -151,7 +151,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     await waitForDeletion(pods, objectKey(pod), pod.metadata.uid, signal);
   }
 
-  /** Returns the time until the current wait must be reported as an event. */
+  /** Records warning events about blocked restarts. Returns the time until the current wait is due to be reported. */
   function reportRestartProblems(
     key: string,
     workload: Workload,

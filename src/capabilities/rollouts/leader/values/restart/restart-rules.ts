@@ -45,7 +45,7 @@ export function readRestartAnnotation({ metadata }: Pick<Workload, "metadata">):
   return text === "true" || text === "false" ? text === "true" : undefined;
 }
 
-/** `goneBack` lists the boards or pods that rolled back. They keep their earlier template across a restart. */
+/** Returns the workload's restart rules. `goneBack` lists boards or pods that rolled back and keep their template. */
 export function restartRules(
   workload: Workload,
   pods: readonly Pod[],

@@ -45,7 +45,7 @@ export function variantController(context: ControllerContext): Controller {
     return done;
   }
 
-  /** The object, its variants, and the variants that share a board with it. */
+  /** Returns the variants to check again when the object changes: itself, its own, and those that may conflict with it. */
   function affectedVariants(kind: ValuesKind, object: Values): readonly Values[] {
     const { namespace = "", name } = object.metadata;
     const own = values.variants(kind, { namespace, name });
@@ -58,7 +58,7 @@ export function variantController(context: ControllerContext): Controller {
     ];
   }
 
-  // Explain a withheld variant in an event, because the board can only report that the object is missing.
+  // Record an event if a pod names a variant meant for other boards: its board can only report the object as missing.
   informers.for(podResource).onChange(({ type, object: pod }) => {
     const { nodeName } = pod.spec;
     if (type === "deleted" || nodeName === undefined || !hasVariants()) return;
