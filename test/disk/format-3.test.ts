@@ -21,7 +21,7 @@ import { Catalogue } from "../../src/capabilities/images/board/store/catalogue.t
 import { volumeRecordSchema } from "../../src/capabilities/volumes/board/copies/ports.ts";
 import { findProvisionedDirectory } from "../../src/capabilities/volumes/board/own-directory.ts";
 import { requireBoundVolume } from "../../src/capabilities/volumes/board/persistent-volume.ts";
-import { copyPlanOf } from "../../src/capabilities/volumes/contract/copy-plan.ts";
+import { getCopyPlan } from "../../src/capabilities/volumes/contract/copy-plan.ts";
 import { Place } from "../../src/capabilities/volumes/linux/copier/target/place.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
 import type { ApiClient } from "../../src/client/api-client.ts";
@@ -76,7 +76,7 @@ it.each([
 
 it("the copy is complete, and its board knows that it keeps it", async () => {
   const volume = (await sliceOn(b2)).persistentVolume(notesVolume);
-  expect(volume && copyPlanOf(volume)).toMatchObject({ source: "b1", keepers: ["b2"], epoch: 1 });
+  expect(volume && getCopyPlan(volume)).toMatchObject({ source: "b1", keepers: ["b2"], epoch: 1 });
   const record = JSON.parse(readFileSync(join(b2, "copies", `${notesVolume}.json`), "utf8"));
   expect(volumeRecordSchema.parse(record)).toMatchObject({ copy: { epoch: 1 } });
   const place = new Place(join(b2, "volumes", `.copy-${notesVolume}`));

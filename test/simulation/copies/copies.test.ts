@@ -1,7 +1,7 @@
 /** Power cuts, partitions, dead cards, moves and promotions at random: one writer, and no data deleted. */
 import { expect, it } from "vitest";
-import { asideName, type CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import { formatMoveHold } from "../../../src/capabilities/volumes/contract/volume-names.ts";
+import { type CopyPlan, oldDataName } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
+import { formatMoveReason } from "../../../src/capabilities/volumes/contract/volume-names.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
@@ -66,7 +66,7 @@ async function strike(fleet: CopyFleet, random: Random): Promise<void> {
   ];
   if (random.below(25) === 0) faults[random.below(faults.length)]?.();
   // The command of a move, which may be interrupted at any time.
-  if (moveTo !== undefined && random.below(8) === 0) fleet.asked.copying = formatMoveHold(moveTo);
+  if (moveTo !== undefined && random.below(8) === 0) fleet.asked.copying = formatMoveReason(moveTo);
   if (random.below(60) === 0) fleet.asked.moveTo = undefined;
   if (copying !== undefined && random.below(moveTo === undefined ? 3 : 60) === 0) fleet.asked.copying = undefined;
   if (any.isCutOff && random.below(20) === 0) Object.assign(any, { isCutOff: false }).dropLinks();
@@ -110,7 +110,7 @@ async function story(seed: number): Promise<Sightings> {
     Array(copies).fill(source.directories.get(directory)?.writes.at(-1)),
   );
   for (const { name, directories } of fleet.boards) {
-    const claimed = fleet.asides.filter(({ board }) => board === name).map((entry) => asideName(directory, entry));
+    const claimed = fleet.asides.filter(({ board }) => board === name).map((entry) => oldDataName(directory, entry));
     const known = [place, ...claimed, ...(name === source.name ? [directory] : [])];
     expect([...directories.keys()].filter((path) => !known.includes(path))).toEqual([]);
   }

@@ -1,6 +1,6 @@
 /** The claims of one pod through power cuts, partitions, moves and promotions: one moment, and one board. */
 import { expect, it } from "vitest";
-import { formatMoveHold } from "../../../src/capabilities/volumes/contract/volume-names.ts";
+import { formatMoveReason } from "../../../src/capabilities/volumes/contract/volume-names.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
@@ -57,7 +57,7 @@ async function strike(fleet: PodFleet, random: Random): Promise<void> {
   if (random.below(20) === 0) faults[random.below(faults.length)]?.();
   // The command of a move treats one claim after the other, and may be interrupted at any time.
   const { asked } = claim;
-  if (asked.moveTo !== undefined && random.below(4) === 0) asked.copying = formatMoveHold(asked.moveTo);
+  if (asked.moveTo !== undefined && random.below(4) === 0) asked.copying = formatMoveReason(asked.moveTo);
   if (random.below(100) === 0) asked.moveTo = undefined;
   if (asked.moveTo === undefined && random.below(3) === 0) asked.copying = undefined;
   if (any.isCutOff && random.below(20) === 0) Object.assign(any, { isCutOff: false }).dropLinks();

@@ -8,14 +8,14 @@ import type { Backup } from "../contract/backup-catalogue.ts";
 import {
   backupsOfFleetAnnotation,
   backupsSinceAnnotation,
-  backupsSinceMs,
-  isForeignBackupOpen,
+  mayUseForeignBackup,
+  oldestAllowedMs,
 } from "../contract/backups-since.ts";
 
-/** Changes nothing if backups of that time count as the namespace's own already. */
-export async function openEarlierBackups(session: ObjectSession, name: string, sinceMs: number): Promise<void> {
+/** Lets the namespace restore backups made since `sinceMs`, unless it already may. */
+export async function allowEarlierBackups(session: ObjectSession, name: string, sinceMs: number): Promise<void> {
   const namespace = await new ApiClient(session.api).find(namespaceResource, { name });
-  if (namespace === undefined || backupsSinceMs(namespace.metadata) <= sinceMs) return;
+  if (namespace === undefined || oldestAllowedMs(namespace.metadata) <= sinceMs) return;
   const since = formatTime(sinceMs);
   await patch(session, namespaceResource, { name }, { metadata: { annotations: { [backupsSinceAnnotation]: since } } });
   session.io.err(
@@ -23,10 +23,10 @@ export async function openEarlierBackups(session: ObjectSession, name: string, s
   );
 }
 
-/** Changes nothing if the namespace may get this backup of another fleet already. */
-export async function openForeignBackup(session: ObjectSession, name: string, backup: Backup): Promise<void> {
+/** Lets the namespace restore the backups of another fleet, unless it may already restore this one. */
+export async function allowForeignBackup(session: ObjectSession, name: string, backup: Backup): Promise<void> {
   const namespace = await new ApiClient(session.api).find(namespaceResource, { name });
-  if (namespace === undefined || isForeignBackupOpen(namespace.metadata, backup)) return;
+  if (namespace === undefined || mayUseForeignBackup(namespace.metadata, backup)) return;
   const annotations = { [backupsOfFleetAnnotation]: backup.authority };
   await patch(session, namespaceResource, { name }, { metadata: { annotations } });
   session.io.err(

@@ -23,7 +23,7 @@ import { type ClaimOperations, requireMovable, type VolumeFlags } from "../../vo
 import { requireReadablePlan } from "../../volumes/contract/copy-plan.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
-  formatRestoreHold,
+  formatRestoreReason,
   type RestoreRequest,
   readRestoreRequest,
   restoreAnnotations,
@@ -34,7 +34,7 @@ import {
 export type RestoreSession = ObjectSession & { readonly claims: ClaimOperations };
 
 export interface ReplaceFlags extends VolumeFlags {
-  /** The board for a claim that has none, or a lost one. */
+  /** The board to restore to, if the claim has no board or its board is lost. */
   readonly to?: string;
 }
 
@@ -82,14 +82,14 @@ export async function restoreClaimsTogether(
 
   async function stopPodsThenRestore([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {
     const [first] = batch;
-    if (first === undefined) return session.io.interruptible(restore);
+    if (first === undefined) return session.io.interruptible(restoreData);
     if (first.to === undefined) return stopPodsThenRestore(rest);
     for (const each of batch) {
       await annotate(session, each.claim, noOutcome);
       held.add(each);
     }
     const reason = {
-      why: isAlone ? formatRestoreHold(first.request) : preparing,
+      why: isAlone ? formatRestoreReason(first.request) : preparing,
       annotations: isAlone ? restoreAnnotations(first.request) : {},
       board: first.to,
       outlasts: true,
@@ -102,7 +102,7 @@ export async function restoreClaimsTogether(
     );
   }
 
-  async function restore(signal: AbortSignal): Promise<void> {
+  async function restoreData(signal: AbortSignal): Promise<void> {
     await others?.(signal);
     isPreparing = false;
     mayBeMixed = !isAlone;
@@ -169,7 +169,7 @@ async function planReplacement(
   if (to === undefined)
     throw new UsageError(`board ${board}, which has ${name}, is not connected: start it, or name another with --to`);
   await requireReady(session, to);
-  // A namespace's user may not give a volume to another board. An empty patch is refused before any claim is held.
+  // A namespace's user may not move a volume. An empty patch tests the permission before any pod is stopped.
   if (isLost) await patch(session, persistentVolumeResource, volume.metadata, {});
   for (const pod of await session.claims.podsOf(claim)) requireMovable(pod, { why: preparing, board: to }, flags);
   return {

@@ -17,13 +17,13 @@ import { objectKey, parseObjectKey } from "../../../client/object-cache.ts";
 import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { claimGroupOf, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
+import { listClaimGroup, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { backupObjectsPath, chooseBackup, findLastGroupBackup, listBackupsUpTo } from "../contract/backup-catalogue.ts";
-import { backupsSinceMs } from "../contract/backups-since.ts";
+import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { findManualVolumePaths, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../contract/source-entries.ts";
-import { openEarlierBackups, openForeignBackup } from "./open-earlier-backups.ts";
+import { allowEarlierBackups, allowForeignBackup } from "./open-earlier-backups.ts";
 import {
   type ClaimRequest,
   isConnected,
@@ -53,7 +53,7 @@ export async function restoreClaim(session: RestoreSession, name: string, flags:
     throw new UsageError(
       `the volume of ${name} was created by hand: run \`bramble backup restore path ${place.path} --board ${place.board}\`, or delete the claim and run this again`,
     );
-  const usedWith = claimGroupOf({ namespace: session.namespace ?? "", name }, pods).map(
+  const usedWith = listClaimGroup({ namespace: session.namespace ?? "", name }, pods).map(
     (each) => `${session.namespace}/${each}`,
   );
   await restoreGroup(session, key, usedWith, flags);
@@ -102,8 +102,8 @@ async function restoreGroup(
     );
   for (const member of [key, ...others].filter((each) => parsePathKey(each) === undefined)) {
     const { namespace = "" } = parseObjectKey(member);
-    await openEarlierBackups(session, namespace, backup.timeMs);
-    if (backup.authority !== authority) await openForeignBackup(session, namespace, backup);
+    await allowEarlierBackups(session, namespace, backup.timeMs);
+    if (backup.authority !== authority) await allowForeignBackup(session, namespace, backup);
   }
   await restoreClaimsAndPaths(session, [key, ...others], { ...request, backup: backup.id }, flags);
 }
@@ -123,7 +123,7 @@ async function restoreClaimsAndPaths(
     if (claim === undefined) deleted.push(await fetchClaimManifest(session, request, namespace, name));
     else present.push({ claim, request });
   }
-  // Paths stay with the claims of their pods, and the claims of a connected board do not move.
+  // Ignores `--to` if the group has claims on a connected board: they do not move, and paths stay with them.
   const { to: _to, ...staying } = flags;
   const stays = place !== undefined && present.length > 0 && (await isConnected(session, place.board));
   const replacePaths =
@@ -172,9 +172,9 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
       `the backup ${request.backup} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
     );
   await createIfMissing(session, itself);
-  await openEarlierBackups(session, namespace ?? "", backupsSinceMs({ annotations: itself.metadata.annotations }));
+  await allowEarlierBackups(session, namespace ?? "", oldestAllowedMs({ annotations: itself.metadata.annotations }));
   const backup = chooseBackup(backups, request.backup);
-  if (backup.authority !== authority) await openForeignBackup(session, namespace ?? "", backup);
+  if (backup.authority !== authority) await allowForeignBackup(session, namespace ?? "", backup);
   // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
@@ -243,7 +243,7 @@ async function fetchBackupObjects(
   return parsePlainList(await session.ask({ method: "POST", path: backupObjectsPath, body })).items;
 }
 
-/** Changes the requested backup, but only for a claim that already waits for one. */
+/** Sets the backup to restore in a claim's manifest, but only if the claim already waits for a restore. */
 function withRestoreRequest(manifest: PlainObject, request: RestoreRequest): PlainObject {
   const { metadata } = manifest;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return manifest;

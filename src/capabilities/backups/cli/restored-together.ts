@@ -10,8 +10,8 @@ export interface GroupRestore {
 }
 
 /**
- * `history`: the backups to choose from, newest first. `usedWith`: the claims that pods use with `key` today. Unless `isFixed`,
- * the choice is the newest backup that has the whole group. Undefined if no backup has `key`.
+ * Chooses the newest backup in `history` (newest first) that has `key` and, unless `isFixed`, its whole group.
+ * `usedWith` lists the claims that pods use with `key` today. Returns undefined if no backup has `key`.
  */
 export function planGroupRestore(
   history: readonly Backup[],

@@ -6,12 +6,12 @@ import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import {
-  authorityOf,
   type Backup,
   type BackupList,
   backupListPath,
   backupListSchema,
   describeUnreadableSnapshots,
+  toAuthorityId,
 } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
@@ -40,14 +40,14 @@ export async function findSchedule(session: ObjectSession, name: string | undefi
   );
 }
 
-/** All backups in the schedule's repository, newest first, and the `authority` of those that this fleet has made. */
+/** Lists all backups in the schedule's repository, newest first. `authority` identifies this fleet's own. */
 export async function listBackups(
   session: ObjectSession,
   { metadata }: BackupSchedule,
 ): Promise<{ readonly backups: Backup[]; readonly authority: string }> {
   const body = { schedule: metadata.name };
   const list = backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body }));
-  const { authority = authorityOf(session.fleet.caSha256) } = list;
+  const { authority = toAuthorityId(session.fleet.caSha256) } = list;
   return { backups: warnOfUnreadableSnapshots(session.io, list), authority };
 }
 
@@ -68,7 +68,7 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
     const schedule = await retryUntilVoterAnswers(session, () => read(session, backupScheduleResource, name));
     const { request, running, lastBackup } = schedule.status;
     const { status, reason, message } = mostImportantCondition(schedule) ?? {};
-    // Another user may have requested a backup meanwhile, which serves as well.
+    // A later request by another user also counts as an answer to this one.
     if (
       request === schedule.metadata.annotations?.[backupNowAnnotation] ||
       (reason === "ClockNotSet" && running === undefined)

@@ -1,8 +1,7 @@
 /**
- * The backups in a restic repository, as its snapshots' tags describe them.
- *
- * A backup is a snapshot of the fleet's state whose tags name the snapshots of the claims. It is written last, so a claim's
- * snapshot that no backup names is a first pass, or the rest of an interrupted run.
+ * Reads backups from the tags of restic snapshots. A backup is a snapshot of the fleet's state, written last, whose
+ * tags list the snapshots of the claims. A claim's snapshot that no backup lists is left from a first pass or from an
+ * interrupted run.
  */
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
@@ -35,7 +34,7 @@ const savedClaimSchema = z.object({
   snapshot: z.string(),
   files: z.number(),
   bytes: z.number(),
-  /** Identifies the data's history. It changes when the data no longer continues that of the last backup. */
+  /** An ID of the data. It changes when the data is replaced, as when the claim is recreated. */
   origin: z.string().optional(),
 });
 export type SavedClaim = z.infer<typeof savedClaimSchema>;
@@ -48,18 +47,18 @@ const backupSchema = z.object({
   authority: z.string(),
   schedule: z.string(),
   claims: z.array(savedClaimSchema),
-  /** The claims and paths that pods used together, also those that could not be saved. 0.6.0 recorded none. */
+  /** The groups of claims and paths that pods used together, saved or not. Absent in backups of 0.6.0. */
   groups: z.array(z.array(z.string())).optional(),
   /** Replaces `timeMs` for ordering, if the clock was behind the time of an earlier backup. */
   orderMs: z.number().optional(),
-  /** By the clock, the previous backup was very old: the clock may have jumped ahead. */
+  /** True if the gap since the previous backup is so long that the clock may have jumped ahead. */
   isAfterLeap: z.boolean().optional(),
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
 
-/** The `authority` of a fleet's backups. */
-export function authorityOf(foundingCaSha256: string): string {
+/** Shortens the hash of a fleet's first CA to the ID that marks the fleet's backups. */
+export function toAuthorityId(foundingCaSha256: string): string {
   return foundingCaSha256.slice(0, 16);
 }
 
@@ -77,7 +76,7 @@ export function buildClaimTags(owner: BackupOwner, claim: string): string[] {
   return [ownerTag(owner), `claim=${escapeTagValue(claim)}`];
 }
 
-/** Builds the tags of a state snapshot. Paths get `holds` too, or 0.6.0 would remove their snapshots. */
+/** Builds the tags of a state snapshot. Paths also get a `holds` tag, or 0.6.0 would remove their snapshots. */
 export function buildStateTags(
   owner: BackupOwner,
   claims: readonly SavedClaim[],
@@ -137,10 +136,10 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
       },
     ];
   });
-  return backups.sort((one, other) => sortTimeMs(other) - sortTimeMs(one));
+  return backups.sort((one, other) => sortKeyMs(other) - sortKeyMs(one));
 }
 
-export function sortTimeMs({ orderMs, timeMs }: Backup): number {
+export function sortKeyMs({ orderMs, timeMs }: Backup): number {
   return orderMs ?? timeMs;
 }
 
@@ -185,7 +184,7 @@ export function listBackupsUpTo(backups: readonly Backup[], id: string): Backup[
   return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
 }
 
-/** The data of a claim as of the backup `id`: from that one, or the last one of its schedule before it that has the claim. */
+/** Finds the claim's data in the backup `id`, or else in the latest earlier backup of the same schedule. */
 export function findLastClaimBackup(backups: readonly Backup[], id: string, claim: string): ClaimInBackup | undefined {
   for (const backup of listBackupsUpTo(backups, id)) {
     const saved = findSavedClaim(backup, claim);
@@ -197,7 +196,7 @@ export function findLastClaimBackup(backups: readonly Backup[], id: string, clai
 /** The last backup up to `id` that has the claim with all of its group, or else the last one that has the claim. */
 export function findLastGroupBackup(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
   const history = listBackupsUpTo(backups, id);
-  // Each member must find the same group, even a member that the newest backups lack.
+  // Checks groups too, so that a claim missing from the newest backups still finds its group.
   const newest = history.find(
     (backup) => findGroupInBackup(backup, claim).length > 1 || findSavedClaim(backup, claim) !== undefined,
   );
@@ -209,14 +208,14 @@ export function findLastGroupBackup(backups: readonly Backup[], id: string, clai
 export const backupListPath = "/bramble/v1/backups/list";
 export const backupListRequestSchema = z.object({ schedule: z.string().min(1) });
 export const backupListSchema = z.object({
-  /** The `authority` of the answering fleet's own backups. 0.6.0 does not send it. */
+  /** The ID that marks the answering fleet's own backups. 0.6.0 does not send it. */
   authority: z.string().optional(),
   backups: z.array(backupSchema),
   unreadable: z.array(z.string()).optional(),
 });
 export type BackupList = z.infer<typeof backupListSchema>;
 
-/** POST: the administrator asks for a namespace and its objects, as a backup has them. */
+/** POST: the administrator reads a namespace and its objects from a backup. */
 export const backupObjectsPath = "/bramble/v1/backups/objects";
 export const backupObjectsRequestSchema = backupListRequestSchema.extend({
   backup: z.string().regex(/^[0-9a-f]{8}$/),

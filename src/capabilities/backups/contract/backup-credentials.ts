@@ -11,8 +11,8 @@ function neededCredentials(address: string): readonly CredentialKey[] {
 }
 
 /**
- * Decodes texts as editors save them, and trims white space, as restic does for a password file. `nameOf` names the
- * source of a key for messages. Throws `BackupError`.
+ * Reads the credentials: decodes each text and trims white space, as restic does for a password file. `nameOf` names a
+ * key's source in error messages. Throws `BackupError`.
  */
 export function readCredentials(
   address: string,

@@ -7,19 +7,21 @@ export const backupHoldings: HoldingFinder = {
   subject: "backup passwords",
   async find(board) {
     const schedules = await board.list(backupScheduleResource);
-    return schedules.filter((each) => mayHaveRun(each, board)).flatMap((each) => holdingsOfSchedule(each, board.name));
+    return schedules
+      .filter((each) => mayHaveRunJobs(each, board))
+      .flatMap((each) => listExposedAccess(each, board.name));
   },
 };
 
-/** Errs towards yes: the fleet does not record which boards took part in earlier runs and restores. */
-function mayHaveRun({ spec, status }: BackupSchedule, { name, node, holdings }: StolenBoard): boolean {
+/** Whether the board may have run a job of the schedule. True if unsure: earlier jobs are not recorded. */
+function mayHaveRunJobs({ spec, status }: BackupSchedule, { name, node, holdings }: StolenBoard): boolean {
   if (node === undefined || spec.board === name || status.board === name) return true;
   if (status.hostPaths?.some(({ board }) => board === name)) return true;
   const ownSecret = `secret/${destinationNamespace}/${spec.secretName}`;
   return holdings.some(({ id }) => id === ownSecret || /^(claim|copy)\//.test(id));
 }
 
-function holdingsOfSchedule({ metadata: { name }, spec }: BackupSchedule, board: string): readonly Holding[] {
+function listExposedAccess({ metadata: { name }, spec }: BackupSchedule, board: string): readonly Holding[] {
   const secret = { namespace: destinationNamespace, name: spec.secretName };
   const password: Holding = {
     id: `backup-password/${name}`,

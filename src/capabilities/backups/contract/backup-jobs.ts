@@ -52,7 +52,7 @@ const saving = {
 
 const groupMemberSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("claim"), claim, ...volume, ...saving }),
-  /** `claim`: the claim through which pods reach the path. */
+  /** `claim` is set if pods mount the path through a PersistentVolumeClaim. */
   z.object({ type: z.literal("path"), ...chosenPath, claim: claim.optional(), ...saving }),
 ]);
 export type GroupMember = z.infer<typeof groupMemberSchema>;
@@ -84,7 +84,7 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     paths: z.array(z.object({ ...chosenPath, snapshot, bytes: z.number(), isUsed: z.boolean() })),
     aside: z.int(),
   }),
-  /** Restores a volume. Its current data is kept under a name with the number `aside` (see `asideName`). */
+  /** Restores a volume. Its current data is kept under a name with the number `aside` (see `oldDataName`). */
   z.object({ type: z.literal("restoreClaim"), repository, snapshot, ...volume, bytes: z.number(), aside: z.int() }),
   z.object({ type: z.literal("saveState"), repository, labels, keys: z.string().optional() }),
   z.object({ type: z.literal("readState"), repository, snapshot }),
@@ -137,7 +137,7 @@ export class BackupError extends Error {
 
 export const encodeJobLine: (value: BackupJob | JobOutcome) => Uint8Array = encodeJsonLine;
 
-/** Reads a channel to its end; undefined if the stream has ended before its line. */
+/** Reads a channel to its end and returns its last JSON line, or undefined if it has none. */
 export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<unknown> {
   let last: unknown;
   for await (const line of readJsonLines(channel, jobLineBytesMax)) last = line;

@@ -31,7 +31,7 @@ import { parseRepository } from "./repository-address.ts";
 
 const prefix = definitionPrefix.bramble;
 
-/** True if the last run saved everything. Otherwise its message has the cause and the remedy. */
+/** The condition that is true if the last run saved everything. Otherwise its message has cause and remedy. */
 export const backedUpCondition = "BackedUp";
 /** The result of the last check of the repository. */
 export const readableCondition = "Readable";
@@ -162,7 +162,7 @@ export function formatRepositoryLocation({
   return repository.startsWith("/") ? `${board}:${repository}` : repository;
 }
 
-/** The condition that has failed, or else `BackedUp`. */
+/** Returns the schedule's failed condition, or else its `BackedUp` condition. */
 export function mostImportantCondition({ status: { conditions } }: BackupSchedule) {
   const [backedUp, readable] = [backedUpCondition, readableCondition].map((type) => findCondition(conditions, type));
   return backedUp?.status !== "False" && readable?.status === "False" ? readable : backedUp;

@@ -1,6 +1,6 @@
 /**
- * Backups name claims by their namespace's name. A backup that is older than a namespace has the data of a deleted one,
- * which may have had other owners.
+ * Limits which backups a namespace may restore. A backup that is older than the namespace has the data of a deleted
+ * namespace of the same name, which may have had other owners.
  */
 import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
 import { parseTime } from "../../../api/meta/time.ts";
@@ -10,15 +10,15 @@ import type { Backup } from "./backup-catalogue.ts";
 export const backupsSinceAnnotation = "bramble.io/backups-since";
 
 /** The time of the oldest backup that the namespace's claims may get. */
-export function backupsSinceMs({ creationTimestamp = "", annotations }: Partial<ObjectMeta>): number {
+export function oldestAllowedMs({ creationTimestamp = "", annotations }: Partial<ObjectMeta>): number {
   return parseTime(annotations?.[backupsSinceAnnotation] ?? "") ?? parseTime(creationTimestamp) ?? 0;
 }
 
 /** On a Namespace, by restores: the `authority` of another fleet whose backups its claims may get. */
 export const backupsOfFleetAnnotation = "bramble.io/backups-of-fleet";
 
-/** Whether a namespace may get this backup of another fleet. Backups before its creation depend on `backupsSinceMs` alone. */
-export function isForeignBackupOpen(
+/** Whether a namespace may restore another fleet's backup. For older backups, only `oldestAllowedMs` decides. */
+export function mayUseForeignBackup(
   { creationTimestamp = "", annotations }: Partial<ObjectMeta>,
   { timeMs, authority }: Pick<Backup, "timeMs" | "authority">,
 ): boolean {

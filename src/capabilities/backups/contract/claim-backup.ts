@@ -10,7 +10,7 @@ import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
 import { type BoardPath, findManualVolumePaths } from "./host-paths.ts";
 
-/** Whether the claim is of an ephemeral volume, or of data that was put aside. It is neither saved nor restored. */
+/** Whether the claim is for an ephemeral volume or for replaced data. Backups and restores skip such claims. */
 export function isTemporaryClaim(claim: PersistentVolumeClaim): boolean {
   return controllerOf(claim)?.kind === "Pod" || claim.metadata.annotations?.[asideOfAnnotation] !== undefined;
 }

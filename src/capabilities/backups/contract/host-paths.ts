@@ -14,7 +14,7 @@ export interface BoardPath {
   readonly path: string;
 }
 
-/** No application data is at or below these paths. */
+/** System directories. Neither they nor their subdirectories hold application data. */
 const systemTrees = [
   "/dev",
   "/proc",
@@ -110,7 +110,7 @@ export function findManualVolumePaths({ metadata, spec }: PersistentVolume, pods
   return Array.from(new Set(boards), (board) => ({ board, path }));
 }
 
-/** The board's pods that have not finished, and mount a path that `matches`: as a `hostPath`, or through a claim. */
+/** Finds the board's unfinished pods that mount a matching path, as a `hostPath` or through a claim. */
 export function findPodsMountingPath(
   board: string,
   matches: (path: string) => boolean,

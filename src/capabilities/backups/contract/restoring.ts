@@ -19,25 +19,25 @@ export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;
 export const restoreOrder = defineJsonAnnotation("bramble.io/restore-from", requestSchema);
 
 /** The value of `copyingAnnotation`, shown with pods that wait. Earlier releases read the request from it: do not reword it. */
-export function formatRestoreHold({ schedule, backup }: RestoreRequest): string {
+export function formatRestoreReason({ schedule, backup }: RestoreRequest): string {
   return `restoring from backup ${schedule}/${backup}`;
 }
 
 /** The annotations that request the restore. They must be written together. */
 export function restoreAnnotations({ schedule, backup }: RestoreRequest): Record<string, string> {
   const request = { schedule, backup };
-  return { ...restoreOrder.entry(request), [copyingAnnotation]: formatRestoreHold(request) };
+  return { ...restoreOrder.entry(request), [copyingAnnotation]: formatRestoreReason(request) };
 }
 
 /**
- * An order is valid only while the claim is held for it. Users and earlier releases end or replace a request by
- * changing only `copyingAnnotation`, and the order that they leave behind must not replace any data.
+ * Reads a claim's restore request. It is valid only while `copyingAnnotation` matches it: users and earlier releases
+ * cancel or replace a request by changing only that annotation, and the leftover must not replace any data.
  */
 export function readRestoreRequest(claim: AnnotatedObject): RestoreRequest | undefined {
   const hold = claim.metadata.annotations?.[copyingAnnotation];
   if (hold === undefined) return undefined;
   const order = restoreOrder.read(claim).value;
-  return order !== undefined && formatRestoreHold(order) === hold ? order : parseLegacyRestoreRequest(hold);
+  return order !== undefined && formatRestoreReason(order) === hold ? order : parseLegacyRestoreRequest(hold);
 }
 
 function parseLegacyRestoreRequest(hold: string): RestoreRequest | undefined {

@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
-  formatRestoreHold,
+  formatRestoreReason,
   type RestoreRequest,
   restoredAnnotation,
   restoreFailureAnnotation,
@@ -17,6 +17,6 @@ export function toClaimAwaitingRestore(claim: PersistentVolumeClaim, request: Re
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
     ([key]) => ![selectedNodeAnnotation, restoreOrder.key, restoredAnnotation, restoreFailureAnnotation].includes(key),
   );
-  const annotations = { ...Object.fromEntries(kept), [copyingAnnotation]: formatRestoreHold(request) };
+  const annotations = { ...Object.fromEntries(kept), [copyingAnnotation]: formatRestoreReason(request) };
   return { ...claim, metadata: { ...claim.metadata, annotations }, spec, status: { phase: "Pending" } };
 }

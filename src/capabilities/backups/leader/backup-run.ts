@@ -60,7 +60,7 @@ export interface RunContext {
   /** Returns the current version of the schedule. */
   readonly current: () => BackupSchedule | undefined;
   readonly timeZone: TimeZone;
-  /** Shows the status on the schedule while the run goes on. */
+  /** Writes the schedule's status during the run. */
   readonly report: (status: Status) => Promise<void>;
   readonly signal: AbortSignal;
 }
@@ -74,7 +74,7 @@ export class BackupRun {
   readonly #owner: BackupOwner;
   readonly #startMs: number;
   #status: Status;
-  /** Why the times of some backups may be wrong. */
+  /** A warning that the times of some backups may be wrong. */
   #clockWarning: string | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
@@ -99,7 +99,7 @@ export class BackupRun {
       if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#checkRepository(session);
       const unpruned = await catchBackupError(() => this.#removeOldBackups(session));
       const problem =
-        unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && notPrunedError(unpruned));
+        unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && pruneFailedError(unpruned));
       if (problem !== undefined) throw problem;
     });
     const success = [describeSuccessfulRun(statusEntriesByKey(this.#status)), this.#clockWarning ?? []]
@@ -162,7 +162,7 @@ export class BackupRun {
     this.#status = { ...this.#status, ...toStatusLists(entries) };
   }
 
-  /** Reads each group's claims when its turn comes, because the run may have begun hours ago. */
+  /** Yields the groups to save. Rereads each group's claims first, because the run may have begun hours ago. */
   *#readGroupsToSave(): Iterable<Source[]> {
     const { claims, volumes, pods } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
@@ -193,7 +193,7 @@ export class BackupRun {
         labels: this.#snapshotLabels(buildClaimTags(this.#owner, source.key)),
       };
     });
-    // Repeated runs would otherwise pause the pods each hour, and fill the history of the other members.
+    // A retry saves the whole group or nothing. Otherwise it would pause pods hourly and crowd out older backups.
     const failed = members.filter(({ source }) => isRetriableFailure(known.get(source.key)?.reason));
     const needsAll = this.#scope === "rest" && failed.length < members.length;
     const due = needsAll && isOlderBoard ? failed : members;
@@ -215,7 +215,7 @@ export class BackupRun {
 
   async #checkRepository(session: RepositorySession): Promise<void> {
     await this.#reportStep("checking the repository");
-    // After damage, reads everything: another sample could miss the damage that the last one found.
+    // Reads all data after damage was found, because another random sample could miss that damage.
     const readsAll = this.#isRepositoryDamaged();
     const failure = await catchBackupError(() => session.runOnRepositoryBoard({ type: "check", readsAll }));
     if (readsAll && failure !== undefined && failure.reason !== "CheckFailed") return;
@@ -231,7 +231,7 @@ export class BackupRun {
         claim.spec.volumeName !== undefined && claim.metadata.annotations?.[restoreFailureAnnotation] === undefined;
       return request === undefined ? [] : [{ ...request, claim: objectKey(claim), isUnderWay }];
     });
-    // The old backups may be the intact ones, and a restore that is under way takes no lock.
+    // Removes nothing after damage (only old backups may be intact), or during a restore (which takes no lock).
     const restoresPaths = pathRestoreOrder.read(this.#context.current() ?? this.#schedule).value !== undefined;
     if (this.#isRepositoryDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
     const present = await session.list(listMsMax);
@@ -244,7 +244,7 @@ export class BackupRun {
       owner: this.#owner,
       keep: this.#schedule.spec.keep,
       claims: this.#listSelectedKeys(own),
-      pinned: this.#pinBackupsOfFormerData(own),
+      pinned: this.#pinOldDataBackups(own),
       awaited: waiting,
       nowMs,
       timeZone,
@@ -254,8 +254,8 @@ export class BackupRun {
     await session.runOnRepositoryBoard({ type: "forget", snapshots });
   }
 
-  /** Returns the IDs of the backups that are kept because they have former data, and shows them in the status. */
-  #pinBackupsOfFormerData(own: readonly Backup[]): string[] {
+  /** Returns the IDs of backups that are kept for a claim's or path's former data, and records them in the status. */
+  #pinOldDataBackups(own: readonly Backup[]): string[] {
     const released = this.#schedule.metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
     const entries = new Map(statusEntriesByKey(this.#status));
     // Includes claims that do not exist: a user may have deleted a claim in order to restore it.
@@ -313,7 +313,7 @@ async function catchBackupError(work: () => Promise<unknown>): Promise<BackupErr
   }
 }
 
-function notPrunedError({ message }: BackupError): BackupError {
+function pruneFailedError({ message }: BackupError): BackupError {
   return new BackupError(notPrunedReason, `the backup was made, but old ones were not removed: ${message}`);
 }
 

@@ -1,4 +1,4 @@
-/** A namespace's share of the backups: what `bramble backup list` and `restore claim` need for its own claims. */
+/** The API routes that let a namespace's user list backups and restore that namespace's claims. */
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
@@ -13,7 +13,7 @@ import {
   backupObjectsRequestSchema,
 } from "../contract/backup-catalogue.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
-import { backupsSinceMs } from "../contract/backups-since.ts";
+import { oldestAllowedMs } from "../contract/backups-since.ts";
 
 const schedulesPath = collectionPath(backupScheduleResource, undefined);
 
@@ -23,7 +23,7 @@ export const backupShareRoutes: readonly ShareRoute[] = [
     path: schedulesPath,
     async answer({ api }, { namespace }) {
       const { items } = await new ApiClient(api).list(backupScheduleResource);
-      return { metadata: {}, items: items.map((schedule) => reduceSchedule(schedule, namespace)) };
+      return { metadata: {}, items: items.map((schedule) => redactSchedule(schedule, namespace)) };
     },
   },
   {
@@ -31,7 +31,7 @@ export const backupShareRoutes: readonly ShareRoute[] = [
     path: schedulesPath,
     isNamed: true,
     answer: async ({ api }, { namespace, name }) =>
-      reduceSchedule(await new ApiClient(api).get(backupScheduleResource, { name }), namespace),
+      redactSchedule(await new ApiClient(api).get(backupScheduleResource, { name }), namespace),
   },
   {
     method: "POST",
@@ -53,8 +53,8 @@ export const backupShareRoutes: readonly ShareRoute[] = [
   },
 ];
 
-/** A schedule's name and its entries for the namespace, without the repository's address. */
-function reduceSchedule({ apiVersion, kind, metadata: { name }, status }: BackupSchedule, namespace: string) {
+/** Reduces a schedule to its name and the namespace's claims. Hides the repository's address. */
+function redactSchedule({ apiVersion, kind, metadata: { name }, status }: BackupSchedule, namespace: string) {
   const claims = status.claims?.filter((claim) => claim.namespace === namespace);
   return { apiVersion, kind, metadata: { name }, spec: { repository: "-", secretName: "-" }, status: { claims } };
 }
@@ -68,9 +68,9 @@ async function listOwnBackups(sources: OperationSources, namespace: string, body
     claims: backup.claims.filter(({ claim }) => isOwn(claim)),
     groups: backup.groups?.map((group) => group.filter(isOwn)).filter((group) => group.length > 0),
   });
-  const sinceMs = backupsSinceMs(metadata);
+  const sinceMs = oldestAllowedMs(metadata);
   const createdMs = parseTime(metadata.creationTimestamp ?? "") ?? 0;
-  // Other fleets may use the repository, and have a namespace of this name. Only a restore opens their earlier backups.
+  // Hides backups of other fleets that use this repository, except earlier ones that a restore has allowed.
   const isOpen = ({ timeMs, authority }: Backup) =>
     timeMs >= sinceMs && (timeMs < createdMs || authority === list.authority);
   return { ...list, backups: list.backups.filter(isOpen).map(reduceBackup) };

@@ -1,6 +1,6 @@
 /** Keeps a wrong clock from changing the order of backups, and from expiring good ones. Pure. */
 import { formatTime } from "../../../api/meta/time.ts";
-import { type Backup, sortTimeMs } from "../contract/backup-catalogue.ts";
+import { type Backup, sortKeyMs } from "../contract/backup-catalogue.ts";
 
 const dayMs = 86_400_000;
 /** A longer gap between backups suggests a clock jump: even a monthly schedule has shorter gaps. */
@@ -15,7 +15,7 @@ export function computeOrderFields(
 ): Pick<Backup, "orderMs" | "isAfterLeap"> {
   if (previous === undefined) return {};
   // restic keeps whole seconds.
-  const nextMs = sortTimeMs(previous) + 1_000;
+  const nextMs = sortKeyMs(previous) + 1_000;
   return {
     ...(timeMs < nextMs && { orderMs: nextMs }),
     ...(timeMs - previous.timeMs > clockJumpMs && { isAfterLeap: true }),
@@ -23,8 +23,8 @@ export function computeOrderFields(
 }
 
 /**
- * The backups whose times may be wrong: those from the future, and for a week those since the clock jumped ahead. A
- * fleet that was switched off for that long looks the same, and only keeps a few more backups for that week.
+ * Lists the backups whose times may be wrong: those in the future and, for a week after a clock jump, those made since.
+ * A long power-off looks like a jump, but that only keeps a few more backups for the week.
  */
 export function backupsWithSuspectTime(own: readonly Backup[], nowMs: number): Backup[] {
   const leap = findRecentClockJump(own, nowMs);

@@ -18,7 +18,7 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
   const schedules = follow(backupScheduleResource, function* ({ status }) {
     for (const claim of status.claims ?? []) yield claimTopic(claim);
     if ((status.hostPaths ?? []).length === 0) return;
-    // The volume of a claim may be such a path.
+    // Also updates all claims, because a manually created volume may be one of the saved paths.
     for (const { metadata } of claims.values()) yield claimTopic(metadata);
     for (const pod of pods.values()) if (writableHostPaths(pod).length > 0) yield podTopic(pod.metadata);
   });
@@ -40,7 +40,7 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
         ...backupAgeField(lastClaimBackupTime(claim, volume, pods.values(), schedules.list()), view),
       };
     },
-    overviewFields: (view) => ({ paths: hostPathOverviews(pods.values(), schedules.list(), view) }),
+    overviewFields: (view) => ({ paths: summarizeHostPaths(pods.values(), schedules.list(), view) }),
     findInFleet(found, { nowMs }) {
       for (const schedule of schedules.values()) {
         const { trouble, recheckMs } = findBackupProblem(schedule, nowMs);
@@ -51,7 +51,11 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
   };
 };
 
-function hostPathOverviews(pods: Iterable<Pod>, schedules: readonly BackupSchedule[], view: FleetView): PathOverview[] {
+function summarizeHostPaths(
+  pods: Iterable<Pod>,
+  schedules: readonly BackupSchedule[],
+  view: FleetView,
+): PathOverview[] {
   const paths = new Map<string, PathOverview>();
   for (const pod of pods) {
     for (const written of writableHostPaths(pod)) {

@@ -1,4 +1,4 @@
-/** The voter's end of one job on a board (`contract/backup-jobs.ts`). */
+/** Sends one backup job from a voter to a board, and reads the result (`contract/backup-jobs.ts`). */
 
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
 import {
@@ -29,7 +29,7 @@ export async function runJob<Job extends BackupJob>(
   let stream: BoardStream | undefined;
   try {
     stream = await boards.open(node, { type: "backup" }, signal);
-    // A board that refuses the job stops reading, and its answer has the cause.
+    // Ignores write errors: a board that refuses the job stops reading, and sends the cause in its answer.
     sendJob(stream, job, input).catch(() => {});
     const [output, outcome] = await Promise.all([readJobOutput(stream), readJobOutcome(stream)]);
     if (outcome.type === "failed") throw new BackupError(outcome.reason, outcome.message);

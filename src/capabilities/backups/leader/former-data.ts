@@ -1,7 +1,6 @@
 /**
- * A claim that is recreated under its name, or starts empty again, has other data than before. So has a path with a new
- * directory, as on a reflashed board. New backups do not expire the last backup of the former data, for up to
- * `formerBackupsMax` former contents. Pure.
+ * Finds the backups of data that a claim or path had before it was recreated or emptied, as on a reflashed board. The
+ * last backup of such former data does not expire, up to a limit of `formerBackupsMax` for each claim or path. Pure.
  */
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";

@@ -1,4 +1,4 @@
-/** Only users who may read all backups can open earlier ones, or those of another fleet, to a namespace. */
+/** Only users who may read all backups can give a namespace access to earlier ones, or to another fleet's. */
 import { ApiError } from "../../../api/api-error.ts";
 import { isNamespace } from "../../../api/kinds/kind-guards.ts";
 import { ofKind } from "../../../apiserver/admission/admission.ts";

@@ -9,7 +9,7 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
-import { type CopyPlan, copyPlanOf, copyPlanOrder } from "../../volumes/contract/copy-plan.ts";
+import { type CopyPlan, copyPlanOrder, getCopyPlan } from "../../volumes/contract/copy-plan.ts";
 import {
   beginWithAnnotation,
   createdAnnotation,
@@ -29,7 +29,7 @@ export function adjustKeptVolumesAndClaims(
   const bound = claims.filter((claim) => volumeOfClaim(claim, (name) => named.get(name)) !== undefined);
   return [
     ...volumes.flatMap((volume) => adjustKeptVolume(volume) ?? []),
-    ...bound.flatMap((claim) => releaseClaimHold(claim) ?? []),
+    ...bound.flatMap((claim) => unblockClaim(claim) ?? []),
   ];
 }
 
@@ -46,11 +46,11 @@ export function withoutPathRestore(schedule: BackupSchedule): BackupSchedule {
 /** Returns the adjusted volume, or undefined if it needs no change. */
 function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefined {
   const { metadata, spec } = volume;
-  // By now the volume's directory may have the data of another claim.
+  // Prevents deletion, because the volume's directory may hold another claim's data by now.
   if (boardsToReclaim(volume).length > 0)
     return { ...volume, spec: { ...spec, persistentVolumeReclaimPolicy: "Retain" } };
   if (metadata.labels?.[boardLabel] === undefined) return undefined;
-  const plan = copyPlanOf(volume);
+  const plan = getCopyPlan(volume);
   const annotations = {
     ...omitKeys(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
     // Marks the volume as created: it may have got data since the backup, so a missing directory is not new.
@@ -60,8 +60,8 @@ function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefine
   return { ...volume, metadata: { ...metadata, annotations } };
 }
 
-/** Removes the annotations of a finished command or restore. Returns undefined if the claim is not held. */
-function releaseClaimHold(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
+/** Removes the annotations that block a claim's pods during a copy or restore. Undefined if it is not blocked. */
+function unblockClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
   const { metadata } = claim;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return undefined;
   const annotations = omitKeys(metadata.annotations, [copyingAnnotation, restoreOrder.key, restoreFailureAnnotation]);

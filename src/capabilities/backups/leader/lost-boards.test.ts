@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Loose } from "../../../apiserver/testing/test-api.ts";
-import { type NewFleet, planLostBoards } from "./lost-boards.ts";
+import { type NewFleet, planLostBoardRemoval } from "./lost-boards.ts";
 import { namespaceManifests } from "./namespace-objects.ts";
 
 const objectOf = (kind: string, name: string, rest: object = {}, metadata: object = {}): Loose => ({
@@ -50,7 +50,7 @@ const fleet: NewFleet = {
 };
 
 it("frees what lost boards had, and leaves kept boards alone", () => {
-  const { put, remove, waiting, byHand } = planLostBoards(objects, fleet);
+  const { put, remove, waiting, byHand } = planLostBoardRemoval(objects, fleet);
   expect(namesOf(remove)).toEqual(["Node lost", "Pod web", "PersistentVolume lost"]);
   expect(namesOf(put)).toEqual([
     "Pod alone",
@@ -96,7 +96,7 @@ it.each([
     volumes: [{ ...volume, spec: { claimRef: { namespace: "shop", name: "on-lost" } } }],
   };
   const claims = [{ claim: "shop/on-lost", snapshot: "0000000c", files: 1, bytes: 1 }];
-  const changes = planLostBoards(copied, { ...fleet, backup: { ...fleet.backup, claims } });
+  const changes = planLostBoardRemoval(copied, { ...fleet, backup: { ...fleet.backup, claims } });
   expect({ waiting: changes.waiting, copied: changes.copied }).toEqual({
     waiting: [],
     copied: [],
@@ -119,7 +119,7 @@ it("repeats no old decision on the newer data of a kept board", () => {
     volumes: [volume, annotated(objectOf("PersistentVolume", "hand", recycled), { "bramble.io/used-on": "kept" })],
     claims: [annotated(claimOn("kept"), { "bramble.io/copying": "restoring from backup nightly/00000009" })],
   };
-  const [own, byHand, claim]: readonly Loose[] = planLostBoards(old, fleet).put;
+  const [own, byHand, claim]: readonly Loose[] = planLostBoardRemoval(old, fleet).put;
   const { "bramble.io/copy-plan": text, ...others } = own.metadata.annotations;
   expect(JSON.parse(text)).toEqual({ ...plan, former: [{ board: "kept", epoch: 2, fate: "aside" }] });
   expect([others, claim.metadata.annotations]).toEqual([{ "bramble.io/created": "true" }, {}]);
@@ -127,7 +127,7 @@ it("repeats no old decision on the newer data of a kept board", () => {
 });
 
 it("suspends the schedules of a copy, which would write to the original's repository", () => {
-  expect(planLostBoards(objects, { ...fleet, isSecondFleet: true }).put.at(-1)).toMatchObject({
+  expect(planLostBoardRemoval(objects, { ...fleet, isSecondFleet: true }).put.at(-1)).toMatchObject({
     spec: { suspend: true },
   });
 });

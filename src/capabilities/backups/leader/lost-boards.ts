@@ -12,8 +12,8 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
-import { copyPlanOf } from "../../volumes/contract/copy-plan.ts";
-import { copyReportsOf } from "../../volumes/contract/copy-report.ts";
+import { getCopyPlan } from "../../volumes/contract/copy-plan.ts";
+import { readCopyReports } from "../../volumes/contract/copy-report.ts";
 import { type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
@@ -40,7 +40,7 @@ export interface NewFleet {
   readonly backups: readonly Backup[];
   /** The board of the only voter. */
   readonly node: string;
-  /** Where the repository is now. */
+  /** The current address of the backup repository. */
   readonly repository: string;
   readonly allowSystemDisk: boolean;
   /** Boards that still have their data. */
@@ -65,7 +65,7 @@ export interface FleetChanges {
  * Deletes the Nodes of lost boards, to free their names, together with their pods and volumes. The claims stay, and
  * wait for their data wherever their pods are scheduled.
  */
-export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): FleetChanges {
+export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet): FleetChanges {
   const { backup, keptBoards } = fleet;
   const isLost = (board: string | undefined) => board !== undefined && !keptBoards.includes(board);
   const nodes = objects.nodes.filter(({ metadata }) => isLost(metadata.name));
@@ -111,10 +111,10 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
   };
 }
 
-/** Whether the board has reported a complete copy, and the backup has nothing newer. Being a keeper is not enough. */
+/** Whether the board keeps a complete copy of the volume, and the backup has no newer data. */
 function hasUsableCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
-  const plan = copyPlanOf(volume);
-  const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
+  const plan = getCopyPlan(volume);
+  const copy = readCopyReports(node).get(volume.metadata.name)?.copy;
   if (copy === undefined || copy.damage !== undefined || plan?.keepers.includes(node.metadata.name) !== true)
     return false;
   if (copy.epoch === plan.epoch && copy.isStale !== true && copy.isEmpty !== true) return true;

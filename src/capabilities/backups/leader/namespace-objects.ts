@@ -7,7 +7,7 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { applyOrderOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { managedByLabel, managedByThis } from "../../../controllers/endpoints/plan.ts";
-import { backupsSinceAnnotation, backupsSinceMs } from "../contract/backups-since.ts";
+import { backupsSinceAnnotation, oldestAllowedMs } from "../contract/backups-since.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
@@ -31,7 +31,7 @@ export function namespaceManifests(
 /** Whether to restore the object. Controllers recreate their objects, but not the data of a Secret or claim. */
 function shouldRestore(object: ApiObject): boolean {
   if (skippedKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
-  // The controller's Endpoints have no owner reference. Their addresses may belong to other pods by now.
+  // Skips generated Endpoints, which have no owner reference. Their addresses may belong to other pods by now.
   if (object.kind === "Endpoints" && object.metadata.labels?.[managedByLabel] === managedByThis) return false;
   if (isSecret(object)) return object.type !== "kubernetes.io/service-account-token";
   return isClaim(object) ? !isTemporaryClaim(object) : controllerOf(object) === undefined;
@@ -44,7 +44,7 @@ function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
   const manifest = { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
   const withSpec = (spec: object) => ({ ...manifest, spec });
   if (isNamespace(object)) {
-    const since = { [backupsSinceAnnotation]: formatTime(backupsSinceMs(object.metadata)) };
+    const since = { [backupsSinceAnnotation]: formatTime(oldestAllowedMs(object.metadata)) };
     return { ...manifest, metadata: { ...manifest.metadata, annotations: { ...annotations, ...since } } };
   }
   if (isPod(object)) return withSpec({ ...object.spec, nodeName: undefined });

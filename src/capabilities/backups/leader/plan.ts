@@ -16,11 +16,11 @@ import {
 export const claimsFailedReason = "ClaimsFailed";
 export const notPrunedReason = "NotPruned";
 
-/** Reasons for claims that were left out on purpose. */
+/** The status reasons for claims that a backup skips on purpose. */
 export const restoringReason = "Restoring";
 export const byHandReason = "CreatedByHand";
 
-/** The extent of a run: everything, or only the `rest` that the last run left undone. */
+/** What a run covers: `all`, or only the `rest` that the last run did not finish. */
 export type Scope = "all" | "rest";
 
 export interface Failures {
@@ -63,7 +63,7 @@ export function isFailure(reason: string | undefined): boolean {
   return reason !== undefined && reason !== restoringReason && reason !== byHandReason;
 }
 
-/** Some failures are not retried before the next regular run, so that an application is not paused again and again. */
+/** Whether to retry before the next regular run. Not after `PauseTooLong`: each retry would pause the pods. */
 export function isRetriableFailure(reason: string | undefined): boolean {
   return isFailure(reason) && reason !== "PauseTooLong";
 }

@@ -13,7 +13,7 @@ export interface BackupPorts extends JobPorts, Omit<BackupOwner, "schedule"> {
   /** The time for schedules; undefined while the clock may be wrong. */
   readonly timeMs: () => number | undefined;
   readonly timeZones: TimeZones;
-  /** The content of the two files of `bramble snapshot save`. */
+  /** Takes a snapshot of the fleet's state and keys, as `bramble snapshot save` does. */
   readonly takeState: () => Promise<{ readonly parts: readonly Uint8Array[]; readonly keys: string | undefined }>;
 }
 

@@ -7,10 +7,10 @@ import type { OperationSources } from "../../../apiserver/api-plugin.ts";
 import { objectsOfNamespace } from "../../../apiserver/operations/snapshot-objects.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import {
-  authorityOf,
   backupListRequestSchema,
   backupObjectsRequestSchema,
   parseBackups,
+  toAuthorityId,
 } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
@@ -26,7 +26,7 @@ export function listBackups(sources: OperationSources, body: unknown) {
   const { schedule } = parseRequest(backupListRequestSchema, body);
   return withRepositorySession(sources, schedule, async (session) => {
     const { snapshots, unreadable } = await session.list(listMsMax);
-    return { authority: authorityOf(await sources.foundingCaSha256()), backups: parseBackups(snapshots), unreadable };
+    return { authority: toAuthorityId(await sources.foundingCaSha256()), backups: parseBackups(snapshots), unreadable };
   });
 }
 

@@ -57,7 +57,7 @@ export class RepositorySession implements Disposable {
     return this.#runJobOnBoard(this.repositoryBoard, order, this.#repository, []);
   }
 
-  /** Runs a job on any board. Access to a disk goes through the repository board, which refuses removals. */
+  /** Runs a job on any board. A repository on a disk is reached through its board, which refuses deletions. */
   async use<Type extends "saveClaim" | "saveGroup" | "restoreClaim" | "restorePaths" | "saveState">(
     node: string,
     order: Order<Type>,
@@ -96,7 +96,7 @@ export class RepositorySession implements Disposable {
   }
 }
 
-/** Keeps the same board as long as possible, so that few boards ever get the credentials. */
+/** Chooses the board that maintains the repository. Prefers the last one, so that few boards get the credentials. */
 async function chooseRepositoryBoard(
   client: ApiClient,
   { spec, status }: BackupSchedule,

@@ -10,7 +10,7 @@ import { createClaimForAsideData } from "../../volumes/contract/keep-aside.ts";
 import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { backupsSinceMs, isForeignBackupOpen } from "../contract/backups-since.ts";
+import { mayUseForeignBackup, oldestAllowedMs } from "../contract/backups-since.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import type { ClaimRestorePorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
@@ -76,8 +76,8 @@ async function runClaimRestore(
     backupMissingError(
       `the backup ${found.backup.id} ${why}, so only an administrator can restore it, with \`bramble backup restore claim\``,
     );
-  if (found.backup.timeMs < backupsSinceMs(owner)) throw closedError(`is older than the namespace ${namespace}`);
-  if (found.backup.authority !== ports.authority && !isForeignBackupOpen(owner, found.backup))
+  if (found.backup.timeMs < oldestAllowedMs(owner)) throw closedError(`is older than the namespace ${namespace}`);
+  if (found.backup.authority !== ports.authority && !mayUseForeignBackup(owner, found.backup))
     throw closedError("belongs to another fleet");
   const { snapshot, bytes } = found.saved;
   const aside = timestampNumber(order.nowMs);

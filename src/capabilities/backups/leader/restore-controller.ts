@@ -39,10 +39,10 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
     const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
     if (request === undefined) {
       const hasLeftovers = Object.keys(noRequest).some((key) => claim.metadata.annotations?.[key] !== undefined);
-      if (hasLeftovers) await annotate(claim, noRequest, signal);
+      if (hasLeftovers) await annotateClaim(claim, noRequest, signal);
       return done;
     }
-    // The claim gets a volume with its first pod.
+    // Waits: the claim gets its volume when its first pod is scheduled.
     if (volume === undefined) return done;
     const outcome = await restores.run(key, signal, async (ended) =>
       (await import("./restore-claim.ts")).restoreClaim(
@@ -56,16 +56,16 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
     const { message, failure } = outcome;
     if (failure === undefined) {
       const annotations = { ...noRequest, [copyingAnnotation]: null, [restoredAnnotation]: message };
-      await annotate(claim, annotations, signal);
+      await annotateClaim(claim, annotations, signal);
       recorder.record(claim, { type: "Normal", reason: "Restored", message });
       return done;
     }
-    await annotate(claim, { [restoreFailureAnnotation]: message }, signal);
+    await annotateClaim(claim, { [restoreFailureAnnotation]: message }, signal);
     recorder.record(claim, { type: "Warning", reason: "RestoreFailed", message });
     return { kind: "after", delayMs: failure === "BackupMissing" ? missingRetryMs : retryMs };
   }
 
-  async function annotate(
+  async function annotateClaim(
     { metadata }: PersistentVolumeClaim,
     annotations: Record<string, string | null>,
     signal: AbortSignal,

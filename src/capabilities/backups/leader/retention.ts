@@ -20,9 +20,9 @@ export interface Retention {
   readonly keep: BackupScheduleSpec["keep"];
   /** The keys of the chosen claims and paths. */
   readonly claims: readonly string[];
-  /** The IDs of backups that stay in any case. */
+  /** The IDs of backups that must never expire. */
   readonly pinned: readonly string[];
-  /** Claims that wait for their data, with the backups that they name. */
+  /** The claims that wait for a restore, each with its requested backup. */
   readonly awaited: readonly { readonly claim: string; readonly backup: string }[];
   readonly nowMs: number;
   readonly timeZone: TimeZone;
@@ -31,9 +31,9 @@ export interface Retention {
 const dayMs = 86_400_000;
 
 /**
- * The rules apply to each claim and each group separately. So runs that could not save a claim expire neither its good
- * backups, nor those that have its whole group. Backups whose times may be wrong are kept, and not counted. Nothing is
- * removed while a snapshot is unreadable: it may be a backup that names other snapshots.
+ * Lists the snapshots to delete. Retention applies to each claim and group separately, so failed runs do not expire
+ * good backups. Backups whose times may be wrong are kept, and not counted. Nothing is deleted while a snapshot is
+ * unreadable, because it may be a backup that refers to other snapshots.
  */
 export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, retention: Retention): string[] {
   if (unreadable !== undefined && unreadable.length > 0) return [];
@@ -55,7 +55,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
     ...awaited.flatMap(({ backup, claim }) => findLastClaimBackup(all, backup, claim)?.backup ?? []),
   ];
   const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
-  // All snapshots of a run have the run's time. In a partial list, a run may only seem to have no backup.
+  // If the list may be incomplete, only snapshots with a known backup's time (so of its run) may be deleted.
   const isAccountedFor = (time: string) =>
     unreadable !== undefined || own.some(({ timeMs }) => timeMs === Date.parse(time));
   return snapshots
@@ -66,7 +66,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
 
 /** Applies the retention rules to `history`, which is sorted newest first. */
 function backupsToKeep(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
-  // A backup with a wrong time competes only within the period that it names.
+  // Sorts by timestamp, so that a wrongly dated backup can displace others only in its own day, week or month.
   const byTime = history.toSorted((one, other) => other.timeMs - one.timeMs);
   const lastOfEach = (count: number | undefined, periodOf: (day: number) => number | string) => {
     const periods = Map.groupBy(byTime, ({ timeMs }) => periodOf(Math.floor((timeMs + timeZone(timeMs)) / dayMs)));

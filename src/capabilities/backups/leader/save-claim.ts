@@ -2,7 +2,7 @@
 
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { isWithin } from "../../../lib/is-within.ts";
-import { copyEmptyAnnotation, copySettingsOf } from "../../volumes/contract/copy-settings.ts";
+import { copyEmptyAnnotation, getCopySettings } from "../../volumes/contract/copy-settings.ts";
 import type { SavedClaim } from "../contract/backup-catalogue.ts";
 import { BackupError, type GroupMember, type JobResult, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
@@ -28,7 +28,7 @@ export interface GroupSave {
   readonly needsAll: boolean;
   /** The board runs release 0.6.0: it saves each claim separately, and no paths. */
   readonly isOlderBoard: boolean;
-  /** The schedule has `copyEmptyAnnotation`, which a path cannot have itself. */
+  /** True if empty paths may be saved. The schedule's `copyEmptyAnnotation` sets it: paths have no annotations. */
   readonly allowsEmptyPaths: boolean;
 }
 
@@ -51,7 +51,7 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
     const result = await runSaveJob(session, board, members, order);
     for (const [index, { source }] of batch.entries()) {
       const outcome = result.members[index];
-      if (outcome?.type === "failed") outcomes.set(source.key, errorWithAdvice(source, outcome));
+      if (outcome?.type === "failed") outcomes.set(source.key, addAdviceToError(source, outcome));
       if (outcome?.type !== "saved") continue;
       const { snapshot, files, bytes } = outcome;
       const origin = source.type === "claim" ? claimDataId(source.claim) : outcome.origin;
@@ -89,7 +89,7 @@ function toGroupMember({ source, parent, hadFiles, labels }: SourceSave, order: 
   const target = source.type === "claim" ? claimJobFields(source) : pathJobFields(source, order);
   if (target instanceof BackupError) return target;
   const isEmptyAllowed =
-    source.type === "claim" ? copySettingsOf(source.claim, undefined).mayBeEmpty : order.allowsEmptyPaths;
+    source.type === "claim" ? getCopySettings(source.claim, undefined).mayBeEmpty : order.allowsEmptyPaths;
   return { ...target, labels, parent: parent ?? null, mayBeEmpty: !hadFiles || isEmptyAllowed };
 }
 
@@ -125,7 +125,7 @@ function pathJobFields({ board, path, root, claim }: PathSource, { spec, isOlder
   return { type: "path" as const, path, root, claim };
 }
 
-function errorWithAdvice(source: Source, { reason, message }: Pick<BackupError, "reason" | "message">): BackupError {
+function addAdviceToError(source: Source, { reason, message }: Pick<BackupError, "reason" | "message">): BackupError {
   if (reason !== "VolumeEmpty" && reason !== "PathMissing") return new BackupError(reason, message);
   if (source.type === "claim") {
     const { name, namespace } = namespacedClaimName(source);

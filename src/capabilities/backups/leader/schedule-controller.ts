@@ -83,7 +83,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
       signal,
       current: () => schedules.cache.get(name),
     };
-    // Counted before the run, so that a change during the run that may fix the failure clears the count.
+    // Counts the run as failed in advance, so that a fix made during the run can clear the count.
     failures.set(name, { count: (failures.get(name)?.count ?? 0) + 1, lastMs: nowMs });
     const status = await new BackupRun(runContext, schedule, scope, nowMs).run();
     await report({ ...status, observedGeneration: generation, request: annotations?.[backupNowAnnotation] });

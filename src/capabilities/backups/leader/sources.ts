@@ -51,7 +51,7 @@ export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects):
   let groups: Source[][] = [...splitIntoClaimGroups(claims, namespacedClaimName, pods), ...paths.map((path) => [path])];
   // A path joins the groups of the pods that use it.
   for (const pod of paths.length === 0 ? [] : pods) {
-    const uses = keysUsedBy(pod);
+    const uses = listDataKeys(pod);
     const used = groups.filter((group) => group.some((source) => sourceKeys(source).some((name) => uses.has(name))));
     if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
   }
@@ -97,7 +97,7 @@ export function namespacedClaimName({ claim: { metadata } }: Pick<ClaimSource, "
   return { namespace: metadata.namespace ?? "", name: metadata.name };
 }
 
-function keysUsedBy(pod: Pod): ReadonlySet<string> {
+function listDataKeys(pod: Pod): ReadonlySet<string> {
   const claims = claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace}/${name}`);
   return new Set([...claims, ...writableHostPaths(pod).map(pathKey)]);
 }

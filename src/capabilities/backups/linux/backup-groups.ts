@@ -17,7 +17,7 @@ import { saveVolumes } from "./restic/save-volume.ts";
 
 type MemberOutcome = JobResult<"saveGroup">["members"][number];
 
-/** An aborted restore may still be cleaning up when the next one begins. */
+/** Allows one restore at a time, because an aborted one may still be cleaning up. */
 const pathRestores = new Semaphore(1);
 
 /** Saves a group in one pause. One member's failure stops the others only with `needsAll`. Throws `BackupError`. */
@@ -36,7 +36,7 @@ export async function saveGroup(
     }
   }
   if (job.needsAll && ready.length < members.length) return { members, pausedMs: 0 };
-  const held = ready.flatMap(writersToPause);
+  const held = ready.flatMap(listDataToPause);
   const { outcomes, pausedMs } = await saveVolumes(restic, ready, {
     ...job,
     holdStill: (lastPass) => volumes.holdStill(held, lastPass),
@@ -99,12 +99,12 @@ async function findMemberDirectory(
   return { directory: real, origin };
 }
 
-function writersToPause({ type, path, claim }: GroupMember): HeldData[] {
-  return [...(type === "path" ? [hostPathsOverlapping(path)] : []), ...(claim === undefined ? [] : [claim])];
+function listDataToPause({ type, path, claim }: GroupMember): HeldData[] {
+  return [...(type === "path" ? [matchOverlappingPaths(path)] : []), ...(claim === undefined ? [] : [claim])];
 }
 
 /** Selects the `hostPath` volumes through which a pod may write to the path. */
-function hostPathsOverlapping(path: string): HeldData {
+function matchOverlappingPaths(path: string): HeldData {
   return (pod, volume) => {
     const written = writableHostPath(pod, volume);
     return written !== undefined && (isWithin(written, path) || isWithin(path, written));

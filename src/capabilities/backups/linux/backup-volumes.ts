@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { isThere } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { asideName } from "../../volumes/contract/copy-plan.ts";
+import { oldDataName } from "../../volumes/contract/copy-plan.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
 import type { VolumeAccess, VolumePlace } from "../../volumes/contract/volume-access.ts";
 import { BackupError, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
@@ -16,7 +16,7 @@ import { saveVolume } from "./restic/save-volume.ts";
 /** Pods that were stopped for a restore may take this long to end. */
 const endingMsMax = 120_000;
 const checkMs = 500;
-/** An aborted restore may still be cleaning up when the next one begins. */
+/** Allows one restore at a time in each directory, because an aborted one may still be cleaning up. */
 const restores = new KeyedMutex();
 
 /** Saves one claim's volume as a restic snapshot. Throws `BackupError`. */
@@ -60,11 +60,11 @@ export async function restoreClaim(
     await makeDirectory(place, 0o700);
     try {
       const fetched = await fetchVolume(restic, job.snapshot, place);
-      // A volume without a directory is mounted nowhere, although pods may wait for it.
+      // Waits for pods to end only if the directory exists. Otherwise no pod can have mounted it.
       if (await isThere(directory)) await waitUntilUnused(job.volume, volumes, signal);
       signal.throwIfAborted();
       const hadData = (await isThere(directory)) && (await readdir(directory)).length > 0;
-      const aside = asideName(directory, { board: node, epoch: job.aside });
+      const aside = oldDataName(directory, { board: node, epoch: job.aside });
       await directories.replaceAside(directory, fetched, hadData ? aside : undefined);
       return { hadData };
     } finally {

@@ -6,7 +6,7 @@ import type { Leader } from "../../../platform/board/leader.ts";
 import { bramble } from "../../../platform/host/release.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
-import { authorityOf } from "../contract/backup-catalogue.ts";
+import { toAuthorityId } from "../contract/backup-catalogue.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { pathRestoreController } from "../leader/path-restore-controller.ts";
 import type { BackupPorts } from "../leader/ports.ts";
@@ -42,7 +42,7 @@ export function backupPorts(leader: Leader): BackupPorts {
     boards,
     node,
     fleet,
-    authority: authorityOf(certificateSha256(leader.foundingCaPem ?? caPem)),
+    authority: toAuthorityId(certificateSha256(leader.foundingCaPem ?? caPem)),
     timeMs,
     timeZones,
     takeState: async () => ({ parts: await writeSnapshot(options), keys: keyring.text }),

@@ -24,7 +24,7 @@ import {
   parseBackups,
 } from "../contract/backup-catalogue.ts";
 import type { Repository } from "../contract/backup-jobs.ts";
-import { type FleetChanges, planLostBoards } from "../leader/lost-boards.ts";
+import { type FleetChanges, planLostBoardRemoval } from "../leader/lost-boards.ts";
 import { openRepository } from "./open-repository.ts";
 import { fetchState } from "./restic/fleet-state.ts";
 import { isOnSystemDisk } from "./restic/repository-disk.ts";
@@ -60,7 +60,7 @@ export async function restoreFleetFromBackup(
       );
       if (stranger !== undefined)
         throw new UsageError(`--keep-board ${stranger} is not one of the other boards in the backup: correct the name`);
-      changes = planLostBoards(objects, {
+      changes = planLostBoardRemoval(objects, {
         backup,
         backups,
         node,

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { decodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { TestApi } from "../../../apiserver/testing/test-api.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../../volumes/contract/volume-names.ts";
-import { amendForKeptBoards } from "./restored-objects.ts";
+import { planRestoreChanges } from "./restored-objects.ts";
 
 it("marks the volumes of a restored snapshot as created, and calls an old order to start empty off", async () => {
   const api = await TestApi.open();
@@ -11,7 +11,7 @@ it("marks the volumes of a restored snapshot as created, and calls an old order 
     metadata: { name: "db", labels: { "bramble.io/board": "shed" }, annotations },
     spec: { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" }, hostPath: { path: "/db" } },
   });
-  const [change] = await amendForKeptBoards(api.store.reader);
+  const [change] = await planRestoreChanges(api.store.reader);
   const volume = change?.type === "put" ? decodeObject(change.value, api.store.reader.revision) : undefined;
   expect(volume?.metadata.annotations).toEqual({ "bramble.io/created": "true" });
 });

@@ -28,7 +28,7 @@ export async function readObjects(reader: StoreReader): Promise<RestoredObjects>
 }
 
 /** Returns the changes for restoring a snapshot, where all boards keep their data. */
-export async function amendForKeptBoards(reader: StoreReader): Promise<Mutation[]> {
+export async function planRestoreChanges(reader: StoreReader): Promise<Mutation[]> {
   const volumes = await readAll(reader, persistentVolumeResource);
   const claims = await readAll(reader, persistentVolumeClaimResource);
   const schedules = await readAll(reader, backupScheduleResource);

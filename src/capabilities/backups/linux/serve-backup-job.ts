@@ -97,7 +97,7 @@ async function executeJob(
       );
     return { address: served.use(await serveRepository(repository.address, host)).address };
   }
-  // The jobs that maintain the repository must see its real files, not cached ones.
+  // Only save jobs share a cache. The jobs that maintain the repository must see its real files.
   using cache = job.type.startsWith("save") ? await board.cache.use() : undefined;
   await using restic = await Restic.open(repository, board.id, signal, cache?.path);
   switch (job.type) {

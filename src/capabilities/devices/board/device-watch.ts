@@ -30,7 +30,7 @@ export interface WatchedDevice {
 export interface DeviceWatchOptions {
   readonly clock: Clock;
   readonly files: DeviceFiles;
-  /** The Devices of the slice. */
+  /** Returns the Device objects in this board's desired state. */
   readonly objects: () => readonly SliceObject[];
   /** Whether a pod of this board has the device, or waits for it. */
   readonly isWanted: (name: string) => boolean;
@@ -76,7 +76,7 @@ export class DeviceWatch implements Part {
       match.unusable ? `${notOfferedMessage(name)}: ${match.unusable}` : [],
     );
     return {
-      faults: unusable.length === 0 ? [] : [unusableFault(unusable)],
+      faults: unusable.length === 0 ? [] : [unusableDeviceFault(unusable)],
       againMs: untilNext(clock, isAwaited ? pulseMs / 4 : pulseMs),
     };
   }
@@ -114,14 +114,14 @@ export class DeviceWatch implements Part {
     for (const [name, spec] of this.#specs) {
       const { usb, path = "" } = spec;
       const match = usb === undefined ? matchPath(path, await files.read(path)) : matchUsb(name, usb, found);
-      const left = this.#computeLastRemoval(this.#devices.get(name), match);
+      const left = this.#computeLastUnplug(this.#devices.get(name), match);
       devices.set(name, { spec, match, ...(left && { left }) });
     }
     this.#devices = devices;
     this.#published = "";
   }
 
-  #computeLastRemoval(before: WatchedDevice | undefined, match: Match): WatchedDevice["left"] {
+  #computeLastUnplug(before: WatchedDevice | undefined, match: Match): WatchedDevice["left"] {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const leaves = { atMs: clock.nowMs(), sinceMs: nowMs, wasSeen: before !== undefined };
@@ -153,7 +153,7 @@ function fileInstancesKey({ files }: Match): string {
   return Array.from(files.values(), ({ number, instance }) => `${number} ${instance}`).join();
 }
 
-function unusableFault(causes: readonly string[]): Fault {
+function unusableDeviceFault(causes: readonly string[]): Fault {
   return {
     reason: "DeviceUnusable" satisfies typeof unusableReason,
     message: causes.join("; "),

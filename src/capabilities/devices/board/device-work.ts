@@ -28,14 +28,14 @@ import {
   deniedMessage,
   deviceInUseProblem,
   deviceMissingProblem,
-  eventReasonOf,
   pathConflictProblem,
   repeatedResetProblem,
   repluggedMessage,
+  toEventReason,
   unpluggedMessage,
 } from "./problems.ts";
 
-/** The grace period is short: the container has lost its device, and its replacement is waiting. */
+/** A short grace period for stopping a container that has lost its device, because its replacement waits. */
 const graceSecondsMax = 2;
 
 /** The container label that lists the container's device files, as JSON. */
@@ -48,7 +48,7 @@ const givenFileSchema = z.object({
   instance: z.string(),
   group: z.number(),
 });
-/** The value of `devicesLabel`. */
+/** The schema of the container label that records the container's device files and reset count. */
 const recordSchema = z.object({ resets: z.number(), given: z.array(z.tuple([z.string(), z.array(givenFileSchema)])) });
 
 interface PodDevicesOptions extends BoardContext {
@@ -61,7 +61,7 @@ interface PodDevicesOptions extends BoardContext {
 interface PodState {
   /** The Devices that are reserved for the pod. */
   readonly held: Set<string>;
-  /** The reset count for the next container, by container name. */
+  /** By container name: how many device resets in a row to record on its next container. */
   readonly resets: Map<string, number>;
   /** The last warning about each container. */
   readonly warnings: Map<string, string>;
@@ -117,7 +117,7 @@ export class DeviceWork {
     for (const [role, containers] of roles)
       for (const container of containers.filter((one) => devicesOfContainer(one).length > 0)) {
         const last = findLatestContainer(observed, role, container.name);
-        // An init container that has done its work waits for nothing, unless the pod starts again.
+        // Skips a container that has completed, unless the pod has started again in a new sandbox.
         const isDone =
           last?.state === "exited" && last.exitCode === 0 && restartPolicyOf(pod, container, role) !== "Always";
         if (isDone && last.sandboxId === observed.sandboxes[0]?.id) continue;
@@ -168,9 +168,9 @@ export class DeviceWork {
     running: PodContainer,
   ): Promise<ContainerVerdict | undefined> {
     const isRestarted = restartPolicyOf(pod, container, running.role) === "Always";
-    // A program that exits cleanly on SIGTERM would otherwise count as having succeeded.
+    // Kills a container that is not always restarted: a clean exit on SIGTERM would count as success.
     const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
-    // A container of an earlier release has no recorded devices, and an upgrade must restart no pod.
+    // Checks only recorded devices. Containers of earlier releases have none, so an upgrade restarts no pod.
     for (const [name, given] of readDevicesLabel(running).given) {
       if (this.#findRefusalReason(pod, name) !== undefined)
         return { type: "stop", message: deniedMessage(container.name), graceSeconds: fullSeconds };
@@ -205,7 +205,7 @@ export class DeviceWork {
     const problem = this.#findStartProblem(pod, container);
     const { resets, warnings } = this.#ensurePodState(pod.metadata.uid ?? "");
     if (problem !== undefined) {
-      // The board checks its devices more often while a pod waits.
+      // Wakes the device watcher, which checks more often while a pod waits.
       if (!warnings.has(container.name)) this.#loop.wake();
       this.#warnOnce(pod, container, problem);
       return { type: "wait", problem };
@@ -285,7 +285,7 @@ export class DeviceWork {
     const { warnings } = this.#ensurePodState(pod.metadata.uid ?? "");
     if (warnings.get(name) === message) return;
     warnings.set(name, message);
-    this.#options.reporter.events.record(pod, "Warning", eventReasonOf(problem), message, name);
+    this.#options.reporter.events.record(pod, "Warning", toEventReason(problem), message, name);
   }
 
   #ensurePodState(uid: string): PodState {

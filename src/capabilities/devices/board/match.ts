@@ -6,7 +6,7 @@ import type { DeviceFile, FoundDevice, PathContent } from "./ports.ts";
 export interface Match {
   /** The device's files by path relative to `place` ("" is `place` itself). Empty if the board cannot offer it. */
   readonly files: ReadonlyMap<string, DeviceFile>;
-  /** Where a container sees the device unless its pod names another path. */
+  /** The device's default path inside a container. A pod may choose another. */
   readonly place: string;
   /** Why the board does not offer the device although matching hardware is present. */
   readonly unusable?: string;

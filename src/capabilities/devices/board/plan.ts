@@ -56,7 +56,7 @@ export function planRunningContainer(use: RunningUse): RunningDecision {
   const canOpen = current.every(({ target, number }) =>
     given.some((old) => old.target === target && old.number === number),
   );
-  // A program that has not reset the device itself may never open it again.
+  // Restarts the container unless it caused the reset, because its program may never reopen the device.
   if (canOpen)
     return use.isRestarted && departure !== undefined && !wasRemovedSoonAfterStart(use) ? "replugged" : "keep";
   const resets = departure === undefined ? use.resets + 1 : nextResetCount(use);

@@ -12,7 +12,7 @@ export function configProblem(message: string): Problem {
   return { reason: configReason, message };
 }
 
-export function eventReasonOf({ reason }: Problem): string {
+export function toEventReason({ reason }: Problem): string {
   return reason === configReason ? "Failed" : reason;
 }
 

@@ -66,7 +66,7 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
     );
 }
 
-/** Asks boards for their plugged devices. Warns if a board does not answer, and throws if it is `needed`. */
+/** Asks boards for their plugged devices. Throws if the board `needed` fails, and only warns for others. */
 async function fetchPluggedDevices(
   { api }: FleetConnection,
   boards: readonly string[],

@@ -28,7 +28,7 @@ export function devicesPath(board: string): string {
   return `/api/v1/nodes/${encodeURIComponent(board)}/proxy/devices`;
 }
 
-/** The fields of a Device that identify its hardware. */
+/** A Device's name, and the fields that identify its hardware. */
 export interface NamedDevice {
   readonly metadata: { readonly name: string };
   readonly spec: {

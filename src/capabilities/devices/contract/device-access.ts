@@ -37,7 +37,7 @@ export function matchesUsb(
   );
 }
 
-/** The reason code of a board's fault about unusable Devices. Its message has a `notOfferedMessage` for each. */
+/** The reason code in a board's health table for Devices that it cannot offer. The message lists them. */
 export const unusableReason = "DeviceUnusable";
 
 export function notOfferedMessage(name: string): string {

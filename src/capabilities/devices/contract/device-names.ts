@@ -18,7 +18,7 @@ export function devicePathAnnotation(device: string): string {
 
 const pathLengthMax = 512;
 
-/** Forbidden names below `/dev`: any user may create links in some, and each container gets its own of the others. */
+/** Forbidden names below `/dev`. They are either writable by every user, or private to each container. */
 const reservedNames = new Set(
   "console core fd full hugepages mqueue null ptmx pts shm stderr stdin stdout termination-log tty zero".split(" "),
 );

@@ -6,7 +6,7 @@ import { devicesOfContainer } from "./pod-devices.ts";
 /** The device files that the engine lets every container open. */
 const openToAll = /^\/dev\/(null|zero|full|u?random|tty|ptmx)$/;
 
-/** Returns one warning for each such volume. A container that requests a Device may get access through it. */
+/** Warns of each hostPath device that the container cannot open. Skips containers that request a Device. */
 export function hostPathDeviceWarnings({ volumes = [] }: PodSpec, container: Container): readonly string[] {
   return volumes.flatMap(({ name, hostPath }) => {
     if (hostPath?.type !== "CharDevice" && hostPath?.type !== "BlockDevice") return [];

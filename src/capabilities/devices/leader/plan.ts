@@ -74,7 +74,7 @@ export interface Move {
 export function planPodMoves(device: Device, { nodes, pods, podsOn, isReplacedFreely }: MoveView): readonly Move[] {
   const requestsDevice = ({ spec }: Pod) => devicesOfPod(spec).includes(device.metadata.name);
   const live = pods.filter((pod) => requestsDevice(pod) && !isTerminating(pod) && !isPodFinished(pod));
-  // The scheduler is about to give the device to the pending pod.
+  // Moves nothing if a pending pod fits somewhere, because the scheduler is about to give it the device.
   if (!device.spec.shared && live.some((pod) => pod.spec.nodeName === undefined && fitsSomewhere(pod))) return [];
   function fitsSomewhere(pod: Pod): boolean {
     return nodes.some((node) => podFitsNode(pod, node, podsOn(node.metadata.name)));
@@ -82,7 +82,7 @@ export function planPodMoves(device: Device, { nodes, pods, podsOn, isReplacedFr
   const moves: Move[] = [];
   for (const pod of live) {
     const own = nodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
-    // An offline board cannot report the loss. But a device with a serial number can be on only one board.
+    // An offline board cannot report an unplugged device, but a serial number seen elsewhere proves the move.
     const isLost =
       own !== undefined && (!offersDevice(own, device) || (!isReady(own) && device.spec.usb?.serial !== undefined));
     if (!isLost || claimsOfPod(pod).length > 0 || !isReplacedFreely(pod)) continue;

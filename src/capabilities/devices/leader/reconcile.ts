@@ -24,7 +24,7 @@ import { type Move, planDeviceStatus, planPodMoves } from "./plan.ts";
 
 /** Boards need this time to find a new Device. Until then the Device does not count as missing. */
 const searchMs = 3_000;
-/** The grace period is short: the pod has lost its device, and a StatefulSet's next pod waits for it to end. */
+/** A short grace period for a pod that has lost its device, because a StatefulSet's next pod waits for it. */
 const graceSecondsMax = 5;
 
 export function deviceController(context: ControllerContext): Controller {

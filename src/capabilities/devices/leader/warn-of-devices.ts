@@ -10,7 +10,7 @@ import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { checkDevicePath, devicePathAnnotation } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
-/** The built-in kinds have their pod spec at one of these paths. */
+/** The places at which a pod or a built-in workload has its pod spec. */
 interface Workload {
   readonly metadata?: Pick<ApiObject["metadata"], "annotations">;
   readonly template?: Workload;

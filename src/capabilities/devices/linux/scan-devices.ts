@@ -30,7 +30,7 @@ const byNumbers = new Intl.Collator("en", { numeric: true }).compare;
 
 export async function scanDevices(root: string, fileAt: FileAt): Promise<readonly FoundDevice[]> {
   const folder = join(root, "sys/dev/char");
-  const links = await linksByTarget(root, fileAt);
+  const links = await readLinksByTarget(root, fileAt);
   const found: FoundDevice[] = [];
   const numbers = await readdir(folder);
   const targets = await Promise.all(numbers.map((number) => readlink(join(folder, number)).catch(() => ".")));
@@ -107,7 +107,7 @@ async function readDeviceIdentity(directory: string): Promise<{ readonly descrip
   };
 }
 
-async function linksByTarget(root: string, fileAt: FileAt): Promise<ReadonlyMap<string, string[]>> {
+async function readLinksByTarget(root: string, fileAt: FileAt): Promise<ReadonlyMap<string, string[]>> {
   const links = new Map<string, string[]>();
   for (const folder of linkFolders)
     for (const name of await readdir(join(root, folder)).catch(() => [])) {

@@ -119,7 +119,7 @@ async function addReceiver(
   await testReceivers(client, [receiver], io);
 }
 
-/** Throws `UsageError` unless every receiver got its test message. */
+/** Makes the leader send a test message to each receiver. Throws `UsageError` if one is not delivered. */
 async function testReceivers(client: ApiClient, receivers: readonly AlertReceiver[], io: CliContext): Promise<void> {
   const id = io.random.below(2 ** 32).toString(36);
   const failed: string[] = [];

@@ -41,8 +41,8 @@ export interface DestinationDraft {
 }
 
 /**
- * Creates or replaces the object. A web address is kept in the Secret, because its path is often all that protects it. The
- * Secret is deleted with the object. Throws `UsageError` and `ApiError`.
+ * Creates or replaces a receiver or export, and a Secret that is deleted with it. An HTTP URL goes into the Secret,
+ * because its path often serves as the password. Throws `UsageError` and `ApiError`.
  */
 export async function writeDestination<T extends ApiObject>(
   client: ApiClient,

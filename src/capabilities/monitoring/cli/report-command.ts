@@ -57,10 +57,10 @@ async function writeReport(
   const gaps: string[] = [];
   const readOrNoteMissing = <T>(what: string, read: () => Promise<T>) =>
     read().catch((thrown: unknown) => void gaps.push(`${what}: ${messageOf(thrown)}`));
-  const fleet = await readOrNoteMissing("the fleet", async () => fleetReportParts(await actions.connect(files)));
+  const fleet = await readOrNoteMissing("the fleet", async () => listFleetFiles(await actions.connect(files)));
   const texts = new Map<string, string>();
   await inParallel(
-    Object.entries({ ...localReportParts(actions, files), ...fleet?.parts }),
+    Object.entries({ ...listLocalFiles(actions, files), ...fleet?.parts }),
     partsAtOnce,
     async ([name, read]) => {
       const value = await readOrNoteMissing(name, async () => read());
@@ -85,7 +85,7 @@ async function writeReport(
   );
 }
 
-function localReportParts(actions: CliActions & MonitoringActions, { dataDir }: AdministratorFiles): Parts {
+function listLocalFiles(actions: CliActions & MonitoringActions, { dataDir }: AdministratorFiles): Parts {
   return {
     "this-board/hardware.json": async () => withoutNetworkNames(await actions.hardware()),
     "this-board/health.json": async () =>
@@ -96,8 +96,8 @@ function localReportParts(actions: CliActions & MonitoringActions, { dataDir }: 
   };
 }
 
-/** Collects nothing from the fleet if the user may not read Secrets, since their values could not be redacted. */
-async function fleetReportParts(
+/** Prepares the fleet's part of the report. Fails if the user may not read Secrets, which redaction needs. */
+async function listFleetFiles(
   fleet: FleetConnection,
 ): Promise<{ readonly parts: Parts; readonly secrets: readonly string[] }> {
   const client = new ApiClient(fleet.api);
@@ -113,7 +113,7 @@ async function fleetReportParts(
     "fleet/version.json": () => get("/version"),
     "fleet/voters.json": () => get(votersPath),
     "fleet/applications-and-problems.json": async () => {
-      // A voter of an earlier release includes log lines.
+      // Removes log lines, which a voter of an earlier release includes.
       const overview = overviewSchema.parse(await get(overviewPath));
       return { ...overview, attention: overview.attention.map(withoutLogLines) };
     },

@@ -29,7 +29,7 @@ export const webSchemes = ["https", "http"] as const;
 export const brokerSchemes = ["mqtt", "mqtts"] as const;
 const urlLengthMax = 2_048;
 
-/** Why `url` cannot be used; undefined if it can. Never repeats the text, which may be a secret. */
+/** Returns why `url` is invalid, or undefined. The message never quotes the URL, which may be a secret. */
 export function findUrlError(url: string, schemes: readonly string[]): string | undefined {
   const [, scheme = "", authority = ""] = /^([a-z]+):\/\/([^/?#]*)\S*$/i.exec(url) ?? [];
   const [, port = "1"] = /^(?:.*@)?(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/i.exec(authority) ?? [undefined, "0"];

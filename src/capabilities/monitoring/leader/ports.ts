@@ -46,8 +46,8 @@ export interface BrokerSession {
 }
 
 /**
- * Both methods throw an error that explains why the server is unreachable, without the URL's path. Aborting ends the
- * attempt or the session.
+ * The port for HTTP and MQTT connections to external servers. Errors explain why the server is unreachable, and omit
+ * the URL's path. Aborting ends the attempt or the session.
  */
 export interface Carrier {
   /** Sends an HTTP request. Does not follow redirects or read the response body. */

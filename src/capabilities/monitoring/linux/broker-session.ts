@@ -7,7 +7,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import { systemClock } from "../../../platform/host/system-clock.ts";
 import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
 import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader/ports.ts";
-import { socketOptionsFor, toConnectionError } from "./connect-options.ts";
+import { toConnectionError, toSocketOptions } from "./connect-options.ts";
 
 /** The broker publishes the last will after 1.5 times this interval. */
 const keepAliveSeconds = 10;
@@ -17,7 +17,7 @@ const unsentBytesMax = 8 * 1024 * 1024;
 const quietMs = 500;
 const retainedMsMax = 5_000;
 const retainedTopicsMax = 100_000;
-/** Reason codes of both versions for wrong credentials and missing rights. */
+/** The reason codes of MQTT 3.1.1 and 5 for wrong credentials and missing permissions. */
 const refusals: ReadonlySet<unknown> = new Set([4, 5, 0x86, 0x87]);
 
 /** Connects with MQTT 5, or else 3.1.1. Aborting `signal` ends the session, even after it has opened. */
@@ -47,7 +47,7 @@ class Session implements BrokerSession {
   #error: Error | undefined;
 
   constructor(destination: Destination, { clientId, will }: BrokerSessionOptions, version: 4 | 5, signal: AbortSignal) {
-    const { isSecure, ...place } = socketOptionsFor(destination);
+    const { isSecure, ...place } = toSocketOptions(destination);
     const { username, password = destination.token } = destination;
     this.#destination = destination;
     this.#hasWill = will !== undefined;

@@ -12,7 +12,7 @@ export interface Place extends ConnectionOptions {
   readonly isSecure: boolean;
 }
 
-export function socketOptionsFor({ url, address, caPem }: Destination): Place {
+export function toSocketOptions({ url, address, caPem }: Destination): Place {
   const { protocol, hostname, port } = new URL(url);
   const name = hostname.replace(/^\[|\]$/g, "");
   return {

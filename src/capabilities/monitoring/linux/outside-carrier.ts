@@ -4,7 +4,7 @@ import { request as httpsRequest } from "node:https";
 import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";
-import { socketOptionsFor, toConnectionError } from "./connect-options.ts";
+import { toConnectionError, toSocketOptions } from "./connect-options.ts";
 
 export const outsideCarrier: Carrier = { request: sendHttpRequest, connect: connectBroker };
 
@@ -13,7 +13,7 @@ function sendHttpRequest(
   { method, headers, body }: WebRequest,
   signal: AbortSignal,
 ): Promise<WebAnswer> {
-  const { isSecure, ...place } = socketOptionsFor(destination);
+  const { isSecure, ...place } = toSocketOptions(destination);
   const { host, pathname, search } = new URL(destination.url);
   return new Promise<WebAnswer>((resolve, reject) => {
     const sent = (isSecure ? httpsRequest : httpRequest)({

@@ -110,7 +110,7 @@ async function startUplink(context: Context) {
     },
     async stop() {
       await loop.stop();
-      // The kernel's counters are lost in a reboot.
+      // Reads the kernel's counters one last time, because a reboot loses them.
       await collectCounters(applied);
       if (unsavedBytes > 0)
         await saveUsage().catch((thrown: unknown) => context.log.warn(notSaved.message, { error: messageOf(thrown) }));

@@ -14,7 +14,7 @@ import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { assert } from "../../../lib/assert.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { getCopyPlan } from "../contract/copy-plan.ts";
 import type { HeldData, VolumeAccess } from "../contract/volume-access.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { afterCopyAnnotation } from "../contract/volume-names.ts";
@@ -29,7 +29,7 @@ interface ClaimPorts {
   readonly dataDir: string;
   readonly calls: DiskCalls;
   readonly mounts: Mounts;
-  /** Without an archiver, clones are refused. */
+  /** Packs and unpacks directories. Without it, volumes cannot be cloned. */
   readonly archiver: Archiver | undefined;
 }
 
@@ -90,17 +90,17 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     return toClaimVolume(requireBoundVolume(pod, claim, slice), context);
   }
 
-  /** Whether the promotion of a copy may have moved one of the pod's volumes. */
+  /** Whether one of the pod's volumes has copies on other boards, and so may have failed over to one of them. */
   mayHaveMoved(pod: Pod): boolean {
     const slice = this.#pods.slice();
     return claimsOfPod(pod).some(({ name }) => {
       const claim = slice.claim(pod.metadata.namespace ?? "", name);
       const volume = volumeOfClaim(claim, (named) => slice.persistentVolume(named));
-      return volume !== undefined && (copyPlanOf(volume)?.keepers.length ?? 0) > 0;
+      return volume !== undefined && (getCopyPlan(volume)?.keepers.length ?? 0) > 0;
     });
   }
 
-  /** Resumes containers and runs `after` hooks, in case an earlier process ended during a pause. */
+  /** Resumes containers and runs after-copy hooks, in case the previous agent ended while pods were paused. */
   engineReady(containers: readonly RuntimeContainer[]): void {
     this.#hasEngine = true;
     const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;

@@ -9,13 +9,13 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { getCopyPlan } from "../contract/copy-plan.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
 import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
-import { collectorPart } from "./trash/collector.ts";
+import { trashCleanerPart } from "./trash/collector.ts";
 import type { TrashEntry } from "./trash/plan.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
@@ -23,18 +23,18 @@ import type { VolumeDirectories } from "./volume-directories.ts";
 const checkMs = 30_000;
 /** The check interval while an order waits for a pod to end, or a directory may be in the middle of a move. */
 const soonMs = 2_000;
-/** A directory briefly has no volume during a move by archive, and just after its data was put aside. */
+/** How long a directory must lack a volume to be reported. Moves and restores leave it without one briefly. */
 const strayAfterMs = 10_000;
 const problemLengthMax = 400;
 
 /** The desired state of the board's volumes. */
 export interface WantedVolumes {
   readonly volumes: readonly PersistentVolume[];
-  /** The IDs in `discardAnnotation`. */
+  /** The IDs of the directories that a user has asked to discard. */
   readonly discarded: readonly string[];
-  /** The paths of `volumeDisksAnnotation`. */
+  /** The directories on other disks that may hold volumes, from `volumeDisksAnnotation`. */
   readonly disks: readonly string[];
-  /** A voter has confirmed the slice. Without that, no order is carried out, and no directory counts as stray. */
+  /** True once a voter has confirmed the desired state. Until then no order runs, and no directory is stray. */
   readonly isInStep: boolean;
 }
 
@@ -42,11 +42,11 @@ export interface BoardVolumesOptions extends PartContext {
   readonly node: string;
   readonly directories: VolumeDirectories;
   readonly wanted: () => WantedVolumes;
-  /** The strays that an earlier process has reported. Their sizes are not measured again. */
+  /** The directories without a volume that were reported before the restart. They are not measured again. */
   readonly knownStrays: readonly LooseDirectory[];
   /** Whether a pod of the board uses the PersistentVolume. Terminating pods count. */
   readonly isUsed: (volume: string) => boolean;
-  /** Called after each check with a confirmed slice. */
+  /** Called with the result of each check, once a voter has confirmed the desired state. */
   readonly onReport: (report: Omit<VolumeReport, "unlisted">) => void;
 }
 
@@ -68,7 +68,7 @@ export class BoardVolumes {
   #isCounting = false;
   #isOrderWaiting = false;
 
-  /** Does nothing until the first `wake`. */
+  /** Creates the loops, which do not run until the first call of `wake`. */
   constructor(options: BoardVolumesOptions) {
     const { directories, wanted } = options;
     this.#options = options;
@@ -80,7 +80,7 @@ export class BoardVolumes {
     } as const;
     this.#loop = new PartLoop({ name: "volumes", failure, reconcile: () => this.#reconcile() }, options);
     const discarded = () => (wanted().isInStep ? wanted().discarded : []);
-    this.#collector = new PartLoop(collectorPart({ ...options, discarded }), options);
+    this.#collector = new PartLoop(trashCleanerPart({ ...options, discarded }), options);
     directories.changes.subscribe(() => this.wake());
   }
 
@@ -124,7 +124,7 @@ export class BoardVolumes {
     return { againMs: this.#isOrderWaiting || lasting.length < strays.length ? soonMs : checkMs };
   }
 
-  /** Rereads trash and strays, and returns the errors of unreadable disks. An unmounted disk has neither. */
+  /** Rereads each disk's trash and stray directories. Returns the errors of unreadable disks. */
   async #readDisks(volumes: readonly PersistentVolume[], isInStep: boolean): Promise<unknown[]> {
     const { node, directories } = this.#options;
     const failures: unknown[] = [];
@@ -145,11 +145,11 @@ export class BoardVolumes {
       }
     }
     if (isInStep)
-      this.#strays = new Map(found.map((one) => [one.id, this.#strays.get(one.id) ?? this.#trackStray(one)]));
+      this.#strays = new Map(found.map((one) => [one.id, this.#strays.get(one.id) ?? this.#trackStrayDirectory(one)]));
     return failures;
   }
 
-  #trackStray(stray: Stray): SeenStray {
+  #trackStrayDirectory(stray: Stray): SeenStray {
     const { knownStrays, clock } = this.#options;
     const known = knownStrays.find(({ id }) => id === stray.id);
     return { ...stray, seenMs: known === undefined ? clock.monotonicMs() : -strayAfterMs, bytes: known?.bytes };
@@ -161,12 +161,12 @@ export class BoardVolumes {
     const directory = findProvisionedDirectory(volume, directories.volumesDirectory);
     if (directory === undefined || labels?.[boardLabel] !== node || deletionTimestamp !== undefined) return;
     // Until the copy has become the volume, the volume's path may hold an older directory.
-    if (copyPlanOf(volume)?.takeover !== undefined) return;
+    if (getCopyPlan(volume)?.takeover !== undefined) return;
     const id = annotations?.[beginWithAnnotation];
     try {
       let state = await directories.stateOf(volume, directory);
       if (state === "ordered" && id !== undefined && isInStep) {
-        await this.#initializeVolumeAsOrdered(volume, directory, id);
+        await this.#initializeVolume(volume, directory, id);
         state = await directories.stateOf(volume, directory);
       }
       if (state === "ordered") return;
@@ -181,10 +181,10 @@ export class BoardVolumes {
   }
 
   /** Fills the volume as ordered: empty, or from the trashed or stray directory `id`. Errors are shown to the user. */
-  async #initializeVolumeAsOrdered(volume: PersistentVolume, directory: string, id: string): Promise<void> {
+  async #initializeVolume(volume: PersistentVolume, directory: string, id: string): Promise<void> {
     const { node, directories, isUsed } = this.#options;
     if (id.startsWith(emptyStartPrefix)) return directories.begin(volume, directory, id, undefined);
-    // The volume has come to the board on which its directory was stray.
+    // If the requested directory is already at the volume's path, it is adopted without a move.
     if ((await isThere(directory)) && id === (await computeStrayId(node, directory)))
       return directories.begin(volume, directory, id, undefined);
     const trashed = directories.trash.entries.find((entry) => entry.id === id);
@@ -193,7 +193,7 @@ export class BoardVolumes {
     if (found === undefined) throw new Error(`the board has no directory ${id}: see \`bramble volume trash list\``);
     if (found.disk !== dirname(directory))
       throw new Error(`the directory is in ${found.disk}, and the volume in ${dirname(directory)}: use --as`);
-    // A volume without a directory is mounted nowhere, although pods may wait for it.
+    // Waits for pods to end only if the directory exists. Otherwise no pod can have mounted it.
     if (isUsed(volume.metadata.name) && (await isThere(directory))) {
       this.#isOrderWaiting = true;
       return;

@@ -39,7 +39,7 @@ export class ClaimHolds {
     this.#context = context;
   }
 
-  /** See `VolumeAccess.holdStill`. */
+  /** Runs `lastPass` while the claims' writers are paused, between the pods' `before` and `after` hooks. */
   hold<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
@@ -53,7 +53,7 @@ export class ClaimHolds {
     });
   }
 
-  /** Resumes the containers that an earlier process left paused, and undoes the work of hooks. */
+  /** Resumes the containers that an earlier process left paused, and runs the pods' `after` hooks. */
   recover(containers: readonly RuntimeContainer[]): Promise<void> {
     return this.#turns.run(async () => {
       await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resumeContainer(id)));
@@ -61,7 +61,7 @@ export class ClaimHolds {
     });
   }
 
-  /** Aborts the hold in progress, and resolves when the hold is undone. */
+  /** Aborts the current pause. Resolves when the containers are resumed and the hooks have run. */
   async end(): Promise<void> {
     this.#ending.abort(new Error("the agent is stopping"));
     await this.#turns.run(async () => {});
@@ -91,7 +91,7 @@ export class ClaimHolds {
     }
   }
 
-  /** Retries until the engine answers. If this process ends first, the next one resumes the container. */
+  /** Resumes a container, and retries until that succeeds. If the agent stops first, its next run does it. */
   async #resumeContainer(id: string): Promise<void> {
     const { runtime, clock } = this.#context;
     for (;;) {
@@ -137,7 +137,7 @@ export class ClaimHolds {
       const signal = when === "before" ? this.#ending.signal : undefined;
       const { exitCode, output } = await this.#context.runtime.exec(target.id, command, timeoutMs, signal);
       if (exitCode === 0) return;
-      // The error reaches topics and alerts, so only the event has the output.
+      // Only the event gets the hook's output, because the error is published in MQTT topics and alerts.
       const reason = when === "before" ? "FailedBeforeCopyHook" : "FailedAfterCopyHook";
       if (output.trim() !== "") this.#context.events.record(pod, "Warning", reason, oneLine(output, 200));
       throw new Error(`command ended with ${exitCode}; the pod's events have its output`);

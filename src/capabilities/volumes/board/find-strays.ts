@@ -5,7 +5,7 @@ import { listDirectory } from "../../../agent/volumes/is-there.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
-import { asideName, copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
+import { getCopyPlan, hasUnreadablePlan, oldDataName } from "../contract/copy-plan.ts";
 import { copyPrefix, provisionedName, replacedPrefix } from "../contract/directory-names.ts";
 import { beginWithAnnotation } from "../contract/volume-names.ts";
 import type { LooseDirectory } from "../contract/volume-report.ts";
@@ -17,7 +17,7 @@ export interface Stray extends Pick<LooseDirectory, "id" | "name" | "isCopy" | "
   readonly path: string;
 }
 
-/** Lists stray directories, and removes markers with neither directory nor volume. Needs a confirmed slice. */
+/** Lists directories without a volume, and deletes unused marker files. `volumes` must be confirmed by a voter. */
 export async function findStrays(disk: string, node: string, volumes: readonly PersistentVolume[]): Promise<Stray[]> {
   const names = await listDirectory(disk);
   const named = new Set(volumes.flatMap((volume) => fileNamesOfVolume(volume, node)));
@@ -49,13 +49,13 @@ export async function computeStrayId(node: string, path: string): Promise<string
 function fileNamesOfVolume(volume: PersistentVolume, node: string): readonly string[] {
   const { metadata, spec } = volume;
   const name = basename((spec.local ?? spec.hostPath)?.path ?? metadata.name);
-  const plan = copyPlanOf(volume);
+  const plan = getCopyPlan(volume);
   const former = plan?.former.filter(({ board }) => board === node) ?? [];
   const isHere = (metadata.labels?.[boardLabel] ?? node) === node || plan?.source === node;
   return [
-    // A stray copy that the volume is ordered to adopt counts as stray until it is adopted.
+    // Leaves out a copy that the volume is about to adopt, so that the copy is still found as a stray.
     ...(isHere && metadata.annotations?.[beginWithAnnotation] !== undefined ? [] : [copyPrefix + name]),
     ...(isHere || hasUnreadablePlan(volume) || former.length > 0 ? [name] : []),
-    ...former.map((entry) => asideName(name, entry)),
+    ...former.map((entry) => oldDataName(name, entry)),
   ];
 }

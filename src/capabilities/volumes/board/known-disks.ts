@@ -37,7 +37,7 @@ export class KnownDisks {
     });
   }
 
-  /** Rejects if the disk is missing: a volume would start empty, on the file system below the mount point. */
+  /** Rejects if the disk is missing. Otherwise a volume would start empty in the unmounted mount point. */
   async require(disk: string): Promise<void> {
     if (disk === this.#own) {
       if (await makeDirectories(disk, 0o700)) await this.#calls.syncDirectory(dirname(disk));

@@ -6,7 +6,7 @@ import { provisionedName } from "../contract/directory-names.ts";
 import type { VolumePlace } from "../contract/volume-access.ts";
 import { provisionedByAnnotation } from "../contract/volume-names.ts";
 
-/** The data directory in the paths of provisioned volumes. Boards may use another one. */
+/** The path prefix in provisioned PersistentVolumes. A board maps it to its own data directory. */
 const provisionedBelow = "/var/lib/bramble/volumes/";
 
 /**

@@ -34,7 +34,7 @@ export function requireBoundVolume(pod: Pod, podClaim: PodClaim, slice: SliceVie
   const copying = claim.metadata.annotations?.[copyingAnnotation];
   if (copying !== undefined) throw failedMount(`persistentvolumeclaim "${claimName}" is being copied (${copying})`);
   const { volumeName } = claim.spec;
-  // A claim is bound when its first pod is scheduled, so pod and binding reach the board at about the same time.
+  // A temporary error: the claim is bound when its pod is scheduled, so the binding arrives soon after the pod.
   if (volumeName === undefined)
     throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
   const volume = slice.persistentVolume(volumeName);
@@ -111,8 +111,8 @@ export async function preparePersistentVolume(
 }
 
 /**
- * Whether containers get the volume as a device. For claims with `volumeMode: Block`, earlier releases created
- * directories, which pods mount.
+ * Whether containers get the volume as a raw block device. False for the directories that earlier releases created for
+ * claims with `volumeMode: Block`.
  */
 function isRawBlockVolume(volume: PersistentVolume, volumesDirectory: string): boolean {
   return volume.spec.volumeMode === "Block" && findProvisionedDirectory(volume, volumesDirectory) === undefined;

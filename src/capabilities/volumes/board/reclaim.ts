@@ -31,7 +31,7 @@ export class VolumeReclaimer {
   check(used: ReadonlySet<string>, isConfirmed: boolean): void {
     for (const volume of this.#context.slice().persistentVolumes) {
       const { name, uid = "", deletionTimestamp } = volume.metadata;
-      // An outdated slice may ask for a reclaim that is done, and a remote directory may serve another claim by now.
+      // Reclaims only with a confirmed state: an outdated one may name a directory that now serves another claim.
       const isReclaimed = isConfirmed && boardsToReclaim(volume).includes(this.#context.node);
       if (used.has(name) || !(isReclaimed || deletionTimestamp !== undefined)) continue;
       const id = isReclaimed ? reclaimKey(volume) : uid;
@@ -74,7 +74,7 @@ export class VolumeReclaimer {
         await directories.calls.requireAnswer(dirname(directory));
         await directories.giveUp(directory, "deleted");
       }
-      // The volume is also in the slices of its keepers and its former boards.
+      // Only the volume's own board reports the deletion. Boards with copies or old data see the volume too.
       if ((labels?.[boardLabel] ?? node) === node) report({ type: "volumeGone", name, uid });
     } catch (thrown) {
       this.#reported.delete(uid);

@@ -34,7 +34,7 @@ export interface VolumeDirectoriesOptions {
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
   readonly clock: Clock;
-  /** The volumes of the board's slice. */
+  /** Returns the PersistentVolumes in this board's desired state. */
   readonly volumes: () => readonly PersistentVolume[];
   readonly onError: (error: unknown) => void;
 }
@@ -44,7 +44,7 @@ export type DirectoryChange =
   | { readonly type: "trashed"; readonly entry: TrashEntry }
   | { readonly type: "removed"; readonly entry: TrashEntry; readonly cause: RemovalCause };
 
-/** `ordered`: the volume is about to get other data. `new`: it has never had a directory. */
+/** The state of a volume's directory. `ordered`: it is about to get other data. `new`: it has never existed. */
 export type DirectoryState = "present" | "new" | "missing" | "ordered";
 
 export class VolumeDirectories implements DirectoryAccess {
@@ -93,7 +93,7 @@ export class VolumeDirectories implements DirectoryAccess {
     }
   }
 
-  /** Returns the directory's state, and adds a marker if it has none. Rejects if the disk is missing. */
+  /** Returns the directory's state, and writes its marker file if needed. Rejects if the disk is missing. */
   stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     return this.#turns.run(directory, () => this.#readState(volume, directory));
   }
@@ -109,7 +109,7 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /** Carries out the order `id`: the volume gets the directory `source`, or else keeps its own or starts empty. */
+  /** Initializes the volume for the request `id`: from the directory `source`, or else with its own data or empty. */
   begin(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
       if (source === undefined) await this.#createIfMissing(directory);
@@ -145,7 +145,7 @@ export class VolumeDirectories implements DirectoryAccess {
     return this.#turns.run(directory, async () => {
       await this.#finishOrUndoReplacement(directory);
       if (await isThere(path)) await this.#putInTrash(path, directory, reason);
-      // Release 0.6.0 left this name behind when it could not finish a removal.
+      // Also deletes any `.removed` directory that release 0.6.0 left behind after an interrupted removal.
       await this.calls.removeTree(`${path}.removed`);
     });
   }
@@ -155,7 +155,7 @@ export class VolumeDirectories implements DirectoryAccess {
     await this.calls.removeTree(path);
   }
 
-  /** Removes what is left of the copy at `place`, after `begin` has made its files a volume. */
+  /** Removes the remaining metadata of the copy at `place`, after its files have become a volume. */
   async removeListing(place: string): Promise<void> {
     assert((await this.calls.filesOfCopy(place)) === undefined, "a complete copy goes to the trash");
     await this.calls.removeTree(place);
@@ -165,7 +165,7 @@ export class VolumeDirectories implements DirectoryAccess {
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const before = await this.calls.space(path);
     const isShort = (space: DiskSpace) => isBelowFreeSpaceReserve(space, bytes);
-    // Only if space is short, because this waits for a removal in progress. The collector reports failed removals.
+    // Empties the trash only if space is short, as that may block. The trash collector reports failed removals.
     if (isShort(before)) await this.trash.removeWhile(before.device, isShort, bytes).catch(() => {});
     const { freeBytes } = await this.calls.space(path);
     if (freeBytes >= bytes) return undefined;
@@ -181,14 +181,14 @@ export class VolumeDirectories implements DirectoryAccess {
     const order = volume.metadata.annotations?.[beginWithAnnotation];
     if (order !== undefined && !(await isOrderDone(directory, order, own))) return "ordered";
     if (!isPresent) return hadDirectory(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
-    // A full or read-only disk must not keep a pod from its data. The PersistentVolume has the same record.
+    // Ignores write errors: a full or read-only disk must not block the pod. The PersistentVolume has this record too.
     await this.#updateMarker(volume, directory, own).catch(() => {});
     return "present";
   }
 
   async #updateMarker(volume: PersistentVolume, directory: string, before: VolumeMarker | undefined): Promise<void> {
     const wanted = buildMarker(volume, before?.begun);
-    // A volume that is being prepared for another claim names no claim for a while.
+    // Keeps the earlier claim's details, because a volume that is being rebound has no claim for a while.
     const marker = { ...wanted, origin: wanted.origin ?? before?.origin };
     if (sameJson(marker, before)) return;
     await this.#writeMarker(directory, marker);
@@ -197,12 +197,12 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async #writeMarker(directory: string, marker: VolumeMarker): Promise<void> {
     await this.disks.remember(dirname(directory));
-    // Created now, because the disk may be full when the trash is needed.
+    // Creates the trash directory now, because the disk may be full when the trash is needed.
     await makeDirectories(join(dirname(directory), trashName), 0o700);
     await this.calls.writeDurably(siblingPath(directory, markerPrefix), JSON.stringify(marker));
   }
 
-  /** Syncs the directory before its marker; otherwise a new volume could count as missing after a power cut. */
+  /** Creates and syncs the directory. A marker file without it would make the volume look lost after a power cut. */
   async #createIfMissing(directory: string): Promise<void> {
     if (await makeDirectory(directory, 0o777)) await this.calls.syncDirectory(dirname(directory));
   }
@@ -241,7 +241,7 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 }
 
-/** Whether the marker records the order as done. Except for an empty start, the inode must match too. */
+/** Whether the marker file records the request as done. Except for an empty start, the inode must match too. */
 async function isOrderDone(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
   if (marker?.begun?.id !== order) return false;
   if (order.startsWith(emptyStartPrefix)) return true;

@@ -27,7 +27,7 @@ interface Count {
 
 /** No recount is needed while the disk's free space has changed by less than this share of the volume's size. */
 const changeShare = 0.02;
-/** Counting takes at most a hundredth of the time, however many files there are. */
+/** The pause after a count, as a multiple of its duration. So counting files takes at most 1% of the time. */
 const pauseFactor = 100;
 /** Maximum age of a count: one volume may have grown by as much as other data has shrunk. */
 const countMsMax = 60 * 60_000;

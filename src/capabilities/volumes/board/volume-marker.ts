@@ -13,8 +13,8 @@ const markerSchema = z.object({
   uid: z.string(),
   origin: volumeOriginSchema.optional(),
   /**
-   * The last order of `beginWithAnnotation`. It is written before the rename that carries it out, so the order is done
-   * only if the volume's directory has this inode.
+   * The last request to fill the volume from another directory. It is recorded before that directory is renamed, so the
+   * request is complete only if the volume's directory has this inode.
    */
   begun: z.object({ id: z.string(), inode: z.string() }).optional(),
 });

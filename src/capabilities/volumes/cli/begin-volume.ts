@@ -14,8 +14,8 @@ import {
 } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
-import { copyReportsOf, hasUnreadableReport } from "../contract/copy-report.ts";
+import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
+import { hasUnreadableReport, readCopyReports } from "../contract/copy-report.ts";
 import {
   beginWithAnnotation,
   dataMissingCondition,
@@ -67,9 +67,9 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
 
 /** Throws `UsageError` if a keeper has a copy of the claim `name`, or may have one. */
 function requireNoCopy(name: string, volume: PersistentVolume, nodes: readonly Node[]): void {
-  const keepers = copyPlanOf(volume)?.keepers ?? [];
+  const keepers = getCopyPlan(volume)?.keepers ?? [];
   for (const node of nodes.filter(({ metadata }) => keepers.includes(metadata.name))) {
-    const { isKept, problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
+    const { isKept, problem } = readCopyReports(node).get(volume.metadata.name) ?? {};
     const isUnknown = problem !== undefined || hasUnreadableReport(node, volume.metadata.name);
     if (isKept !== true && !isUnknown) continue;
     throw new UsageError(
@@ -84,7 +84,7 @@ export interface Beginning {
   readonly id: string;
 }
 
-/** Assigns the volume to that board, with that data. The order is withdrawn when the command ends. */
+/** Assigns the volume to a board, and waits until it has the data `id`. Always withdraws the request afterwards. */
 export async function assignVolumeWithData(
   session: ObjectSession,
   volume: PersistentVolume,
@@ -99,7 +99,7 @@ export async function assignVolumeWithData(
   }
 }
 
-/** Waits until the board has carried out the order. Throws `UsageError` with the board's reason if it cannot. */
+/** Waits until the board has given the volume the requested data. Throws `UsageError` if the board fails. */
 export async function waitForVolumeData(
   session: ObjectSession,
   name: string,

@@ -48,7 +48,7 @@ export async function createClaimFromDirectory(
   if (name === undefined) throw new UsageError(`the claim of ${id} is unknown: give it a name with --as`);
   const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
   await requireReady(session, board);
-  // After a downgrade, the Node keeps the last report of the later release.
+  // Checks the release, because a downgraded board's Node still has the trash report of the later release.
   if (isTooOldForTrash(await read(session, nodeResource, board)))
     throw new UsageError(
       `${board} was downgraded to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
@@ -56,7 +56,7 @@ export async function createClaimFromDirectory(
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
   if (present?.metadata.deletionTimestamp !== undefined)
     throw new UsageError(`the claim ${name} is still being deleted: delete its pods, or choose another name with --as`);
-  // An interrupted run of this command has created the claim.
+  // True if an interrupted run of this command has already created the claim.
   const isOwn = present?.metadata.annotations?.[beginWithAnnotation] === id;
   if (present !== undefined && !isOwn && !flags.replace)
     throw new UsageError(
@@ -107,7 +107,7 @@ async function createClaim(
     await session.ask({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
     session.io.err(`namespace/${namespace} created\n`);
   }
-  // Labels and annotations are restored only under the old name: a renamed claim is not Helm's or a manifest's.
+  // Restores labels and annotations only under the old name, as Helm or a manifest does not own a renamed claim.
   const { labels, annotations, dataSource, dataSourceRef } =
     origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
   const body = {
@@ -119,7 +119,7 @@ async function createClaim(
       storageClassName: origin?.storageClass,
       resources: { requests: { storage: origin?.storage ?? "1Gi" } },
       volumeName: newVolumeName(),
-      // A claim that names its volume is not cloned again.
+      // Keeping the data source is safe: a claim with `volumeName` is not cloned again.
       dataSource,
       dataSourceRef,
     },
@@ -168,7 +168,7 @@ async function createVolumeFromDirectory(
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
   await waitForVolumeData(session, volumeName, { board, id }, session.io.signal);
-  // A leader of 0.6.0 does not remove the order, which would block the pods after the volume's next move or restore.
+  // Removes the request, because a leader of 0.6.0 does not. It would block pods after the next move or restore.
   await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });
 }

@@ -16,7 +16,7 @@ export async function readOverview(session: ObjectSession): Promise<Overview> {
   try {
     return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath }));
   } catch (thrown) {
-    // Voters of earlier releases hide this path from other users.
+    // Voters of earlier releases answer 404 to users who are not administrators.
     if (!(thrown instanceof ApiError && thrown.reason === "NotFound")) throw thrown;
     throw new UsageError(
       "this needs an administrator's rights: `kubectl describe pvc` shows the copies of your own claims",

@@ -25,7 +25,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan, requireReadablePlan } from "../contract/copy-plan.ts";
-import { formatMoveHold, selectedNodeAnnotation } from "../contract/volume-names.ts";
+import { formatMoveReason, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
 import type { ArchiveRequest } from "./volume-actions.ts";
 import { retryUntilReady } from "./volume-requests.ts";
@@ -49,7 +49,7 @@ export async function moveAsArchives(
   const { from, to } = move;
   const claims = bound.map(({ claim }) => claim);
   const volumes = bound.map(({ volume }) => volume);
-  await withPodsOfClaimsStopped(session, claims, { why: formatMoveHold(to), board: to }, move, async (signal) => {
+  await withPodsOfClaimsStopped(session, claims, { why: formatMoveReason(to), board: to }, move, async (signal) => {
     const arrived: string[] = [];
     try {
       for (const { metadata } of volumes) {
@@ -140,7 +140,7 @@ export function readClaim(session: ObjectSession, name: string): Promise<Persist
   return read(session, persistentVolumeClaimResource, name, session.namespace ?? "default");
 }
 
-/** Throws `UsageError` unless a volume serves the claim. */
+/** Reads the claim's PersistentVolume. Throws `UsageError` if the claim is not bound to one. */
 export async function readVolumeOf(session: ObjectSession, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
   const { metadata, spec } = claim;
   if (spec.volumeName === undefined) {
@@ -174,8 +174,8 @@ async function requireClaimStillHeld(session: ObjectSession, claim: PersistentVo
 }
 
 /**
- * Assigns the volume to a board in one write. If its current board is offline, the volume also gets a plan, which makes
- * that board put its directory aside when it returns.
+ * Assigns the volume to a board in one write. If the old board is offline, also adds a copy plan, so that the old board
+ * keeps its data under another name when it returns.
  */
 export async function assignVolume(
   session: ObjectSession,

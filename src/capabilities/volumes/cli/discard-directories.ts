@@ -16,7 +16,7 @@ export interface EmptyFlags {
 
 const discardMsMax = 600_000;
 
-/** Removes the directories with these IDs; without IDs, all listed ones. */
+/** Permanently removes the trash entries with these IDs or, without IDs, all that match the flags. */
 export async function emptyTrash(session: ObjectSession, ids: readonly string[], flags: EmptyFlags): Promise<void> {
   const { io } = session;
   if (flags.board !== undefined) await read(session, nodeResource, flags.board);
@@ -71,7 +71,7 @@ async function waitUntilDiscarded(
     const { trash = [], strays = [] } = volumeReportOf(node) ?? {};
     if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return true;
     if (isLate()) throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
-    // Another command may have removed this order together with its own, or was killed and left its own behind.
+    // Adds the IDs to the annotation on each poll, because another command may have cleared it or left its own IDs.
     const ordered = node.metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
     const unordered = ids.filter((id) => !ordered.includes(id));
     if (unordered.length > 0) await setDiscardAnnotation(session, board, [...ordered, ...unordered].join(","));

@@ -1,4 +1,4 @@
-/** The directories in the boards' trash, and the stray ones, as the commands list and find them. */
+/** Lists and finds the directories that are in the boards' trash, or that belong to no volume. */
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -73,7 +73,7 @@ export async function waitUntilTrashed(session: ObjectSession, claim: string, na
       );
     return board === undefined;
   });
-  // The board reports its trash right after the volume is gone.
+  // Waits briefly for the board's trash report, which follows right after the volume is gone.
   await session.io.pause(2 * askEveryMs);
 }
 

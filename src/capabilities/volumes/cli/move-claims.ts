@@ -12,10 +12,10 @@ import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { requireMovable, type VolumeFlags } from "../contract/claim-operations.ts";
-import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
-import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
+import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
+import { hasUnreadableReport, readCopyReports, unreadableReportText } from "../contract/copy-report.ts";
 import { forMove, isTooOldToVerifyCopies, isVerified } from "../contract/copy-verification.ts";
-import { formatMoveHold, moveToAnnotation, moveWithAnnotation } from "../contract/volume-names.ts";
+import { formatMoveReason, moveToAnnotation, moveWithAnnotation } from "../contract/volume-names.ts";
 import { type BoundClaim, findSiblingClaims, joinClaimNames } from "./claim-siblings.ts";
 import { moveAsArchives, readClaim, readVolumeAndBoard, type TransferArchive } from "./copy-volume.ts";
 import { annotateVolume, readCopyReport } from "./volume-requests.ts";
@@ -26,7 +26,7 @@ export interface Move extends VolumeFlags {
   readonly to: string;
   /** Sends the whole volume as an archive through a voter, while the pods are stopped. */
   readonly archive?: boolean;
-  /** Called once `to` has copies. Pods that remain afterwards are deleted. */
+  /** Stops the pods once the target board has its copies. Pods that remain afterwards are deleted. */
   readonly stopPods?: () => Promise<unknown>;
   /** The time at which the move is given up, by the command's clock. */
   readonly deadlineMs?: number;
@@ -51,8 +51,9 @@ export async function moveVolume(
   const own = { claim, ...(await readVolumeAndBoard(session, claim)) };
   const group = [own, ...(await findSiblingClaims(session, claim))];
   for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
-    // An earlier command was killed after the volume had moved.
-    if (arrived.metadata.annotations?.[copyingAnnotation] === formatMoveHold(to)) await releaseClaim(session, arrived);
+    // Releases a claim that is still blocked because an earlier command was killed after the move.
+    if (arrived.metadata.annotations?.[copyingAnnotation] === formatMoveReason(to))
+      await releaseClaim(session, arrived);
   }
   if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
   else await requireReady(session, own.board);
@@ -71,7 +72,7 @@ export function moveClaims(
   move: Move,
   transfer: TransferArchive,
 ): Promise<void> {
-  const reason = { why: formatMoveHold(move.to), board: move.to };
+  const reason = { why: formatMoveReason(move.to), board: move.to };
   return session.io.interruptible(async (signal) => {
     const held = claims.map(({ claim }) => claim);
     for (const { volume } of claims) requireReadablePlan(volume);
@@ -85,15 +86,15 @@ export function moveClaims(
     // Withdraws the requests before releasing the claims, so that no late step of the leader affects a running pod.
     const lastPass = async () => {
       try {
-        await awaitLastPass(session, claims, move, signal);
+        await waitForMoveEnd(session, claims, move, signal);
       } finally {
         await withdrawMoveRequests();
       }
     };
     try {
-      // An earlier command was killed. Nothing of a group is copied while one of its claims is held.
+      // Releases claims that a killed move left blocked, because a blocked claim stops the copying of its group.
       for (const claim of move.archive ? [] : held)
-        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(formatMoveHold("")))
+        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(formatMoveReason("")))
           await releaseClaim(session, claim);
       const isAhead = move.archive !== true && (await copyWhilePodsRun(session, claims, move, signal));
       if (!isAhead) await withdrawMoveRequests();
@@ -116,15 +117,15 @@ async function warnIfAlreadyMoved(session: ObjectSession, claims: readonly Bound
     const present = await retryUntilVoterAnswers(session, () =>
       read(session, persistentVolumeResource, volume.metadata.name),
     );
-    if (copyPlanOf(present)?.source === to)
+    if (getCopyPlan(present)?.source === to)
       session.io.err(`too late to stop: ${claim.metadata.name} has been handed to ${to}, with all its data\n`);
   }
 }
 
-/** Refuses a move by archive if the volume is damaged and a copy is not: the next pass would overwrite that copy. */
+/** Refuses a move by archive if the volume is damaged and a copy is intact: that copy would be overwritten. */
 async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: BoundClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
-  const plan = copyPlanOf(volume);
+  const plan = getCopyPlan(volume);
   for (const keeper of plan?.keepers ?? []) {
     const copy = (await readCopyReport(session, keeper, volume))?.copy;
     if (copy?.sourceDamage === undefined || copy.epoch !== plan?.epoch) continue;
@@ -174,7 +175,7 @@ async function copyWhilePodsRun(
   return outcome === "copied";
 }
 
-/** Ends the move of a command that was killed: its verification may be weeks old. */
+/** Cancels a move that a killed command left behind, because its verification may be weeks old. */
 async function endEarlierMove(
   session: ObjectSession,
   { volume }: BoundClaim,
@@ -188,7 +189,7 @@ async function endEarlierMove(
   await poll(session.io, polling, async (isLate) => isLate() || !(await isLeft()));
 }
 
-async function awaitLastPass(
+async function waitForMoveEnd(
   session: ObjectSession,
   claims: readonly BoundClaim[],
   move: Move,
@@ -205,7 +206,7 @@ async function awaitLastPass(
 
 type MoveState = Awaited<ReturnType<typeof readMoveState>>;
 
-/** Polls until `judge` returns an answer, or one of the claims cannot move. */
+/** Polls the state of the move until `judge` returns a result. Throws `UsageError` if a claim cannot move. */
 async function watchMove<T extends string | true>(
   session: ObjectSession,
   claims: readonly BoundClaim[],
@@ -247,7 +248,7 @@ async function readMoveState(session: ObjectSession, bound: BoundClaim, { from, 
   const { name } = bound.volume.metadata;
   const volume = await read(session, persistentVolumeResource, name);
   const nodes = [await read(session, nodeResource, from), await read(session, nodeResource, to)];
-  const [source, target] = nodes.map((node) => copyReportsOf(node).get(name));
+  const [source, target] = nodes.map((node) => readCopyReports(node).get(name));
   const away = nodes.find((node) => !isNodeReady(node))?.metadata.name;
   const failure = source?.failures?.find(({ keeper }) => keeper === to)?.message ?? source?.problem ?? target?.problem;
   const isAsked = volume.metadata.annotations?.[moveToAnnotation] === to;
@@ -257,7 +258,7 @@ async function readMoveState(session: ObjectSession, bound: BoundClaim, { from, 
   const obstacle = away === undefined ? (unknown ?? failure ?? ended) : `board ${away} is not connected`;
   return {
     claim: bound.claim.metadata.name,
-    plan: copyPlanOf(volume),
+    plan: getCopyPlan(volume),
     source,
     target,
     obstacle,

@@ -11,11 +11,11 @@ import { askEveryMs, list, read, retryUntilVoterAnswers } from "../../../cli/obj
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
-import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
+import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import {
   areFromSameMoment,
-  copyReportsOf,
   hasUnreadableReport,
+  readCopyReports,
   unreadableReportText,
 } from "../contract/copy-report.ts";
 import { describeRemedyWithoutCopy, findAsideClaims } from "../contract/lost-data.ts";
@@ -51,20 +51,20 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   const { io } = session;
   const claim = await readClaim(session, name);
   const { volume, board } = await readVolumeAndBoard(session, claim);
-  requireNotHeld({ claim, volume });
+  requireUnblocked({ claim, volume });
   const overview = await readClaims(session);
   const own = await readGroupMember(session, { claim, volume, board }, overview);
   const placed = (await findSiblingClaims(session, claim)).filter((sibling) => sibling.board === board);
   const siblings = await Promise.all(placed.map((sibling) => readGroupMember(session, sibling, overview)));
   const isLost = [own, ...siblings].some((member) => member.isLost);
-  const hasArrived = !isLost && siblings.length > 0 && (copyPlanOf(volume)?.epoch ?? 1) > 1;
+  const hasArrived = !isLost && siblings.length > 0 && (getCopyPlan(volume)?.epoch ?? 1) > 1;
   const asksForNoOther = flags.to === undefined ? !flags.force || own.copies.length === 0 : flags.to === board;
   if (hasArrived && asksForNoOther)
     return io.out(
       `The volume of ${name} is on ${board} already, together with ${joinClaimNames(siblings)}. There is nothing to promote.\n`,
     );
   const { namespace } = claim.metadata;
-  if (!isLost && own.known !== undefined && own.known.copies.length === 0 && copyPlanOf(volume) === undefined) {
+  if (!isLost && own.known !== undefined && own.known.copies.length === 0 && getCopyPlan(volume) === undefined) {
     throw new UsageError(
       `${name} has no copy to promote, and its board ${board} is online. To keep a copy from now on: kubectl annotate pvc ${name} -n ${namespace} bramble.io/copies=1`,
     );
@@ -108,7 +108,7 @@ function findCopyOnBoard({ copies }: Member, board: string): Copy | undefined {
   return copies.find(({ node }) => node === board);
 }
 
-function requireNotHeld({ claim: { metadata }, volume }: BoundClaim): void {
+function requireUnblocked({ claim: { metadata }, volume }: BoundClaim): void {
   requireReadablePlan(volume);
   const copying = metadata.annotations?.[copyingAnnotation];
   if (copying !== undefined)
@@ -116,14 +116,14 @@ function requireNotHeld({ claim: { metadata }, volume }: BoundClaim): void {
 }
 
 function requirePromotable({ io }: ObjectSession, member: Member, to: string, { force }: PromoteFlags): void {
-  requireNotHeld(member);
+  requireUnblocked(member);
   const damage = findCopyOnBoard(member, to)?.damage;
   if (damage === undefined) return;
   if (!force) throw damagedCopyError(member.name, to, damage);
   io.err(`Warning: the copy of ${member.name} on ${to} is damaged: ${damage}\n`);
 }
 
-/** The newest copy on a board that has the most copies of the group. */
+/** Chooses the copy to promote: the newest one on a board that has the most copies of the claim's group. */
 function chooseCopy(own: Member, siblings: readonly Member[], to: string | undefined): Copy | undefined {
   const copies = own.copies.filter(({ node }) => (to ?? node) === node);
   const [best] = sortByPenalties(copies, ({ node, isOnline, damage }) => [
@@ -143,7 +143,7 @@ async function printSiblingClaims(
   to: string,
 ): Promise<void> {
   const { io } = session;
-  const reports = copyReportsOf(await read(session, nodeResource, to));
+  const reports = readCopyReports(await read(session, nodeResource, to));
   const volumes = [own, ...along].map(({ volume }) => volume.metadata.name);
   if (along.length > 0) {
     const moment = areFromSameMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
@@ -172,7 +172,7 @@ async function promoteGroup(session: ObjectSession, members: readonly Member[], 
     for (const { volume } of members) await annotateVolume(session, volume, { [promoteToAnnotation]: to });
     for (const member of members) await awaitPromotion(session, member, members, to, signal);
   } finally {
-    // A request that is left behind would take effect at an unknown time.
+    // Withdraws the requests, because one that is left behind would take effect at an unknown time.
     for (const { volume } of members)
       await annotateVolume(session, volume, { [promoteToAnnotation]: null, [promoteDamagedAnnotation]: null });
   }
@@ -186,11 +186,11 @@ async function explainMissingCopy(
   to: string | undefined,
 ): Promise<string> {
   const nodes = await list(session, nodeResource);
-  const keepers = copyPlanOf(volume)?.keepers.filter((keeper) => (to ?? keeper) === keeper) ?? [];
+  const keepers = getCopyPlan(volume)?.keepers.filter((keeper) => (to ?? keeper) === keeper) ?? [];
   for (const node of nodes.filter(({ metadata }) => keepers.includes(metadata.name))) {
     const keeper = node.metadata.name;
     if (hasUnreadableReport(node, volume.metadata.name)) return unreadableReportText(keeper);
-    const { problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
+    const { problem } = readCopyReports(node).get(volume.metadata.name) ?? {};
     if (problem !== undefined) return `${keeper} may have a copy of ${name}, but cannot read it: ${problem}`;
   }
   const isOnline = (wanted: string) => nodes.some((node) => node.metadata.name === wanted && isNodeReady(node));
@@ -245,10 +245,10 @@ async function awaitPromotion(
     );
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: promotionMsMax, timeoutError, signal }, async () => {
     const volume = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, metadata.name));
-    const plan = copyPlanOf(volume);
+    const plan = getCopyPlan(volume);
     if (plan?.source === to && plan.takeover === undefined) return true;
     const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;
-    // The keeper checks its copy once more before it is promoted.
+    // Looks for damage as the cause of a refusal, because the board checks its copy again before a promotion.
     for (const member of isRefused ? members : []) {
       const damage = (await readCopyReport(session, to, member.volume))?.copy?.damage;
       if (damage !== undefined) throw damagedCopyError(member.name, to, damage);

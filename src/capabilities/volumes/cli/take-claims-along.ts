@@ -15,7 +15,7 @@ import type { Drain } from "../../../cli/objects/drain-command.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { list, read } from "../../../cli/objects/typed-requests.ts";
 import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { getCopyPlan } from "../contract/copy-plan.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards, sortByPenalties } from "../contract/suited-boards.ts";
 import { type BoundClaim, findSiblingClaims } from "./claim-siblings.ts";
 import type { TransferArchive } from "./copy-volume.ts";
@@ -40,7 +40,7 @@ interface Departure {
   readonly deadlineMs?: number;
 }
 
-/** Moves one group after the other, so that each application stops only for its own last pass. */
+/** Moves all claims off a board, one group at a time, so that each application stops only for its own data. */
 async function moveClaimsOffBoard(
   session: ObjectSession,
   from: string,
@@ -100,7 +100,7 @@ export async function moveClaimsBeforeRemoval(
   }
   for (const { claim, volume } of staying.flatMap(({ claims }) => claims)) {
     const { namespace, name } = claim.metadata;
-    const remedy = copyPlanOf(volume)?.wasCopied
+    const remedy = getCopyPlan(volume)?.wasCopied
       ? `to continue with its copy: bramble volume promote ${name} -n ${namespace}`
       : "it has no copy: restore it from a backup";
     io.err(`Warning: the claim ${namespace}/${name} is on ${board}, which is not connected; ${remedy}\n`);
@@ -155,7 +155,7 @@ async function chooseTargetBoard(
   const suited = first.filter((node) => !isMetered(node) && others.every((boards) => boards.includes(node)));
   const [best] = sortByPenalties(
     suited.filter((node) => canRunPodsOn(pods, node)),
-    ({ metadata }) => [-claims.filter(({ volume }) => copyPlanOf(volume)?.keepers.includes(metadata.name)).length],
+    ({ metadata }) => [-claims.filter(({ volume }) => getCopyPlan(volume)?.keepers.includes(metadata.name)).length],
   );
   if (best !== undefined) return best.metadata.name;
   const why =

@@ -6,8 +6,8 @@ import { askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "..
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
-import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
+import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
+import { hasUnreadableReport, readCopyReports, unreadableReportText } from "../contract/copy-report.ts";
 import { isTooOldToVerifyCopies } from "../contract/copy-verification.ts";
 import { verifyAnnotation } from "../contract/volume-names.ts";
 import { type BoundClaim, findSiblingClaims } from "./claim-siblings.ts";
@@ -20,7 +20,7 @@ interface Result {
 }
 
 interface Question {
-  /** The claim's name and namespace, as commands take them. */
+  /** The claim as command-line arguments: `NAME -n NAMESPACE`. */
   readonly claim: string;
   readonly volume: PersistentVolume;
   readonly siblings: readonly BoundClaim[];
@@ -32,7 +32,7 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
   const claim = await readClaim(session, name);
   const { volume, board } = await readVolumeAndBoard(session, claim);
   requireReadablePlan(volume);
-  const keepers = copyPlanOf(volume)?.keepers ?? [];
+  const keepers = getCopyPlan(volume)?.keepers ?? [];
   if (keepers.length === 0) throw new UsageError(`${name} has no copy: see \`bramble volume status\``);
   await requireReady(session, board);
   const siblings = await findSiblingClaims(session, claim);
@@ -81,7 +81,7 @@ async function readVerificationResult(
 ): Promise<Result | undefined> {
   const { name } = question.volume.metadata;
   const volume = await read(session, persistentVolumeResource, name);
-  const plan = copyPlanOf(volume);
+  const plan = getCopyPlan(volume);
   const nodeNamed = async (board = "") =>
     (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
   const source = await nodeNamed(plan?.source);
@@ -92,7 +92,7 @@ async function readVerificationResult(
   });
   if (plan?.keepers.includes(keeper) !== true) return { isSound: true, text: `${keeper} no longer keeps a copy.` };
   if (target === undefined || !isNodeReady(target)) return notCheckedResult(`${keeper} is not connected`);
-  const { copy, problem } = copyReportsOf(target).get(name) ?? {};
+  const { copy, problem } = readCopyReports(target).get(name) ?? {};
   if (copy?.verified?.includes(question.id)) {
     if (copy.damage !== undefined)
       return { isSound: false, text: `The copy on ${keeper} is damaged (${copy.damage}): check that board's disk.` };
@@ -110,7 +110,7 @@ async function readVerificationResult(
   if (plan.stage !== undefined) return notCheckedResult("another command holds the claim; try again when it has ended");
   const unreadable = [source, target].find((node) => hasUnreadableReport(node, name));
   if (unreadable !== undefined) return notCheckedResult(unreadableReportText(unreadable.metadata.name));
-  const sent = copyReportsOf(source).get(name);
+  const sent = readCopyReports(source).get(name);
   if (sent?.isMissing) return notCheckedResult(`${plan.source} no longer has the volume's directory`);
   const failure = sent?.failures?.find((one) => one.keeper === keeper)?.message ?? sent?.problem ?? problem;
   if (failure !== undefined) return notCheckedResult(failure);
@@ -130,10 +130,10 @@ async function explainBlockedGroup(
 ): Promise<string | undefined> {
   const { name } = sibling.volume.metadata;
   const volume = await new ApiClient(session.api).find(persistentVolumeResource, { name });
-  const plan = volume && copyPlanOf(volume);
+  const plan = volume && getCopyPlan(volume);
   if (plan?.source !== source.metadata.name || !plan.group?.keepers.includes(keeper)) return undefined;
   if (plan.stage !== undefined) return "which another command holds; try again when it has ended";
-  const { isMissing, problem } = copyReportsOf(source).get(name) ?? {};
+  const { isMissing, problem } = readCopyReports(source).get(name) ?? {};
   if (isMissing) return "whose directory is missing: see the conditions of that claim";
   return problem === undefined ? undefined : `which fails: ${problem}`;
 }

@@ -6,15 +6,15 @@ export interface ArchiveRequest {
   readonly volume: string;
   readonly from?: string;
   readonly to?: string;
-  /** The source or the target, if only one board is given. */
+  /** The local archive file. It is the source or the target if only one board is given. */
   readonly file?: string;
-  /** Asks with the rights in this namespace, which allow only saving the volume of one of its claims. */
+  /** Sends the request with the rights of this namespace, which only allow saving one of its own claims. */
   readonly namespace?: string;
   /** Skips unreadable files. */
   readonly partial?: boolean;
   /** Reads while pods use the volume. */
   readonly live?: boolean;
-  /** Instead of a transfer: the board from which the volume has moved, whose old directory goes to the trash. */
+  /** If set, nothing is transferred. This board moves its old directory of the volume to the trash. */
   readonly remove?: string;
 }
 

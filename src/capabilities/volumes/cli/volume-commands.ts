@@ -18,7 +18,7 @@ const progressEveryMs = 5_000;
 
 export function addVolumeCommands(program: Command, actions: CliActions & VolumeActions, io: CliContext): void {
   const open = sessionOpener(actions, io);
-  // Archives are unpacked as root, and the trash outlives namespaces, so the commands for those do not use the share.
+  // Opens a namespace user's session. Not for writing archives (unpacked as root) or the trash (outlives namespaces).
   const openShare = sessionOpener(withNamespaceFallback(actions), io);
   const volume = program
     .command("volume")

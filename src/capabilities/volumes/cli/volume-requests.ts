@@ -5,15 +5,15 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../api/ki
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { askEveryMs, list, patch, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { retry } from "../../../cli/poll.ts";
-import { copyReportsOf } from "../contract/copy-report.ts";
+import { readCopyReports } from "../contract/copy-report.ts";
 
 /** A board may need this long to end a pod that the API has deleted, or to notice that a volume has moved. */
 const timeoutMs = 60_000;
 
-/** A board's report on the volume's copies; undefined also for a board that was removed. */
+/** Reads a board's report on the volume's copies; undefined if there is none, or the board was removed. */
 export async function readCopyReport(session: ObjectSession, board: string, { metadata }: PersistentVolume) {
   const node = (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
-  return node && copyReportsOf(node).get(metadata.name);
+  return node && readCopyReports(node).get(metadata.name);
 }
 
 /** Sets annotations of the volume that the leader acts on; `null` withdraws one. */

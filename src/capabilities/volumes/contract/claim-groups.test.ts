@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { makePod } from "../../../client/testing/objects.ts";
-import { claimGroupOf, splitIntoClaimGroups } from "./claim-groups.ts";
+import { listClaimGroup, splitIntoClaimGroups } from "./claim-groups.ts";
 
 function podWith(namespace: string, ...claims: string[]) {
   const volumes = claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
@@ -10,8 +10,8 @@ function podWith(namespace: string, ...claims: string[]) {
 const pods = [podWith("shop", "logs", "files"), podWith("shop", "db", "files"), podWith("farm", "db", "photos")];
 
 it("connects claims through a chain of pods, within one namespace", () => {
-  expect(claimGroupOf({ namespace: "shop", name: "db" }, pods)).toEqual(["db", "files", "logs"]);
-  expect(claimGroupOf({ namespace: "shop", name: "photos" }, pods)).toEqual(["photos"]);
+  expect(listClaimGroup({ namespace: "shop", name: "db" }, pods)).toEqual(["db", "files", "logs"]);
+  expect(listClaimGroup({ namespace: "shop", name: "photos" }, pods)).toEqual(["photos"]);
 });
 
 it("splits claims into groups, also if the claim that connects them is left out", () => {

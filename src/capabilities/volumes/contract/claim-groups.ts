@@ -5,7 +5,7 @@
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { copyPlanOf } from "./copy-plan.ts";
+import { getCopyPlan } from "./copy-plan.ts";
 
 export interface ClaimName {
   readonly namespace: string;
@@ -13,10 +13,10 @@ export interface ClaimName {
 }
 
 /**
- * The sorted names of the claims in the group of `claim`, which is one of them. `pods` may be of any namespace, and the
- * caller decides whether finished ones count. A claim of an ephemeral volume ends with its pod, and stays alone.
+ * Returns the sorted names of the claim's group: itself and all claims linked to it by shared pods. `pods` may be of
+ * any namespace, and finished ones count too. The claim of an ephemeral volume is never grouped.
  */
-export function claimGroupOf({ namespace, name }: ClaimName, pods: readonly Pod[]): readonly string[] {
+export function listClaimGroup({ namespace, name }: ClaimName, pods: readonly Pod[]): readonly string[] {
   const uses = pods.filter(({ metadata }) => metadata.namespace === namespace).map(nonEphemeralClaimNames);
   const group = new Set([name]);
   // The loop also visits the names that it adds.
@@ -26,19 +26,19 @@ export function claimGroupOf({ namespace, name }: ClaimName, pods: readonly Pod[
   return [...group].sort();
 }
 
-/** Splits `claims` into their groups, and keeps their order. A claim that is not among them still connects others. */
+/** Splits `claims` into groups that share pods, keeping their order. Unlisted claims can link groups too. */
 export function splitIntoClaimGroups<T>(
   claims: readonly T[],
   nameOf: (claim: T) => ClaimName,
   pods: readonly Pod[],
 ): T[][] {
-  const keyOf = (claim: ClaimName) => `${claim.namespace}/${claimGroupOf(claim, pods)[0]}`;
+  const keyOf = (claim: ClaimName) => `${claim.namespace}/${listClaimGroup(claim, pods)[0]}`;
   return [...Map.groupBy(claims, (claim) => keyOf(nameOf(claim))).values()];
 }
 
 /**
- * The other claims of the group. Claims without pods stay in the group that their plans name: the pods may be
- * restarting, or belong to a CronJob. `volumeOf` takes the name of a claim in the same namespace.
+ * Lists the other claims of the same pods. A claim without pods stays in the group that its copy plan records, as the
+ * pods may be restarting or belong to a CronJob. `volumeOf` looks up a claim of the same namespace.
  */
 export function findSiblingClaimNames(
   claim: ClaimName,
@@ -48,10 +48,10 @@ export function findSiblingClaimNames(
   const used = new Set(
     pods.filter(({ metadata }) => metadata.namespace === claim.namespace).flatMap(nonEphemeralClaimNames),
   );
-  if (used.has(claim.name)) return claimGroupOf(claim, pods).filter((name) => name !== claim.name);
+  if (used.has(claim.name)) return listClaimGroup(claim, pods).filter((name) => name !== claim.name);
   const planOf = (name: string) => {
     const volume = volumeOf(name);
-    return volume && copyPlanOf(volume);
+    return volume && getCopyPlan(volume);
   };
   const agrees = (name: string) => planOf(name) === undefined || planOf(name)?.group?.claims.includes(claim.name);
   return planOf(claim.name)?.group?.claims.filter((name) => !used.has(name) && agrees(name)) ?? [];

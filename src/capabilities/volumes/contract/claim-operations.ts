@@ -13,11 +13,11 @@ export interface VolumeFlags {
 export interface HoldReason {
   /** Shown as the reason for which pods wait. */
   readonly why: string;
-  /** Further annotations, written together with the hold. */
+  /** More annotations to write on the claim, together with the one that blocks its pods. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Where the pods will run. */
   readonly board?: string;
-  /** The claim stays held afterwards: its volume has no data until another party fills and releases it. */
+  /** If true, the pods stay blocked afterwards, until other code fills the volume and releases the claim. */
   readonly outlasts?: boolean;
 }
 

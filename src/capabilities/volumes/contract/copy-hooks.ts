@@ -46,7 +46,7 @@ function parseHookCommand(key: string, text: string | undefined): readonly strin
     const words: unknown[] = JSON.parse(text);
     if (words.every((word) => typeof word === "string")) return words;
   } catch {
-    // Reported below, like a list that has other values than strings.
+    // Invalid JSON causes the error below, as does a list with values that are not strings.
   }
   throw new Error(`the annotation ${key} must be a shell command, or a JSON list such as ["redis-cli", "save"]`);
 }

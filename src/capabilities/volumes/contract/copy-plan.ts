@@ -19,7 +19,7 @@ const formerSchema = z.object({
   board: z.string(),
   /** The first epoch in which the board's directory is no longer the volume. */
   epoch: z.int(),
-  /** The fate of the old directory. It is `remove` only after a move, which has transferred all data. */
+  /** What happens to the old directory. It is `remove` only after a move, which has transferred all data. */
   fate: z.enum(["aside", "remove"]),
 });
 export type FormerBoard = z.infer<typeof formerSchema>;
@@ -38,28 +38,28 @@ const copyPlanSchema = z.object({
   /** The boards that must remove their copies. */
   dropped: names,
   former: z.array(formerSchema).readonly(),
-  /** There has been a copy, so the volume must not begin empty. */
+  /** True once the volume has had a copy. From then on it must never start empty. */
   wasCopied: z.boolean(),
   /**
-   * Present until `source` has turned its copy into the volume. `from` still has the earlier data. The claims `along`
-   * change to the same board, or none does.
+   * Set while `source` turns its copy into the volume. `from` is the board that still has the earlier data. The claims
+   * in `along` move to the same board together, or not at all.
    */
   takeover: z.object({ from: z.string().optional(), along: names.optional() }).optional(),
-  /** The other claims of the same pods, and the keepers to which this volume is sent together with theirs. */
+  /** The other claims of the same pods, and the boards that receive all these volumes together. */
   group: z.object({ claims: names, keepers: names }).optional(),
   /**
-   * `held`: a command replaces or reads the data, and nothing is copied. `lastPass`: the pods have stopped for a move.
-   * `choosing`: the keepers refuse passes, and report the ages of their copies.
+   * The current stage. `held`: a command replaces or reads the data, so nothing is copied. `lastPass`: the pods have
+   * stopped for a move. `choosing`: before a promotion, boards refuse updates and report their copies' ages.
    */
   stage: z.enum(["held", "lastPass", "choosing"]).optional(),
   /** Increases with each stage. Boards repeat the number in their answers. */
   round: z.int(),
   moveTo: z.string().optional(),
-  /** Keepers that have failed, and are chosen last. */
+  /** Boards that have failed to keep a copy, and are now chosen last. */
   passedOver: names,
   /** Keepers whose copies were stale while the source still ran. These copies are never promoted automatically. */
   behind: names,
-  /** Keepers that verify their copies, so that another copy can be dropped. */
+  /** Boards that are asked to verify their copies, so that an older copy can be dropped. */
   verifying: names.optional(),
 });
 export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
@@ -68,7 +68,7 @@ export const copyPlanOrder = defineJsonAnnotation(copyPlanAnnotation, copyPlanSc
 const readPlan = memoize(copyPlanOrder.read);
 
 /** Returns the plan; undefined if there is none, or if it cannot be read (see `hasUnreadablePlan`). */
-export function copyPlanOf(volume: PersistentVolume): CopyPlan | undefined {
+export function getCopyPlan(volume: PersistentVolume): CopyPlan | undefined {
   return readPlan(volume).value;
 }
 
@@ -87,7 +87,7 @@ export function createInitialPlan(source: string): CopyPlan {
   return { source, epoch: 1, round: 0, intervalMs: 300_000, mayBeEmpty: false, wasCopied: false, ...nobody };
 }
 
-/** The boards besides the source that have something to do. */
+/** Lists the other boards in the plan: those that keep or must drop a copy, and those that had the volume. */
 export function listOtherBoardsInPlan(plan: CopyPlan | undefined): readonly string[] {
   return plan === undefined ? [] : [...plan.keepers, ...plan.dropped, ...plan.former.map(({ board }) => board)];
 }
@@ -97,14 +97,14 @@ export function staleAfterMs({ intervalMs }: Pick<CopyPlan, "intervalMs">): numb
   return 2 * intervalMs + 60_000;
 }
 
-/** The name of the volume, or of the claim, that gets the data which a former board has put aside. */
-export function asideName(name: string, { board, epoch }: Pick<FormerBoard, "board" | "epoch">): string {
+/** Builds the name of the volume or claim that preserves a board's old data after a promotion or restore. */
+export function oldDataName(name: string, { board, epoch }: Pick<FormerBoard, "board" | "epoch">): string {
   return `${name}-aside-${board}-${epoch}`;
 }
 
 /** Returns why no container of this board may start to use the volume now; undefined if it may. */
 export function explainUnusableVolume(volume: PersistentVolume, board: string | undefined): string | undefined {
-  const plan = copyPlanOf(volume);
+  const plan = getCopyPlan(volume);
   if (hasUnreadablePlan(volume)) return `cannot be used: ${unreadablePlanText(volume.metadata.name)}`;
   if (plan === undefined) return undefined;
   const owner = volume.metadata.labels?.[boardLabel];

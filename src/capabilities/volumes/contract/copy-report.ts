@@ -7,21 +7,21 @@ import { memoize } from "../../../lib/memoize.ts";
 import { copyReportsAnnotation } from "./volume-names.ts";
 
 const keptCopySchema = z.object({
-  /** The epoch of the source that sent the copy. */
+  /** The copy plan's `epoch` at the last update of this copy. The epoch increases when the volume changes boards. */
   epoch: z.int(),
   isEmpty: z.boolean().optional(),
   isStale: z.boolean().optional(),
-  /** The plan's round, once the last pass has arrived or the board refuses further passes. */
+  /** The copy plan's `round`, set once a move's last data has arrived or the board refuses further updates. */
   round: z.int().optional(),
-  /** The copy's time by the source's clock. Reported only while it is fixed: if stale, or in the stage `choosing`. */
+  /** The copy's time by the source's clock. Reported only while it cannot change: if stale, or before a promotion. */
   time: z.number().optional(),
-  /** The copy's monotonic age, in the stage `choosing`. Absent if the board has restarted since the last pass. */
+  /** The copy's age by the monotonic clock, reported before a promotion. Absent after a restart without an update. */
   ageMs: z.number().optional(),
   /** Describes the copy's damaged files, until a pass has repaired them. */
   damage: z.string().optional(),
   /** Files that are damaged on the source, as the last comparison has shown. */
   sourceDamage: z.string().optional(),
-  /** The verification requests that the keeper has served (`copy-verification.ts`), and the repairs of the last one. */
+  /** The verification requests that the board has completed. `repaired` describes the last one's repairs. */
   verified: z.array(z.string()).optional(),
   repaired: z.string().optional(),
 });
@@ -30,12 +30,12 @@ export type KeptCopy = z.infer<typeof keptCopySchema>;
 const sendFailureSchema = z.object({
   keeper: z.string(),
   message: z.string(),
-  /** The failure might not occur with another keeper. */
+  /** True if the receiving board or its link is the likely cause, so another board might work. */
   isKeepersFault: z.boolean(),
 });
 export type SendFailure = z.infer<typeof sendFailureSchema>;
 
-/** Marks the reports that have the fields added in 0.7.0. */
+/** The format version of copy reports that have the fields added in 0.7.0. */
 export const copyReportFormat = 2;
 
 const copyReportSchema = z.object({
@@ -48,18 +48,18 @@ const copyReportSchema = z.object({
   sameMoment: z.array(z.string()).readonly().optional(),
   /** The copy's disk is missing, so a complete copy may still exist. `problem` names the disk. */
   isOutOfReach: z.boolean().optional(),
-  /** The epoch in which the board's copy has become the volume. */
+  /** The epoch of the copy plan in which this board turned its copy into the volume. */
   took: z.int().optional(),
-  /** The last epoch for which the board, as a former board, has cleared the volume's directory. */
+  /** The last epoch (period on one board) whose old data this board has removed from the volume's directory. */
   cleared: z.int().optional(),
-  /** The cleared epochs in which the board had data to put aside. */
+  /** The epochs for which the board has kept old data under another name. */
   aside: z.array(z.int()).optional(),
-  /** The board is the source, and has no directory of the volume. */
+  /** True if the volume belongs to this board, but its directory is missing. */
   isMissing: z.boolean().optional(),
-  /** The board is the source, and has seen the directory since the plan asks for no copies. */
+  /** True if the volume's own board has seen its directory since copies were switched off. */
   hasData: z.boolean().optional(),
   failures: z.array(sendFailureSchema).optional(),
-  /** Why the board cannot do its part. */
+  /** The error that keeps the board from sending, keeping or promoting the copy. */
   problem: z.string().optional(),
 });
 export type CopyReport = Readonly<z.infer<typeof copyReportSchema>>;
@@ -82,7 +82,7 @@ const readReports = memoize((node: Node) => {
 });
 
 /** The readable reports, by volume name. A board of an earlier release has none. */
-export function copyReportsOf(node: Node): ReadonlyMap<string, CopyReport> {
+export function readCopyReports(node: Node): ReadonlyMap<string, CopyReport> {
   return readReports(node).reports;
 }
 
@@ -96,7 +96,7 @@ export function unreadableReportText(board: string): string {
   return `the annotation ${copyReportsAnnotation} of the Node ${board} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards to the same release, or run systemctl restart bramble on ${board}`;
 }
 
-/** Whether all copies show the same moment. `reports` are those of one keeper, by volume name. */
+/** Whether all copies were taken at the same moment. `reports` are those of one board, by volume name. */
 export function areFromSameMoment(reports: ReadonlyMap<string, CopyReport | undefined>): boolean {
   const volumes = [...reports.keys()];
   return volumes.every((one) =>

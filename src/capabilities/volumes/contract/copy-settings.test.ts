@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { copySettingsOf } from "./copy-settings.ts";
+import { getCopySettings } from "./copy-settings.ts";
 
 const claimWith = (annotations: Record<string, string>) =>
   parseOrRefuse(persistentVolumeClaimResource, {
@@ -16,7 +16,7 @@ it("a claim's annotations take precedence over its class's, in any case and with
     "bramble.io/copy-interval": " 1H30m\r\n",
     "bramble.io/promote-after": "Never",
   };
-  expect(copySettingsOf(claimWith(own), { metadata: { annotations: ofClass } })).toMatchObject({
+  expect(getCopySettings(claimWith(own), { metadata: { annotations: ofClass } })).toMatchObject({
     copies: 2,
     intervalMs: 5_400_000,
     promoteAfterMs: undefined,

@@ -85,7 +85,7 @@ export const noCopies: CopySettings = {
 };
 
 /** Reads each setting from the claim's annotations, or else from those of the StorageClass, or else from `unset`. */
-export function copySettingsOf(claim: Annotated, storageClass: Annotated | undefined, unset = noCopies): CopySettings {
+export function getCopySettings(claim: Annotated, storageClass: Annotated | undefined, unset = noCopies): CopySettings {
   const readSetting = <T>({ key, read }: Setting<T>) =>
     read(readAnnotation(claim, key) ?? readAnnotation(storageClass, key) ?? "");
   return {

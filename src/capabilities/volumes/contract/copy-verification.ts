@@ -5,11 +5,11 @@ import { runsReleaseBefore } from "../../../api/release-version.ts";
 import type { CopyPlan } from "./copy-plan.ts";
 import type { KeptCopy } from "./copy-report.ts";
 
-/** The leader's requests. A user's request is the value of `verifyAnnotation`. */
+/** The IDs of the leader's verification requests. A user's request has the ID in `verifyAnnotation`. */
 export const forMove = "move";
 export const forReplacement = "replacement";
 
-/** Lists the verification requests for a keeper, which reports each as served until it is withdrawn. */
+/** Lists the IDs of the current requests for this board to compare its copy with the volume. */
 export function verificationRequests(plan: CopyPlan, byPerson: string | undefined, keeper: string): readonly string[] {
   return [
     ...(plan.moveTo === keeper ? [forMove] : []),

@@ -12,5 +12,5 @@ export const copyPrefix = ".copy-";
 /** The trash, in each directory of volumes. */
 export const trashName = ".trash";
 
-/** The names that Bramble gives to volumes, also to those of data that was put aside. */
+/** Matches the names of volumes that Bramble has created, including those that preserve old data. */
 export const provisionedName = /^pvc-[0-9a-f-]{36}(-aside-[a-z0-9-]+)?$/;

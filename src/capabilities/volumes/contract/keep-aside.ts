@@ -9,13 +9,13 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../api/resource.ts";
 import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
-import { asideName, type FormerBoard } from "./copy-plan.ts";
+import { type FormerBoard, oldDataName } from "./copy-plan.ts";
 import { asideOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 
 /** Maximum length of the claim's name as a prefix. It leaves space to append the board's name. */
 const claimNameLengthMax = 160;
 
-/** The part of the API's client that this needs. */
+/** The method of the API client that creates an object. */
 interface Creator {
   create<T extends ApiObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;
 }
@@ -51,8 +51,11 @@ function buildAsideVolumeAndClaim(
 ): { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim } {
   const { capacity = {}, accessModes = [], volumeMode, persistentVolumeReclaimPolicy } = spec;
   const { name: claimName = metadata.name, namespace = "default" } = spec.claimRef ?? {};
-  const name = asideName(metadata.name, former);
-  const claimRef = { name: asideName(claimName.slice(0, claimNameLengthMax).replace(/[.-]+$/, ""), former), namespace };
+  const name = oldDataName(metadata.name, former);
+  const claimRef = {
+    name: oldDataName(claimName.slice(0, claimNameLengthMax).replace(/[.-]+$/, ""), former),
+    namespace,
+  };
   return {
     volume: {
       apiVersion: "v1",
@@ -69,7 +72,7 @@ function buildAsideVolumeAndClaim(
         volumeMode,
         persistentVolumeReclaimPolicy,
         claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claimRef },
-        local: { path: asideName(spec.local?.path ?? metadata.name, former) },
+        local: { path: oldDataName(spec.local?.path ?? metadata.name, former) },
         nodeAffinity: nodeAffinityForBoard(former.board),
       },
       status: {},

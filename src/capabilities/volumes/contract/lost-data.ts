@@ -3,13 +3,13 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { ClaimName } from "./claim-groups.ts";
 
-/** Data that an earlier board of a volume has put aside. */
+/** A claim that preserves the old data from one of a volume's earlier boards. */
 export interface AsideClaim {
   readonly name: string;
   readonly board: string;
 }
 
-/** Returns the claims with data put aside from the volume `of`, newest first. `volumes` are all of the fleet. */
+/** Finds the claims that preserve old data of the volume `of`, newest first. `volumes` are all of the fleet. */
 export function findAsideClaims(of: PersistentVolume, volumes: readonly PersistentVolume[]): readonly AsideClaim[] {
   const epochOf = ({ metadata }: PersistentVolume) => Number(metadata.name.split("-").at(-1));
   return volumes
@@ -19,7 +19,7 @@ export function findAsideClaims(of: PersistentVolume, volumes: readonly Persiste
     .map(({ metadata, spec }) => ({ name: spec.claimRef?.name ?? "", board: metadata.labels?.[boardLabel] ?? "" }));
 }
 
-/** Returns advice for the user. `aside` must be on an online board; `isBoardThere`: the volume's board is online. */
+/** Advises how to recover a claim without a copy. `aside` is old data on an online board, if there is any. */
 export function describeRemedyWithoutCopy(
   claim: ClaimName,
   aside: AsideClaim | undefined,

@@ -3,7 +3,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "./volume-report.ts";
 
-/** Returns the reported strays, except manually created volumes: a board sees those only while a pod uses them. */
+/** Lists reported directories without a volume. Skips manual volumes, which a board sees only while in use. */
 export function findStrayDirectories(
   report: VolumeReport | undefined,
   volumes: readonly PersistentVolume[],

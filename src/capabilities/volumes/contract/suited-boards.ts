@@ -12,7 +12,7 @@ import { diskBytes, storageBytes } from "../../../api/rules/volumes/matching-vol
 import { allowsNode } from "../../../api/rules/volumes/volume-board.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { meteredAnnotation } from "../../images/contract/image-settings.ts";
-import { copyPlanOf } from "./copy-plan.ts";
+import { getCopyPlan } from "./copy-plan.ts";
 
 export interface Destination {
   readonly volume: PersistentVolume;
@@ -28,7 +28,7 @@ export interface Destination {
 export function rankSuitableBoards({ volume, storageClass, pods, nodes, volumes }: Destination): readonly Node[] {
   const source = nodes.find(({ metadata }) => metadata.name === volume.metadata.labels?.[boardLabel]);
   const promised = allocatedBytes(volumes.filter(({ metadata }) => metadata.name !== volume.metadata.name));
-  // The size of other disks is unknown.
+  // Checks the size only for the board's data disk, because the size of other disks is unknown.
   const neededBytes = isOnDataDisk(volume) ? storageBytes(volume.spec.capacity) : 0;
   const leftBytes = (node: Node) => diskBytes(node) - (promised.get(node.metadata.name) ?? 0);
   const isSuited = (node: Node) =>
@@ -82,7 +82,7 @@ function isOnDataDisk({ spec }: PersistentVolume): boolean {
 function allocatedBytes(volumes: readonly PersistentVolume[]): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const volume of volumes.filter(isOnDataDisk)) {
-    for (const board of [volume.metadata.labels?.[boardLabel] ?? "", ...(copyPlanOf(volume)?.keepers ?? [])])
+    for (const board of [volume.metadata.labels?.[boardLabel] ?? "", ...(getCopyPlan(volume)?.keepers ?? [])])
       sums.set(board, (sums.get(board) ?? 0) + storageBytes(volume.spec.capacity));
   }
   return sums;

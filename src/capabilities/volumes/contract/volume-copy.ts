@@ -24,11 +24,11 @@ export const volumeNoteSchema = z.discriminatedUnion("type", [
     sha256: z.string(),
     problems: z.array(z.string()).optional(),
   }),
-  /** From the receiver: everything is on its disk, and not in use yet. */
+  /** Sent by the receiver when the whole archive is on its disk, but not in use yet. */
   z.object({ type: z.literal("received"), bytes: byteCount, sha256: z.string() }),
-  /** To the receiver: the archive is correct and replaces the volume's content. */
+  /** Sent to the receiver: the checksum matches, so the archive must replace the volume's content. */
   z.object({ type: z.literal("keep") }),
-  /** To a client: the request is done. */
+  /** Sent to the client when its request is complete. */
   z.object({ type: z.literal("done") }),
   z.object({ type: z.literal("failed"), message: z.string() }),
 ]);

@@ -1,8 +1,8 @@
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { copyPlanOf } from "./copy-plan.ts";
+import { getCopyPlan } from "./copy-plan.ts";
 import { createdAnnotation } from "./volume-names.ts";
 
-/** Whether the fleet has recorded that the volume's directory existed. Earlier leaders record that only with a copy. */
+/** Whether the volume's directory is recorded as created. Earlier releases record that only for copied volumes. */
 export function hadDirectory(volume: PersistentVolume): boolean {
-  return volume.metadata.annotations?.[createdAnnotation] !== undefined || copyPlanOf(volume)?.wasCopied === true;
+  return volume.metadata.annotations?.[createdAnnotation] !== undefined || getCopyPlan(volume)?.wasCopied === true;
 }

@@ -2,8 +2,8 @@
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { dataHolding, type HoldingFinder } from "../../theft/contract/holding.ts";
-import { copyPlanOf, hasUnreadablePlan, listOtherBoardsInPlan } from "./copy-plan.ts";
-import { copyReportsOf } from "./copy-report.ts";
+import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "./copy-plan.ts";
+import { readCopyReports } from "./copy-report.ts";
 
 export const volumeHoldings: HoldingFinder = {
   subject: "claims and copies",
@@ -11,9 +11,9 @@ export const volumeHoldings: HoldingFinder = {
     return (await list(persistentVolumeResource)).flatMap((volume) => {
       const { namespace = "-", name = volume.metadata.name } = volume.spec.claimRef ?? {};
       if (volume.metadata.labels?.[boardLabel] === board) return dataHolding("claim", namespace, name);
-      // Another board may have taken over the copy by now, but the board's last report still names it.
-      const isReported = node !== undefined && copyReportsOf(node).has(volume.metadata.name);
-      const isPlanned = hasUnreadablePlan(volume) || listOtherBoardsInPlan(copyPlanOf(volume)).includes(board);
+      // Checks the board's last report too, because the plan may have moved the copy to another board by now.
+      const isReported = node !== undefined && readCopyReports(node).has(volume.metadata.name);
+      const isPlanned = hasUnreadablePlan(volume) || listOtherBoardsInPlan(getCopyPlan(volume)).includes(board);
       return isReported || isPlanned ? dataHolding("copy", namespace, name) : [];
     });
   },

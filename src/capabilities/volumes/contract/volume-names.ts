@@ -28,7 +28,7 @@ export const startedEmptyAnnotation = "bramble.io/started-empty";
 export const asideOfAnnotation = "bramble.io/aside-of";
 
 /** The value of `copyingAnnotation` while the pods are stopped for a move. */
-export function formatMoveHold(board: string): string {
+export function formatMoveReason(board: string): string {
   return `moving to ${board}`;
 }
 

@@ -43,17 +43,17 @@ export const trashedSchema = looseDirectorySchema.extend({
 export type Trashed = z.infer<typeof trashedSchema>;
 
 const volumeReportSchema = z.object({
-  /** The trashed directories, the newest first. */
+  /** The directories in the trash, newest first. */
   trash: z.array(trashedSchema).default([]),
-  /** Directories that no volume of the board names. */
+  /** Directories that belong to no volume of the board. */
   strays: z.array(looseDirectorySchema).default([]),
   /** The number of trashed and stray directories that do not fit into the report. */
   unlisted: z.int().default(0),
-  /** Volumes whose directories exist, and that lack `createdAnnotation`. */
+  /** Volumes whose directories exist, but that are not yet marked with `createdAnnotation`. */
   created: z.array(z.string()).default([]),
-  /** Volumes whose directories have existed and are gone. With `cause`, the board cannot tell whether they are gone. */
+  /** Volumes whose directories have disappeared. If `cause` is set, the directory could not be checked. */
   missing: z.array(z.object({ volume: z.string(), cause: z.string().optional() })).default([]),
-  /** Answers to `beginWithAnnotation`. Without `problem`, the volume has that data. */
+  /** The results of requests to fill a volume from another directory. `problem` is set if that failed. */
   begun: z.array(z.object({ volume: z.string(), id: z.string(), problem: z.string().optional() })).default([]),
 });
 export type VolumeReport = Readonly<z.infer<typeof volumeReportSchema>>;

@@ -1,4 +1,4 @@
-/** A namespace's share of volumes and boards: what `bramble volume` needs to move, promote, verify and save its claims. */
+/** The API routes that let a namespace's user move, promote, verify and save that namespace's claims. */
 import { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
@@ -12,7 +12,7 @@ import type { ShareRoute } from "../../../apiserver/api-plugin.ts";
 import { outsideShare } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
-import { copyReportsOf, hasUnreadableReport, serializeCopyReports } from "../contract/copy-report.ts";
+import { hasUnreadableReport, readCopyReports, serializeCopyReports } from "../contract/copy-report.ts";
 import {
   copyReportsAnnotation,
   moveToAnnotation,
@@ -22,7 +22,7 @@ import {
   verifyAnnotation,
 } from "../contract/volume-names.ts";
 
-/** Requests that the leader checks and carries out. Any other change could point a volume at another directory. */
+/** The only annotations that a namespace's user may set. Other changes could point a volume at another directory. */
 const requests = [
   moveToAnnotation,
   moveWithAnnotation,
@@ -43,7 +43,7 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
     path: volumesPath,
     answer: async ({ api }, { namespace }) => ({
       metadata: {},
-      items: await listVolumes(new ApiClient(api), namespace),
+      items: await listNamespaceVolumes(new ApiClient(api), namespace),
     }),
   },
   {
@@ -69,9 +69,9 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
     path: nodesPath,
     async answer({ api }, { namespace, query: { fieldSelector = "" } }) {
       const client = new ApiClient(api);
-      const volumes = await listVolumes(client, namespace);
+      const volumes = await listNamespaceVolumes(client, namespace);
       const { items } = await client.list(nodeResource, { fieldSelector });
-      return { metadata: {}, items: items.map((node) => reduceNode(node, volumes)) };
+      return { metadata: {}, items: items.map((node) => redactNode(node, volumes)) };
     },
   },
   {
@@ -80,20 +80,20 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
     isNamed: true,
     async answer({ api }, { namespace, name }) {
       const client = new ApiClient(api);
-      return reduceNode(await client.get(nodeResource, { name }), await listVolumes(client, namespace));
+      return redactNode(await client.get(nodeResource, { name }), await listNamespaceVolumes(client, namespace));
     },
   },
 ];
 
 /** The volumes that serve the namespace's claims. */
-async function listVolumes(client: ApiClient, namespace: string): Promise<PersistentVolume[]> {
+async function listNamespaceVolumes(client: ApiClient, namespace: string): Promise<PersistentVolume[]> {
   const { items: claims } = await client.list(persistentVolumeClaimResource, { namespace });
   const { items: volumes } = await client.list(persistentVolumeResource);
   return volumes.filter((volume) => servesAnyClaim(volume, claims));
 }
 
 async function readVolume(client: ApiClient, namespace: string, name: string): Promise<PersistentVolume> {
-  const volume = (await listVolumes(client, namespace)).find(({ metadata }) => metadata.name === name);
+  const volume = (await listNamespaceVolumes(client, namespace)).find(({ metadata }) => metadata.name === name);
   if (volume === undefined) throw foreignVolumeError(name, namespace);
   return volume;
 }
@@ -107,12 +107,12 @@ export function foreignVolumeError(name: string, namespace: string): ApiError {
   return ApiError.forbidden(persistentVolumeResource, name, `it serves no claim of the namespace ${namespace}`);
 }
 
-/** A board's name, labels, version and readiness, and its reports on these volumes. */
-function reduceNode(node: Node, volumes: readonly PersistentVolume[]) {
+/** Reduces a Node to its name, labels, version and readiness, and its reports on these volumes. */
+function redactNode(node: Node, volumes: readonly PersistentVolume[]) {
   const { apiVersion, kind, metadata, status } = node;
   const names = volumes.map((volume) => volume.metadata.name);
   const reports = new Map(
-    copyReportsOf(node)
+    readCopyReports(node)
       .entries()
       .filter(([name]) => names.includes(name)),
   );

@@ -7,12 +7,12 @@ import { Lazy } from "../../../lib/lazy.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
 import { claimsService } from "../board/board-claims.ts";
 import { hasRoleInPlan } from "../board/copies/plan.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { getCopyPlan } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
 
 export const copiesPart = definePart({
   name: "copies",
-  // Passes pause containers, so they start after the pods and stop before them.
+  // Depends on the pods, because copying pauses containers: so it starts after them, and stops before them.
   needs: { claims: claimsService, pods: podsService, traffic: trafficFeed },
   async start(context) {
     const { node, board, desired, onError } = context;
@@ -22,7 +22,7 @@ export const copiesPart = definePart({
     desired.followSlice(({ view }) => {
       if (work.started !== undefined) return;
       const isAsked = view.persistentVolumes
-        .map(copyPlanOf)
+        .map(getCopyPlan)
         .some((plan) => plan !== undefined && hasRoleInPlan(plan, node));
       if (isAsked || hasRecords || view.node(node)?.metadata.annotations?.[copyReportsAnnotation]) work.start(onError);
     });

@@ -111,7 +111,7 @@ async function restoreFromFile(path: string, ask: Ask, progress: Progress): Prom
   const size = await readCompleteArchiveSize(path);
   const expected = await readExpectedChecksum(path);
   const sum = new ArchiveSummer();
-  async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
+  async function* readArchive(): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of readLargeFile(path)) {
       sum.add(chunk);
       yield chunk;
@@ -120,11 +120,11 @@ async function restoreFromFile(path: string, ask: Ask, progress: Progress): Prom
   }
   const whole = (): NoteOf<"whole"> => {
     const result = sum.result();
-    // The board discards an archive that its sender does not confirm.
+    // Throws on a mismatch, so that the archive is never confirmed and the board discards it.
     requireMatchingChecksum(path, expected, result.sha256);
     return { type: "whole", ...result };
   };
-  await ask({ read: { archive: archive(), whole } }, () => {}, { bytes: `${size}` });
+  await ask({ read: { archive: readArchive(), whole } }, () => {}, { bytes: `${size}` });
 }
 
 /** Returns a tar file's size. Throws `UsageError` if the end mark is missing, which tar(1) may not notice. */
@@ -146,7 +146,7 @@ async function readCompleteArchiveSize(path: string): Promise<number> {
   throw new UsageError(`${path} is not a complete tar file: it is cut short, or compressed (unpack it first)`);
 }
 
-/** Returns undefined if the archive has no checksum file beside it. */
+/** Reads the SHA-256 from the archive's checksum file; undefined if there is no such file. */
 async function readExpectedChecksum(path: string): Promise<string | undefined> {
   const [expected] = (await readFile(checksumFilePath(path), "utf8").catch(() => "")).split(" ");
   return expected || undefined;

@@ -14,11 +14,11 @@ import { BoardCopies } from "../board/copies/board-copies.ts";
 import type { PlannedVolume } from "../board/copies/ports.ts";
 import { findProvisionedDirectory } from "../board/own-directory.ts";
 import type { CopyLink } from "../board/transfer/ports.ts";
-import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
-import { copyReportsOf, serializeCopyReports } from "../contract/copy-report.ts";
+import { getCopyPlan, hasUnreadablePlan } from "../contract/copy-plan.ts";
+import { readCopyReports, serializeCopyReports } from "../contract/copy-report.ts";
 import { copyReportsAnnotation, promoteDamagedAnnotation, verifyAnnotation } from "../contract/volume-names.ts";
 import { BlockCopier } from "./copier/block-copier.ts";
-import { copyFiles } from "./copier/copy-files.ts";
+import { createCopyFiles } from "./copier/copy-files.ts";
 import { type CopyListener, copyPort, dialBoard, listenForCopies } from "./copier/mesh-links.ts";
 
 /** How often the copies' ages are sent again, for voters that have restarted since the last pass. */
@@ -46,7 +46,7 @@ export class CopyWork {
   #copies: BoardCopies | undefined;
   #server: { readonly address: string; readonly listener: CopyListener } | undefined;
   #reported: string | undefined;
-  /** The times of the copies in the last message, and when that was sent. */
+  /** The copy times in the last telemetry message, and when that message was sent. */
   #lastSent: { readonly times: string; readonly atMs: number } | undefined;
 
   constructor(context: Context, recordsDirectory: string) {
@@ -110,22 +110,22 @@ export class CopyWork {
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
         directories.makeSpace(path, bytes),
       ),
-      files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories }),
+      files: createCopyFiles({ recordsDirectory: this.#recordsDirectory, directories }),
       dial: (keeper, signal) => this.#connectToBoard(keeper, signal),
       warn: (volume, reason, message) => this.#recordClaimWarning(volume, reason, message),
-      reports: own === undefined ? new Map() : copyReportsOf(own),
+      reports: own === undefined ? new Map() : readCopyReports(own),
       onChange: () => this.#loop.wake(),
     });
   }
 
   #listPlannedVolumes(): readonly PlannedVolume[] {
     return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
-      const plan = copyPlanOf(volume);
+      const plan = getCopyPlan(volume);
       const directory = findProvisionedDirectory(volume, this.#context.services.claims.directories.volumesDirectory);
       if (plan === undefined || directory === undefined) return [];
       const { name, labels, annotations, deletionTimestamp } = volume.metadata;
       const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
-      // A command has given the volume to another board, and the leader's plan has yet to follow.
+      // Suspends copying if a command has given the volume to another board, and the plan is not yet updated.
       const current = labels?.[boardLabel] === plan.source ? plan : { ...plan, stage: "held" as const };
       const isDeleted = deletionTimestamp !== undefined && volume.spec.persistentVolumeReclaimPolicy !== "Retain";
       const verify = annotations?.[verifyAnnotation];
@@ -142,15 +142,15 @@ export class CopyWork {
     reporter.events.recordOf({ kind: "PersistentVolumeClaim", namespace, name, uid }, "Warning", reason, message);
   }
 
-  #meshAddressOf(board: string): string | undefined {
+  #findMeshAddress(board: string): string | undefined {
     const range = this.#context.desired.slice.value.view.node(board)?.spec.podCIDR;
     return range === undefined ? undefined : gatewayOf(range).address;
   }
 
   async #connectToBoard(name: string, signal: AbortSignal): Promise<CopyLink> {
     const { node, board } = this.#context;
-    const address = this.#meshAddressOf(name);
-    const localAddress = this.#meshAddressOf(node);
+    const address = this.#findMeshAddress(name);
+    const localAddress = this.#findMeshAddress(node);
     if (address === undefined || localAddress === undefined)
       throw new Error("one of the two boards has no mesh address");
     return dialBoard({ name, address }, { localAddress, credentials: board.credentials.current }, signal);
@@ -158,7 +158,7 @@ export class CopyWork {
 
   async #updateListener(copies: BoardCopies, isKeeper: boolean): Promise<void> {
     const { node, board } = this.#context;
-    const address = isKeeper ? this.#meshAddressOf(node) : undefined;
+    const address = isKeeper ? this.#findMeshAddress(node) : undefined;
     if (address === this.#server?.address) return;
     this.#server?.listener[Symbol.dispose]();
     this.#server = undefined;

@@ -30,7 +30,7 @@ export function requestArchiveTransfer(
     };
     signal.addEventListener("abort", () => fail(signal.reason), { once: true });
     if (signal.aborted) return fail(signal.reason);
-    // One message after another: the last note must not overtake the archive.
+    // Handles messages in order, so that the final status is not processed before the archive's data.
     let handled: Promise<void> = Promise.resolve();
     const handle = async (data: Buffer, isBinary: boolean): Promise<void> => {
       if (isBinary) {
@@ -48,14 +48,14 @@ export function requestArchiveTransfer(
       handled.catch(fail);
     });
     socket.on("open", () => {
-      if (read !== undefined) send(read).catch(fail);
+      if (read !== undefined) sendArchive(read).catch(fail);
     });
     socket.on("close", () => {
       const lost = () => reject(new UsageError("the connection was lost during the transfer: run the command again"));
       handled.then(lost, lost);
     });
 
-    async function send({ archive, whole }: NonNullable<ClientEnds["read"]>): Promise<void> {
+    async function sendArchive({ archive, whole }: NonNullable<ClientEnds["read"]>): Promise<void> {
       for await (const chunk of archive) {
         await new Promise<void>((sent, failed) => socket.send(chunk, (error) => (error ? failed(error) : sent())));
       }

@@ -48,21 +48,21 @@ export async function inspectPath({ path, root }: ChosenPath): Promise<FoundPath
   return { real, type, ...(found.birthtimeMs > 0 && { origin: Math.round(found.birthtimeMs).toString(36) }) };
 }
 
-/** Where the data for a path is received, on the same file system. An aborted restore may have left files there. */
+/** The directory that receives restored data, on the path's file system. It may hold files of an aborted restore. */
 export function stagingDirectory({ real, type }: FoundPath): string {
   return join(type === "mountPoint" ? real : dirname(real), `.bramble-incoming-${basename(real)}`);
 }
 
-/** Removes only data that a restore has fetched, which the repository still has. */
+/** Removes the staging directory. This loses nothing, because the repository still has the fetched data. */
 export function removeStagingDirectory(found: FoundPath): Promise<void> {
   return removeTree(stagingDirectory(found));
 }
 
-/** Puts `fetched` in the path's place. Returns where the former data is, which has `mark` in its name; undefined if there was none. */
+/** Replaces the path with `fetched`. Returns the old data's new path, whose name includes `mark`, or undefined. */
 export async function replacePath(found: FoundPath, fetched: string, mark: number): Promise<string | undefined> {
   const { real, type } = found;
   if (type === "mountPoint") return replaceEntries(found, fetched, mark);
-  // An empty directory is put aside, too: a running pod may be about to write to it.
+  // Even an empty directory is kept under another name, because a running pod may be about to write to it.
   const aside = type === "missing" ? undefined : await findUnusedPath(`${real}.aside-${mark}`);
   if (aside !== undefined) await rename(real, aside);
   await rename(fetched, real);

@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { SnapshotLabels } from "../../contract/backup-jobs.ts";
 import type { Restic } from "./restic.ts";
-import { parentOptions, takeSnapshot } from "./take-snapshot.ts";
+import { parentFlags, takeSnapshot } from "./take-snapshot.ts";
 
 const stateName = "fleet.snapshot";
 const keysName = "fleet.snapshot.keys";
@@ -17,10 +17,10 @@ export async function saveState(
   await writeFile(join(restic.scratch, stateName), state, { mode: 0o600 });
   if (keys !== undefined) await writeFile(join(restic.scratch, keysName), keys, { mode: 0o600 });
   const names = keys === undefined ? [stateName] : [stateName, keysName];
-  return (await takeSnapshot(restic, labels, [...parentOptions(null), ...names], {})).snapshot;
+  return (await takeSnapshot(restic, labels, [...parentFlags(null), ...names], {})).snapshot;
 }
 
-/** Returns the state file's path. It and the keys beside it last as long as `restic`. Throws `BackupError`. */
+/** Downloads the state file and keys. The files exist until `restic` is disposed of. Throws `BackupError`. */
 export async function fetchState(
   restic: Restic,
   snapshot: string,

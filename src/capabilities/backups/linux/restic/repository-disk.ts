@@ -11,7 +11,7 @@ import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
  */
 export async function requireRepositoryDisk(repository: Repository, dataDirectory: string): Promise<void> {
   const { address: path, place, allowSystemDisk } = repository;
-  // The path may be on a file server.
+  // Checks first that the mount responds, because the path may be on a file server.
   await boardMounts.requireAnswer(dirname(path));
   if ((await fileSystemDeviceId(dirname(path))) === undefined)
     throw new BackupError(

@@ -23,7 +23,7 @@ export async function listSnapshots(restic: Restic, timeoutMs = openMsMax): Prom
   });
   const snapshots = z.array(resticSnapshotSchema).nullable().parse(JSON.parse(output.toString())) ?? [];
   if (stderr.trim() === "") return { snapshots, unreadable: [] };
-  // restic only warns of a snapshot that it cannot load, and even of a listing that is refused.
+  // Compares with the stored files, because restic only warns if it cannot load or even list snapshots.
   const loaded = new Set(snapshots.map(({ id }) => id));
   const stored = await restic.list("snapshots", timeoutMs);
   return { snapshots, unreadable: stored.filter((id) => !loaded.has(id)).map(shortId) };

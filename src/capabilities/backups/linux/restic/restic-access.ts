@@ -9,7 +9,7 @@ export interface ResticAccess {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** File contents by path. The files must exist while restic runs. */
   readonly files: Readonly<Record<string, string>>;
-  /** The file to which ssh adds its messages. restic would pass them on, but loses them if ssh ends quickly. */
+  /** The log file of ssh. It is needed because restic loses the messages of an ssh that exits quickly. */
   readonly sshLog?: string;
 }
 

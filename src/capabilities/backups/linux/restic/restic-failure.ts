@@ -103,7 +103,7 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
       `${at} denies access (${quote(denied)}): check the credentials, and the rights on the server`,
     );
   const transport = find(transportPattern);
-  // `check` ends in the same way for damage and for data that it could not fetch.
+  // `check` fails alike for damage and for network errors, so only a failure without the latter means damage.
   if (command === "check" && transport === undefined) return damagedError(find(/^Fatal: /) ?? lines.at(-1));
   // ssh prints the cause before restic reports that ssh has ended.
   const cause =

@@ -22,7 +22,7 @@ export interface ResticRun {
   /** A wrapper command, to which restic's command line is appended. */
   readonly behind?: readonly string[];
   readonly timeoutMs?: number;
-  /** Ends this run only. */
+  /** Aborts this run of restic, but not later ones. */
   readonly signal?: AbortSignal;
   /** An exit status that is no failure, besides 0. */
   readonly tolerates?: number;
@@ -52,8 +52,8 @@ export class Restic implements AsyncDisposable {
   }
 
   /**
-   * Installs restic if it is missing; throws `UsageError` if that fails. `user` is the name for a later
-   * `removeScratchDirectories`. Without the directory `cache`, restic's cache lasts as long as this object.
+   * Prepares restic for a repository. Installs it if missing, or throws `UsageError`. `user` labels the scratch
+   * directory for `removeScratchDirectories`. Without `cache`, restic's cache lasts as long as this object.
    */
   static async open(repository: Repository, user: string, signal: AbortSignal, cache?: string): Promise<Restic> {
     if (!isInstalled("restic")) await installProgram("restic");
@@ -90,7 +90,7 @@ export class Restic implements AsyncDisposable {
     throw new BackupError("RepositoryFailed", message);
   }
 
-  /** The IDs of the files of that type. Fails if the listing does. */
+  /** Lists the IDs of the repository's snapshots or locks. Throws if the listing fails. */
   async list(type: "snapshots" | "locks", timeoutMs: number): Promise<string[]> {
     const { output } = await this.run(["list", type, "--quiet", "--no-lock"], { timeoutMs });
     return output.toString().match(/^[0-9a-f]{64}$/gm) ?? [];

@@ -17,13 +17,13 @@ import type { HoldStill } from "../../../volumes/contract/volume-access.ts";
 import { BackupError, type JobOf, type JobResult } from "../../contract/backup-jobs.ts";
 import type { Restic, ResticRun } from "./restic.ts";
 import { incompleteStatus } from "./restic-failure.ts";
-import { parentOptions, type TakenSnapshot, takeSnapshot } from "./take-snapshot.ts";
+import { parentFlags, type TakenSnapshot, takeSnapshot } from "./take-snapshot.ts";
 
 /** Some file systems round times to seconds, and a write gets its time before it is carried out. */
 const marginMs = 2_000;
 const gateCheckMs = 20;
 
-/** Each restic that waits for the pause uses about 70 MB. Further ones start during the pause. */
+/** How many restic processes may start before the pause. Each uses about 70 MB; the others start during it. */
 const waitingMax = Math.max(1, Math.floor(totalmem() / (256 * 1024 * 1024)));
 
 interface SavedVolume extends Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty"> {
@@ -60,8 +60,8 @@ export async function saveVolume(
 }
 
 /**
- * A volume whose first pass fails has that failure as its outcome. With `needsAll`, the others then have none. Throws
- * `BackupError` if the pause fails.
+ * Saves several volumes in one pause, and returns a snapshot or an error for each. With `needsAll`, a failed first pass
+ * ends the work, and only that error is returned. Throws `BackupError` if the pause fails.
  */
 export async function saveVolumes<Volume extends SavedVolume>(
   restic: Restic,
@@ -100,12 +100,12 @@ async function runFirstPass(
   };
   const changes = await watchChanges(directory, restic.scratch);
   // Files that vanish while they are read are no failure of this pass.
-  const first = await pass(parentOptions(parent), { tolerates: incompleteStatus });
+  const first = await pass(parentFlags(parent), { tolerates: incompleteStatus });
   return {
     first,
     needsSecond: async () => !first.isComplete || (await changes.exist()),
     mark: changes.mark,
-    second: (options, signal) => pass([...parentOptions(first.snapshot), ...options], { ...(signal && { signal }) }),
+    second: (options, signal) => pass([...parentFlags(first.snapshot), ...options], { ...(signal && { signal }) }),
   };
 }
 
@@ -133,8 +133,8 @@ async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPas
     for (const each of changed.slice(0, waitingMax)) {
       const gate = join(restic.scratch, `gate-${randomUUID()}`);
       await runCommand(["mkfifo", gate]);
-      // restic waits for the end of its list of exclusions. By then it has derived its key and locked the repository, which
-      // takes seconds on a board and need not be part of the pause.
+      // The named pipe blocks restic until the pause. By then restic has derived its key and locked the repository,
+      // which takes seconds on a board and so stays out of the pause.
       const pass = start(each, [`--exclude-file=${gate}`]);
       const opened = gates.use(await openPipeWhenRead(gate, pass));
       waiting.set(each, () => opened.close().then(() => pass));
@@ -178,7 +178,7 @@ function pauseTooLongError(pauseMsMax: number): BackupError {
   );
 }
 
-/** Resolves when restic reads the pipe; rejects if it fails before. */
+/** Opens the named pipe as soon as restic reads it. Rejects if restic fails first. */
 async function openPipeWhenRead(gate: string, restic: Promise<unknown>) {
   for (;;) {
     await Promise.race([restic, pause(gateCheckMs)]);
@@ -191,8 +191,8 @@ async function openPipeWhenRead(gate: string, restic: Promise<unknown>) {
 }
 
 /**
- * A write through a memory map changes a file's times only if the page was clean. So all pages are flushed first. A
- * file whose time has changed since then may change again unseen, so `mark` makes restic always read it.
+ * Detects files that change from now on. Flushes all pages first, because an mmap write updates a file's times only on
+ * a clean page. A changed file may change again unnoticed, so `mark` makes restic always read it.
  */
 async function watchChanges(directory: string, scratch: string) {
   const reference = join(scratch, `since-${randomUUID()}`);
@@ -203,7 +203,7 @@ async function watchChanges(directory: string, scratch: string) {
   const find = (...action: string[]) =>
     runLongCommand(["env", "PATH=/usr/bin:/bin", "find", directory, "-xdev", "-cnewer", reference, ...action]);
   return {
-    // The search fails if a file has just been removed.
+    // A failed `find` counts as a change, because it fails if a file has just been removed.
     exist: () =>
       find("-print", "-quit").then(
         (found) => found !== "",

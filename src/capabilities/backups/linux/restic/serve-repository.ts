@@ -22,7 +22,7 @@ export interface ServedRepository extends Disposable {
   readonly address: string;
 }
 
-/** Listens at a free port of `host`. */
+/** Serves the repository in `directory` over HTTP, on a free port of `host`. */
 export async function serveRepository(directory: string, host: string): Promise<ServedRepository> {
   const login = `bramble:${randomBytes(24).toString("hex")}`;
   const expected = sha256(`Basic ${btoa(login)}`);
@@ -47,7 +47,7 @@ export async function serveRepository(directory: string, host: string): Promise<
   };
 }
 
-/** Returns the status of a response without a body; undefined if the response is already sent. */
+/** Handles a REST request. Returns the HTTP status to send, or undefined if the response is already sent. */
 async function handleRequest(
   root: string,
   request: IncomingMessage,

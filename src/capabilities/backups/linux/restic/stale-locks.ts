@@ -7,7 +7,7 @@ import { hostname } from "node:os";
 import { z } from "zod";
 import type { Restic } from "./restic.ts";
 
-/** restic removes an older lock without a test. */
+/** restic removes a lock of this age without checking its process. */
 const staleAfterMs = 30 * 60_000;
 
 const lockSchema = z.object({ time: z.string(), hostname: z.string(), pid: z.int() });
@@ -28,7 +28,7 @@ export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promi
   // A held lock prevents pruning anyway, so the other locks can wait for the next run.
   if (states.has("held")) return;
   if (states.has("mistaken")) {
-    // An unreadable lock may be held, so the mistaken one stays until it is stale by its age.
+    // Removes all locks, unless one is unreadable and so may be in use. The dead lock then expires by age.
     if (!states.has("unreadable")) await restic.run(["unlock", "--remove-all"], { timeoutMs });
   } else if (states.has("stale")) await restic.run(["unlock"], { timeoutMs });
 }

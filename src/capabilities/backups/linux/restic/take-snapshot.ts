@@ -20,7 +20,7 @@ export interface TakenSnapshot {
 }
 
 /** Returns restic's options for the parent snapshot (`null`: none). Without them, restic loads every snapshot. */
-export function parentOptions(parent: string | null | undefined): string[] {
+export function parentFlags(parent: string | null | undefined): string[] {
   if (parent === undefined) return [];
   return [parent === null ? "--force" : `--parent=${parent}`];
 }
@@ -35,7 +35,7 @@ export async function takeSnapshot(
   // The leader's time: this board's clock may be wrong.
   const time = new Date(timeMs).toISOString().slice(0, 19).replace("T", " ");
   const labels = [`--host=${host}`, `--time=${time}`, ...tags.map((tag) => `--tag=${tag}`)];
-  // Each connection holds a pack in memory.
+  // Limits connections, because each one keeps a restic pack file in memory.
   const connections = ["rest", "sftp", "s3"].flatMap((backend) => ["-o", `${backend}.connections=2`]);
   const { output, stderr, status } = await restic.run(
     ["backup", "--json", "--quiet", ...connections, ...labels, ...args],

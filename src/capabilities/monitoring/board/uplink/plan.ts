@@ -25,7 +25,7 @@ export const noWireBytes: WireBytes = { own: 0, mesh: 0, control: 0, forwarded: 
 export const noPayload: PayloadBytes = { registry: 0, otherSite: 0, upload: 0, telemetry: 0, streams: 0 };
 export const noBytes: UplinkBytes = { images: 0, fleet: 0, telemetry: 0, logs: 0, pods: 0, other: 0 };
 
-/** Divides traffic by purpose. With `isOwnHome` (its own broker), telemetry and streams skip the uplink. */
+/** Divides traffic by purpose. `isOwnHome`: the board runs its own broker, so telemetry and logs stay local. */
 export function splitBytesByPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boolean): UplinkBytes {
   const upload = Math.min(wire.control, payload.upload);
   const logs = isOwnHome ? 0 : Math.min(wire.control - upload, Math.max(0, payload.streams - payload.upload));

@@ -12,9 +12,9 @@ import { endMs, type Problem, type Problems } from "./problems.ts";
 export interface AlertView {
   readonly problems: Problems;
   readonly isCordoned: (node: string) => boolean;
-  /** Whether the board is online, and has sent this voter its measurements. */
+  /** Whether the board is online, and this voter has received its metrics. */
   readonly isReporting: (node: string) => boolean;
-  /** When this leader began to watch, by the monotonic clock. */
+  /** When this leader began to watch for problems, by the monotonic clock. */
   readonly beganMs: number;
   readonly nowMs: number;
   readonly monotonicMs: number;
@@ -22,13 +22,13 @@ export interface AlertView {
 
 export interface AlertPlan {
   readonly alerts: readonly Alert[];
-  /** The delay until the next plan is due even without a change; infinite for never. */
+  /** The delay after which to plan again even if nothing changes; `Infinity` for never. */
   readonly againMs: number;
 }
 
 /** How long a problem must last to raise an alert. This ignores a change of voter, or a single pod restart. */
 const lastsMs = 15_000;
-/** Problems of at least this age are sent along with a new alert, because a site's boards go offline seconds apart. */
+/** Problems of at least this age join a new alert's message, because a site's boards go offline seconds apart. */
 const joinsMs = 4_000;
 /** The limit for each group: open board alerts, other open alerts, and ended alerts that await delivery. */
 const alertsMax = 100;
@@ -138,7 +138,7 @@ function problemAbsentForMs(
   return monotonicMs - (problem?.goneMs ?? beganMs);
 }
 
-/** A log may contain secrets, and a receiver may be public, so only a receiver that asks for log lines gets them. */
+/** Adds log lines to the problem only if the receiver asks for them: logs may contain secrets. */
 function withRequestedLog(problem: Problem, { spec }: AlertReceiver): Problem {
   const { advice, logLines = [] } = problem;
   if (spec.logLines !== true || logLines.length === 0) return problem;
@@ -171,7 +171,7 @@ export interface Batch {
 }
 
 /** The alerts of the next message. An incident's end is sent before a later incident of the same problem. */
-export function nextBatch(alerts: readonly Alert[]): Batch | undefined {
+export function nextAlertBatch(alerts: readonly Alert[]): Batch | undefined {
   const ends = alerts.filter(({ isSent, endsAt }) => isSent === true && endsAt !== undefined);
   if (ends.length > 0) return { status: "resolved", alerts: ends };
   const unsent = alerts.filter(({ isSent }) => isSent !== true);

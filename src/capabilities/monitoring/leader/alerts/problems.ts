@@ -43,8 +43,8 @@ const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
 ]);
 
 /**
- * `before` is undefined on a new leader's first call. The previous leader may have seen a problem for a while, so the
- * problem then counts from its own timestamp, but from at most `endMs` ago, in case that clock was wrong.
+ * Updates the tracked problems from the current findings. On a new leader's first call (`before` is undefined), a
+ * problem's age comes from its own timestamp, but is at most `endMs`, in case the old leader's clock was wrong.
  */
 export function trackProblems(
   before: Problems | undefined,

@@ -20,7 +20,7 @@ import {
   withDeliveryCondition,
 } from "../destinations/destination-work.ts";
 import { deliverBatch } from "./deliver.ts";
-import { type AlertView, type Batch, markBatchDelivered, nextBatch, planAlerts } from "./plan.ts";
+import { type AlertView, type Batch, markBatchDelivered, nextAlertBatch, planAlerts } from "./plan.ts";
 import { type Problems, trackProblems } from "./problems.ts";
 
 const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
@@ -28,7 +28,7 @@ const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
 const failuresMin = 2;
 /** Alerts are resent at this interval, because Alertmanager forgets them when it restarts. */
 const reminderMs = 5 * 60_000;
-/** Within this time every board that sends measurements has sent some, even over a metered link. */
+/** The longest time between two metrics reports of a board, even over a metered link. */
 const measuredMsMax = 20 * 60_000;
 const never = Number.POSITIVE_INFINITY;
 
@@ -58,7 +58,7 @@ class AlertSender {
   /** `#retryAtMs` and `#sentMs` are times of the monotonic clock. */
   #retryAtMs = 0;
   #sentMs = Number.MIN_SAFE_INTEGER;
-  /** The settings with which the failures were counted. */
+  /** The versions of the receiver and its Secret, to detect a change of settings. */
   #settings = "";
 
   constructor(context: DestinationContext, job: DestinationJob<AlertReceiver>) {
@@ -99,7 +99,7 @@ class AlertSender {
     const { alerts, againMs } =
       receiver.spec.type === "heartbeat" ? { alerts: [], againMs: never } : planAlerts(receiver, view);
     await this.#writeStatus({ alerts: [...alerts] });
-    const news = nextBatch(alerts);
+    const news = nextAlertBatch(alerts);
     const dueMs = Math.max(
       this.#retryAtMs,
       news === undefined ? this.#sentMs + this.#resendIntervalMs(receiver, alerts) : 0,
@@ -134,7 +134,7 @@ class AlertSender {
     }
     this.#retryAtMs = clock.monotonicMs() + Math.max(failure.pauseMs ?? 0, backoffMs(retry, this.#failures, random));
     this.#failures += 1;
-    // Record a new cause only rarely: causes may alternate all day, and each change is a write.
+    // Records the cause only after 2, 4, 8… failures: causes may alternate all day, and each change is a write.
     const isNews = this.#failures >= failuresMin && (this.#failures & (this.#failures - 1)) === 0;
     if (isNews || (failure.pauseMs ?? 0) > retry.delayMsMax)
       await this.#writeStatus(this.#deliveryStatus(failure.cause));

@@ -28,7 +28,7 @@ export interface DestinationJob<T> {
   readonly signal: AbortSignal;
 }
 
-/** Maximum wait: a silence ends by the wall clock, which may be changed meanwhile. */
+/** Limits each wait, because a silence ends at a wall-clock time, and that clock may be changed. */
 const waitMsMax = 10 * 60_000;
 
 /** Wakes a loop. A signal is remembered until the loop next waits. */

@@ -87,7 +87,7 @@ async function publishUntilDisconnected(
     job.bell.ring();
   });
   try {
-    // Objects may have been deleted, and problems solved, while nobody published here.
+    // Finds retained topics to clear: objects and problems may have gone while the fleet was disconnected.
     const retained = await session.retainedTopics([`${telemetryRoot(fleet)}/#`, discoveryFilter]);
     outlet.setSpeaking(true);
     for (const topic of retained) if (isFleetTopic(fleet, topic) && !outlet.has(topic)) outlet.retain(topic, undefined);

@@ -21,7 +21,7 @@ export interface ServeOptions extends Omit<DestinationContext, "secrets" | "serv
 type DestinationObject = ApiObject & { readonly spec: DestinationSpec };
 type Work<T> = (context: DestinationContext, job: DestinationJob<T>) => Promise<void>;
 
-/** Runs until `signal` aborts. */
+/** Runs a job for each alert receiver and telemetry export, until `signal` aborts. */
 export async function serveDestinations(options: ServeOptions, signal: AbortSignal): Promise<void> {
   // Before the caches are synced, every problem would seem to have ended.
   await options.informers.whenSynced(signal).catch(() => {});

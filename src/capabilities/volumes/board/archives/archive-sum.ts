@@ -26,7 +26,7 @@ export class ArchiveSummer {
     }
   }
 
-  /** Call this once, after the last chunk. */
+  /** Returns the archive's size and SHA-256. Call this once, after the last chunk. */
   result(): ArchiveSum {
     return { bytes: this.#bytes, sha256: this.#hash.digest("hex") };
   }

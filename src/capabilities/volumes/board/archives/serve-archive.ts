@@ -22,7 +22,7 @@ export function archiveServers(options: VolumeArchivesOptions): StreamServers {
   };
 }
 
-/** Sends the archive on channel 1, and notes about it on channel 2. */
+/** Sends a volume's archive on channel 1, and its size, checksum and read errors on channel 2. */
 async function sendArchive(
   archives: VolumeArchives,
   stream: StreamEndpoint,
@@ -44,7 +44,7 @@ async function sendArchive(
   await stream.write(2, encodeNote({ type: "whole", ...sum.result(), problems }));
 }
 
-/** The archive is on channel 0, the answer on channel 1, and the decision to keep the archive on channel 2. */
+/** Receives an archive on channel 0, confirms it on channel 1, and keeps it if channel 2 orders that. */
 async function receiveArchive(
   archives: VolumeArchives,
   stream: StreamEndpoint,

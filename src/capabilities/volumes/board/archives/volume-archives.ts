@@ -34,8 +34,8 @@ export class VolumeArchives {
   }
 
   /**
-   * Reads a volume as an archive. An unreadable file goes to `onProblem` or, without it, fails the archive. Throws
-   * `StreamRefusal`, also if a pod uses the volume and `live` is false.
+   * Reads a volume as an archive. Unreadable files are passed to `onProblem` if given, and otherwise fail the archive.
+   * Throws `StreamRefusal`, for example if a pod uses the volume and `live` is false.
    */
   async read(
     source: VolumePlace & { readonly live: boolean },
@@ -109,7 +109,7 @@ export class VolumeArchives {
     if (this.#options.isHere(source.volume)) {
       throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
     }
-    // The other board may have different data, such as that of a file. So this directory does not count as spare.
+    // Not marked as redundant data: the new board may have got different data, such as from an archive file.
     await this.#options.directories.giveUp(directory, "reassigned");
   }
 
@@ -134,7 +134,7 @@ export class VolumeArchives {
 }
 
 export interface IncomingArchive {
-  /** Resolves when everything is on the disk. */
+  /** Unpacks the archive into a temporary directory. Resolves when all files are on the disk. */
   unpack(archive: AsyncIterable<Uint8Array>): Promise<ArchiveSum>;
   keep(): Promise<void>;
   /** Removes the temporary files. Always call this at the end. */

@@ -55,7 +55,7 @@ export class BoardCopies {
     return this.#damaged;
   }
 
-  /** Applies the volumes' plans (see `VolumeDuty.update`). `unreadable` names volumes whose plan cannot be parsed. */
+  /** Applies the volumes' copy plans. `unreadable` lists the volumes whose plan cannot be parsed. */
   update(volumes: readonly PlannedVolume[], isInStep: boolean, unreadable: readonly string[] = []): void {
     const byName = new Map(volumes.map((volume) => [volume.name, volume]));
     this.#unreadable = unreadable;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { EntryRange } from "../transfer/ports.ts";
-import { dueEntryRange, readEveryMs } from "./check-times.ts";
+import { nextRangeToCheck, readEveryMs } from "./check-times.ts";
 
 const dayMs = 24 * readEveryMs;
 
@@ -11,7 +11,7 @@ function readIn(days: number, hours: number): number {
     const startMs = Date.UTC(2030, 0, 1, 8) + day * dayMs;
     let untilMs = startMs - 2 * readEveryMs;
     for (let hour = 0; hour < hours; hour += 1) {
-      const next = dueEntryRange(untilMs, startMs + hour * readEveryMs);
+      const next = nextRangeToCheck(untilMs, startMs + hour * readEveryMs);
       shares.push(next.share);
       untilMs = next.untilMs;
     }
@@ -27,7 +27,7 @@ it("a board that reboots daily reads everything in a week, and one that is off a
 });
 
 it("a clock that jumps causes no more reading than usual", () => {
-  const usual = dueEntryRange(0, readEveryMs).share.length;
-  expect(dueEntryRange(0, 365 * dayMs).share.length).toBe(usual);
-  expect(dueEntryRange(365 * dayMs, 0).share.length).toBe(usual);
+  const usual = nextRangeToCheck(0, readEveryMs).share.length;
+  expect(nextRangeToCheck(0, 365 * dayMs).share.length).toBe(usual);
+  expect(nextRangeToCheck(365 * dayMs, 0).share.length).toBe(usual);
 });

@@ -2,9 +2,9 @@
 import type { EntryRange } from "../transfer/ports.ts";
 
 export const readEveryMs = 3_600_000;
-/** The time to read a whole copy once. Not whole days, so that a board that is off at night still reads all. */
+/** The period in which a whole copy is read once. Not whole days, so nightly shutdowns skip different parts. */
 const roundMs = 6.618 * 24 * 3_600_000;
-/** Limits the entries that one step keeps in memory. */
+/** The most time that one check catches up on. This limits the number of entries in memory. */
 const stepMsMax = 4 * readEveryMs;
 
 /** Returns the time between status checks: about two copy intervals, or longer if a check is slow. */
@@ -16,7 +16,10 @@ export function statusCheckIntervalMs(intervalMs: number, tookMs: number): numbe
  * Returns the range of entries whose check has become due since `fromMs`. It depends only on the wall clock, so nothing
  * is stored for a restart. A clock jump only shifts the due times.
  */
-export function dueEntryRange(fromMs: number, nowMs: number): { readonly share: EntryRange; readonly untilMs: number } {
+export function nextRangeToCheck(
+  fromMs: number,
+  nowMs: number,
+): { readonly share: EntryRange; readonly untilMs: number } {
   const hasJumped = fromMs > nowMs || nowMs - fromMs > roundMs;
   const startMs = hasJumped ? nowMs - readEveryMs : fromMs;
   const untilMs = Math.min(nowMs, startMs + stepMsMax);

@@ -9,7 +9,7 @@ import { oneLine } from "../../../../lib/one-line.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
 import { forMove, verificationRequests } from "../../contract/copy-verification.ts";
 import type { CheckScope, PassChecks, PassFindings } from "../transfer/ports.ts";
-import { dueEntryRange, readEveryMs, statusCheckIntervalMs } from "./check-times.ts";
+import { nextRangeToCheck, readEveryMs, statusCheckIntervalMs } from "./check-times.ts";
 import type { Offer } from "./greeting.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
 
@@ -27,7 +27,7 @@ export class CopyChecks {
   #damage: string | undefined;
   #sourceDamage: { readonly text: string; readonly epoch: number } | undefined;
   #lacksSums = false;
-  /** The verification requests in the board's own slice, and those that the board has served. */
+  /** The verification requests that this board has received. `#verified` has those that it has completed. */
   #requests: readonly string[] = [];
   #verified = new Set<string>();
   #repaired: string | undefined;
@@ -86,13 +86,13 @@ export class CopyChecks {
     await running?.ended;
   }
 
-  /** Runs a pass with the checks that are due. */
+  /** Runs one pass of copying, together with the checks that are due, and records their findings. */
   async during<T extends { readonly findings?: PassFindings }>(
     offer: Offer,
     pass: (checks: PassChecks) => Promise<T>,
   ): Promise<T> {
     const isLast = offer.lastPass !== undefined;
-    // The source may have received a request before this board.
+    // Includes the verification requests in the source's offer, which this board may not have received yet.
     const requests = new Set([...this.#requests, ...(offer.verify ?? []), ...(isLast ? [forMove] : [])]);
     this.#verified = this.#verified.intersection(requests);
     const isFull = this.#verified.size < requests.size;
@@ -132,7 +132,7 @@ export class CopyChecks {
     await delay(clock, firstReadMs, signal);
     // Includes the entries that were due while the board restarted.
     for (let untilMs = clock.nowMs() - 2 * readEveryMs; ; await delay(clock, readEveryMs, signal)) {
-      const next = dueEntryRange(untilMs, clock.nowMs());
+      const next = nextRangeToCheck(untilMs, clock.nowMs());
       await this.#checkCopy({ share: next.share }, signal);
       untilMs = next.untilMs;
     }

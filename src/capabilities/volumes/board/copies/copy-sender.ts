@@ -19,9 +19,9 @@ import type { Shipment } from "./shipments.ts";
 
 /** The timeout for the keeper's answer. It is long, as the keeper may first have to apply an earlier journal. */
 const answerMsMax = 120_000;
-/** A failure is reported only after this time, as the keeper may be restarting. Shorter for a move: a user waits. */
+/** How long a failure must last to be reported, as the keeper may be restarting. Less for a move: a user waits. */
 const quietMs = { copy: 30_000, move: 6_000 };
-/** The last pass is repeated, because a keeper that restarts loses its record of that pass. */
+/** How often a move's last pass is repeated, because a receiving board forgets that pass if it restarts. */
 const lastPassEveryMs = 5_000;
 const keeperFaults: readonly CopyFailure[] = ["TargetFull", "TargetFailed", "LinkLost", "BadPeer"];
 
@@ -35,7 +35,7 @@ export interface SenderOptions {
 }
 
 export class CopySender {
-  /** The first message of each volume's lasting failure. Later variants are ignored, as each would cost a write. */
+  /** Each volume's lasting failure. The first message is kept, because each change would cost a write. */
   readonly failures = new Map<string, SendFailure>();
   readonly #context: CopyContext;
   readonly #options: SenderOptions;
@@ -95,7 +95,7 @@ export class CopySender {
     }
   }
 
-  /** Runs a pass when a slot is free. Stopping the sender cancels the waiting, but awaits a pass that has begun. */
+  /** Runs a pass when a slot is free. Stopping the sender cancels the wait, but waits for a running pass. */
   async #runQueuedPass(passes: Semaphore): Promise<void> {
     let pass: Promise<void> | undefined;
     const turn = passes.run(() => {
@@ -139,13 +139,13 @@ export class CopySender {
     const lastPass = plan.stage === "lastPass" ? plan.round : undefined;
     if (lastPass !== undefined && isUsed(name)) throw new Error("a pod still uses the volume");
     const verify = verificationRequests(plan, volume.verify, keeper);
-    const link = await dial(keeper, signal).catch(throwLinkLost);
+    const link = await dial(keeper, signal).catch(throwLinkLostError);
     try {
       const greet = async () => {
         await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, verify, group, nowMs: clock.nowMs() });
         return readLine(link, answerSchema, { clock, timeoutMs: answerMsMax });
       };
-      const { message, rest } = await untilAborted(greet(), signal).catch(throwLinkLost);
+      const { message, rest } = await untilAborted(greet(), signal).catch(throwLinkLostError);
       if (message.refusal !== undefined) throw new CopyError("TargetFailed", message.refusal);
       await copier.send(directory, rest, { ...options, mayBeEmpty: plan.mayBeEmpty });
     } finally {
@@ -177,7 +177,7 @@ class PassError extends Error {
   }
 }
 
-function throwLinkLost(cause: unknown): never {
+function throwLinkLostError(cause: unknown): never {
   const message = `the board does not answer through the tunnel (${messageOf(cause)}): see bramble doctor, and check that it runs the same release`;
   throw new CopyError("LinkLost", message, { cause });
 }

@@ -1,4 +1,4 @@
-/** Starts and stops the board's senders, so that there is one for each shipment. */
+/** Starts and stops the board's senders: one for each receiving board and group of volumes. */
 
 import { Semaphore } from "../../../../lib/semaphore.ts";
 import type { SendFailure } from "../../contract/copy-report.ts";

@@ -8,9 +8,9 @@ import type { CopyLink } from "../transfer/ports.ts";
 export const offerSchema = z.object({
   volume: z.string(),
   epoch: z.int(),
-  /** The plan's round, for the last pass of a move. */
+  /** Set only in the last pass of a move: the `round` number of the volume's copy plan. */
   lastPass: z.int().optional(),
-  /** The verification requests that the source has seen. Absent from release 0.6.0, which cannot compare. */
+  /** The verification requests that the source has seen. Release 0.6.0 omits this: it cannot compare checksums. */
   verify: z.array(z.string()).readonly().optional(),
   /** Identifies a pass of `size` volumes, which the keeper accepts all or none. Release 0.6.0 ignores this. */
   group: z.object({ id: z.string(), size: z.int() }).optional(),

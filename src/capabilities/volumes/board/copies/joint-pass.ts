@@ -18,7 +18,7 @@ export class JointPass {
     this.#signal = signal;
   }
 
-  /** Waits until every pass of the group has voted, and returns whether all votes are true. */
+  /** Waits until every volume's pass has called this, and returns whether all of them passed `true`. */
   readonly all = (vote: boolean): Promise<boolean> => {
     const outcome = this.#outcome;
     if (this.#votes.push(vote) === this.#size) {

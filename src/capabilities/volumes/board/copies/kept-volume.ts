@@ -11,7 +11,7 @@ import type { CopyContext } from "./ports.ts";
 export interface KeptOptions {
   readonly name: string;
   readonly directory: string;
-  /** The report of an earlier process. */
+  /** The copy's last report from before the restart. */
   readonly earlier: KeptCopy | undefined;
   readonly moments: Moments;
   readonly onChange: () => void;
@@ -70,9 +70,9 @@ export class KeptVolume {
     const result = await this.checks.during(offer, (checks) => copier.receive(this.place, link, signal, checks, agree));
     if (result.hasChanged) this.#moments.note(this.#name, result.time);
     this.#state = result;
-    // The pass began after the offer. Only the time between two readings of the source's clock is used.
+    // Computes the delay from offer to pass. Both times are from the source's clock, so clock skew has no effect.
     const afterOfferMs = Math.max(0, result.time - offer.nowMs);
-    // A check before the pass may have taken hours.
+    // Uses the pass's own time after changes or a check, because a check before the pass may have taken hours.
     const isLater = result.hasChanged || result.findings !== undefined;
     const atMs = Math.min(offeredMs + (isLater ? afterOfferMs : 0), clock.monotonicMs());
     this.#confirmed = { time: isLater ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };

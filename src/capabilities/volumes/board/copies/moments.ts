@@ -1,6 +1,6 @@
 /**
- * Records which of a keeper's copies are from the same moment. One write of this record commits a group's pass, once
- * all its journals are ready. After a power cut, only the journals that the record names are applied.
+ * Records which copies on this board were taken at the same moment. One write of this record commits a whole group's
+ * update, once all its journals are ready. After a power cut, only the recorded journals are applied.
  */
 import { Semaphore } from "../../../../lib/semaphore.ts";
 import type { Offer } from "./greeting.ts";
@@ -19,7 +19,7 @@ export class Moments {
   readonly #writes = new Semaphore(1);
   /** The group passes that still wait for some of their volumes, by pass ID. */
   readonly #pendingPasses = new Map<string, PendingPass>();
-  /** Volumes whose copies have another time than the record, such as after a pass without their group. */
+  /** The volumes whose copy's time differs from the recorded one, as after an update without their group. */
   readonly #differing = new Set<string>();
   #moments: readonly Moment[];
 
@@ -40,13 +40,13 @@ export class Moments {
     else this.#differing.add(volume);
   }
 
-  /** The other volumes whose copies show the same moment. */
+  /** Lists the other volumes whose copies were taken at the same moment as this one's. */
   sharedWith(volume: string): readonly string[] {
     const names = Object.keys(this.#findMoment(volume) ?? {}).filter((name) => !this.#differing.has(name));
     return names.includes(volume) ? names.filter((name) => name !== volume).sort() : [];
   }
 
-  /** Resolves when all volumes of the pass are ready and recorded. Once all are ready, `signal` is ignored. */
+  /** Waits until all volumes of the group are ready, then records their times. From then on `signal` is ignored. */
   async agree({ id, size }: Group, volume: string, time: number, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const pending = this.#pendingPasses.get(id) ?? {

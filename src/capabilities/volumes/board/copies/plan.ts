@@ -11,12 +11,12 @@ export function hasRoleInPlan(plan: CopyPlan, board: string): boolean {
 export type Presence = Pick<CopyReport, "isMissing" | "hasData">;
 
 /** The state of the volume's directory, as the source reports it. */
-export function reportDirectoryState({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
+export function toDirectoryReport({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
   if (isThere) return asked?.copies === 0 ? { hasData: true } : {};
   return wasCopied ? { isMissing: true } : {};
 }
 
-/** The keepers that the board sends to now. */
+/** Lists the boards to which this board currently sends copies of the volume. */
 export function listKeepersToSendTo(
   { source, takeover, stage, keepers, moveTo }: CopyPlan,
   board: string,
@@ -25,7 +25,7 @@ export function listKeepersToSendTo(
   return keepers.filter((keeper) => stage === undefined || (stage === "lastPass" && keeper === moveTo));
 }
 
-/** Returns why the board refuses passes from `sender`, if it does. `keptEpoch` is the epoch of the board's copy. */
+/** Returns why the board refuses copy data from `sender`, if it does. `keptEpoch` is its present copy's epoch. */
 export function explainPassRefusal(
   plan: CopyPlan | undefined,
   board: string,

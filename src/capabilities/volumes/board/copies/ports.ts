@@ -6,7 +6,7 @@ import type { CopyPlan } from "../../contract/copy-plan.ts";
 import type { TrashReason } from "../../contract/volume-report.ts";
 import type { CopyLink, VolumeCopier } from "../transfer/ports.ts";
 
-/** A volume of the slice that has a plan. */
+/** A volume in this board's desired state, with its copy plan. */
 export interface PlannedVolume {
   readonly name: string;
   /** Where the volume is, or would be, on this board. */
@@ -15,19 +15,19 @@ export interface PlannedVolume {
   readonly plan: CopyPlan;
   /** The volume is being deleted, and its reclaim policy does not retain the data. */
   readonly isDeleted: boolean;
-  /** The values of `verifyAnnotation` and `promoteDamagedAnnotation`. */
+  /** The volume's verification request. `promotesDamaged` names a board that may promote a damaged copy. */
   readonly verify?: string | undefined;
   readonly promotesDamaged?: string | undefined;
 }
 
-/** The board's durable state for one volume. It changes when roles change, never with a pass. */
+/** The board's stored state for one copied volume. It changes with the board's role, never with a data update. */
 export const volumeRecordSchema = z.object({
   directory: z.string(),
-  /** Files of a copy may exist. `epoch` is that of the last source that completed the copy, or 0. */
+  /** Set if files of a copy may exist. `epoch` is that of the last board that completed the copy, or 0. */
   copy: z.object({ epoch: z.int() }).optional(),
-  /** The last epoch for which the board has cleared the volume's directory, as in `CopyReport`. */
+  /** The last epoch (period on one board) whose old data this board has removed from the volume's directory. */
   cleared: z.int().optional(),
-  /** The epoch in which the copy becomes the volume. Written before the takeover's first step. */
+  /** The epoch in which this board's copy becomes the volume. It is stored before the promotion begins. */
   taking: z.int().optional(),
 });
 export type VolumeRecord = Readonly<z.infer<typeof volumeRecordSchema>>;

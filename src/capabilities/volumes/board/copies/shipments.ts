@@ -3,7 +3,7 @@ import { verificationRequests } from "../../contract/copy-verification.ts";
 import { listKeepersToSendTo } from "./plan.ts";
 import type { PlannedVolume } from "./ports.ts";
 
-/** Volumes that go to one keeper in one pass, with one pause. */
+/** The volumes that are copied to one board together, with one pause of their pods. */
 export interface Shipment {
   readonly keeper: string;
   readonly volumes: readonly PlannedVolume[];
@@ -29,7 +29,7 @@ export function planShipments(
     });
 }
 
-/** Finds the volumes sent with this one, sorted by name. One plan naming another is enough: they change in turn. */
+/** Finds the volumes sent with this one, sorted by name. A link in one plan is enough: plans update one by one. */
 function findVolumesSentTogether(
   volume: PlannedVolume,
   volumes: readonly PlannedVolume[],

@@ -1,18 +1,18 @@
-/** Carries out this board's role in a volume's plan: sends, keeps, takes over, or puts aside (`planRemovals`). */
+/** Carries out this board's role for one copied volume: sends it, keeps a copy, promotes it, or clears old data. */
 
 import { messageOf } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import { type Outcome, PartLoop } from "../../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { Semaphore } from "../../../../lib/semaphore.ts";
-import { asideName, type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
+import { type CopyPlan, oldDataName, staleAfterMs } from "../../contract/copy-plan.ts";
 import type { CopyReport, KeptCopy } from "../../contract/copy-report.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 import type { CopySenders } from "./copy-senders.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
 import type { Moments } from "./moments.ts";
-import { explainPassRefusal, hasRoleInPlan, type Presence, reportDirectoryState } from "./plan.ts";
+import { explainPassRefusal, hasRoleInPlan, type Presence, toDirectoryReport } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { planRemovals, type Removals } from "./removals/plan.ts";
 
@@ -36,7 +36,7 @@ export class VolumeDuty {
   readonly kept: KeptVolume;
   /** The report for the leader; undefined once the board has no role and no copy for this volume. */
   report: CopyReport | undefined;
-  /** There is a complete copy of a volume that the fleet no longer names. */
+  /** True if the board has a complete copy of a volume that no longer exists in the fleet. */
   isOrphan = false;
   readonly #context: CopyContext;
   readonly #options: DutyOptions;
@@ -54,7 +54,7 @@ export class VolumeDuty {
   #presence: Presence = {};
   /** Why the files of the copy cannot be found. */
   #absence: string | undefined;
-  /** The epochs whose data was put aside; undefined until the disk has been read. */
+  /** The epochs for which this board keeps renamed old data of the volume; undefined until the disk is read. */
   #aside: readonly number[] | undefined;
 
   constructor(context: CopyContext, options: DutyOptions) {
@@ -69,7 +69,7 @@ export class VolumeDuty {
       moments: options.moments,
       onChange: () => this.wake(),
     });
-    // A volume's problem shows on its claim, and does not degrade the board.
+    // Discards health reports: a volume's problem is shown on its claim, and does not degrade the board.
     const health = { set() {}, repaired() {} };
     const failure = { reason: "CopyFailed", message: "", remedy: "", condition: "Degraded" } as const;
     const part = { name: `copy of ${options.name}`, failure, reconcileMsMax: Number.POSITIVE_INFINITY };
@@ -142,7 +142,7 @@ export class VolumeDuty {
     const volume = this.#volume;
     try {
       const sendMs = await this.#updateSourceState(volume);
-      // A pass may take hours, and wakes the loop at its end. Meanwhile the copy may become stale.
+      // Skips the directories during a transfer, which may take hours. Still reports, as the copy may become stale.
       const isReceiving = this.#incoming?.ending.signal.aborted === false;
       if (!isReceiving) await this.#turns.run(() => this.#reconcileDirectories(volume, this.#isInStep));
       if (this.#isOpen || this.kept.isComplete) this.#publishReport(volume, this.#absence);
@@ -155,14 +155,14 @@ export class VolumeDuty {
     }
   }
 
-  /** Checks for the senders whether the volume's directory exists. Returns when to check again. */
+  /** Checks whether the volume's directory exists, and updates the senders. Returns when to check again. */
   async #updateSourceState(volume: PlannedVolume | undefined): Promise<number | undefined> {
     const { node, files } = this.#context;
     const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
     const isThere = isSource && (await files.isThere(volume.directory));
-    // A restore replaces the directory in two steps.
+    // Keeps the last report while the volume is held, because a restore briefly removes the directory.
     if (!isSource || volume.plan.stage !== "held")
-      this.#presence = isSource ? reportDirectoryState(volume.plan, isThere) : {};
+      this.#presence = isSource ? toDirectoryReport(volume.plan, isThere) : {};
     await this.#options.senders.notePresence(this.#options.name, isThere);
     if (!isSource || !hasRoleInPlan(volume.plan, node)) return undefined;
     if (!isThere && volume.plan.moveTo !== undefined) throw new Error("the board has no data of the volume");
@@ -216,10 +216,10 @@ export class VolumeDuty {
       if (fate !== "keep") await files.requireDisk(directory);
       if (fate === "moved" || fate === "deleted") await files.giveUp(directory, fate);
       if (fate === "aside" && (await files.isThere(directory))) {
-        await files.rename(directory, asideName(directory, entry));
-        log.warn("the data of a volume was put aside", { volume: name, path: asideName(directory, entry) });
+        await files.rename(directory, oldDataName(directory, entry));
+        log.warn("the data of a volume was put aside", { volume: name, path: oldDataName(directory, entry) });
       }
-      // Must precede the write of `cleared`, after which the leader drops the entry.
+      // Finds the renamed data before `cleared` is written, because the leader then drops the plan's entry.
       this.#aside = await this.#findAsideEpochs(directory, plan);
       await this.#updateRecord({ cleared: entry.epoch });
     }
@@ -227,7 +227,7 @@ export class VolumeDuty {
 
   async #findAsideEpochs(directory: string, { former }: CopyPlan): Promise<readonly number[]> {
     const own = former.filter(({ board }) => board === this.#context.node);
-    const found = await Promise.all(own.map((entry) => this.#context.files.isThere(asideName(directory, entry))));
+    const found = await Promise.all(own.map((entry) => this.#context.files.isThere(oldDataName(directory, entry))));
     return own.filter((_, index) => found[index]).map(({ epoch }) => epoch);
   }
 
@@ -243,7 +243,7 @@ export class VolumeDuty {
     this.#took = epoch;
   }
 
-  /** Freezes the copy's report in the stage `choosing`. No pass runs then, so the copy's time is final. */
+  /** Freezes the copy's report while the leader chooses a copy to promote. No update runs then, so its time is final. */
   #freezeCopyReport(plan: CopyPlan | undefined): void {
     const copy =
       plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#buildCopyReport(plan) : undefined;

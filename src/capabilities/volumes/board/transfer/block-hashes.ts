@@ -30,8 +30,8 @@ export function findChangedRanges(before: Buffer, now: Buffer): readonly Run[] {
   if (before.equals(now)) return [];
   const runs: Run[] = [];
   for (let block = 0; block * hashBytes < Math.max(before.length, now.length); block += 1) {
-    const current = hashAt(now, block);
-    if (current === hashAt(before, block)) continue;
+    const current = readBlockHash(now, block);
+    if (current === readBlockHash(before, block)) continue;
     const at = block * blockBytes;
     const isHole = current === zeroHash;
     const last = runs.at(-1);
@@ -43,6 +43,6 @@ export function findChangedRanges(before: Buffer, now: Buffer): readonly Run[] {
 
 const zeroHash = "\0".repeat(hashBytes);
 
-function hashAt(hashes: Buffer, block: number): string {
+function readBlockHash(hashes: Buffer, block: number): string {
   return hashes.toString("latin1", block * hashBytes, (block + 1) * hashBytes) || zeroHash;
 }

@@ -17,7 +17,7 @@ const lingerMs = 2_000;
 
 export class Channel {
   readonly writer = new MessageWriter((frame) => this.write(frame));
-  /** Aborts when the copy cannot go on, with the cause. */
+  /** Aborts with the cause when the transfer cannot continue. */
   readonly signal: AbortSignal;
   sentBytes = 0;
   readonly #link: CopyLink;

@@ -1,8 +1,7 @@
 /**
- * The sorted list of a volume's entries, cut into pages that are known by their digests. Two listings share most pages,
- * so they are compared, sent and stored at the cost of their difference.
- *
- * A line is `PATH//KIND INODE LINKS SIZE CTIME MTIME`, perhaps ` ?DOUBT`, and a NUL. Text is latin1, as paths are.
+ * The sorted list of a volume's files, split into pages that are identified by their digests. Two listings share most
+ * pages, so only the differing ones are compared, sent and stored. A line is `PATH//KIND INODE LINKS SIZE CTIME MTIME`,
+ * an optional ` ?DOUBT`, and a NUL. Text is latin1, as paths are.
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -25,7 +24,7 @@ export interface Entry {
   readonly size: number;
   /** The ctime. Unlike the modification time, no program can set it. */
   readonly changedMs: number;
-  /** Present if an equal stamp does not prove that the entry is unchanged. */
+  /** Set if the file may have changed although its size and times are the same. */
   readonly doubt: string | undefined;
 }
 
@@ -56,7 +55,7 @@ export function parsePage(page: Buffer): readonly Entry[] {
   return page.toString("latin1").split("\0").slice(0, -1).map(parseEntry);
 }
 
-export function digestOf(content: Uint8Array | string): string {
+export function computeDigest(content: Uint8Array | string): string {
   return hash("sha256", content).slice(0, 32);
 }
 

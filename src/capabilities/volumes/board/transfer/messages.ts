@@ -23,7 +23,7 @@ const attributes = z.object({
 });
 export type Attributes = z.infer<typeof attributes>;
 
-/** Hard links to a file share one content, identified by the source's `inode`. */
+/** Identifies a file's content. Hard links share one content, which is identified by the source's `inode`. */
 const content = z.object({
   path: entryPath,
   inode: z
@@ -37,7 +37,7 @@ const summary = z.object({
   time: z.number(),
   files: count,
   bytes: count,
-  /** The digest of the source's unsorted listing, if that alone proves that the source equals the copy. */
+  /** The digest of the source's unsorted listing. Set only if an equal digest proves that nothing has changed. */
   survey: digest.optional(),
 });
 
@@ -80,7 +80,7 @@ const fromSource = [
 ] as const;
 
 const fromTarget = [
-  /** Asks for the checksums of some or all lines of a page. Only before `copy`, and if the source offers checksums. */
+  /** Requests checksums for lines of a listing page. Sent only before `copy`, and only if the source supports it. */
   z.object({ type: z.literal("askSums"), digest, lines: z.array(count).optional() }),
   z.object({ type: z.literal("askEachSum") }),
   z.object({ type: z.literal("copy"), copy: summary.extend({ id: digest }).optional() }),
@@ -97,7 +97,7 @@ export const message = z.discriminatedUnion("type", [
   /** Payload: a page of the listing. */
   z.object({ type: z.literal("page") }),
   z.object({ type: z.literal("failed"), reason: z.enum(copyFailures), message: z.string().max(2_000) }),
-  /** Only in journals: the finished entry `name` of the journal's directory belongs at `path`. */
+  /** Only in journals: moves the prepared file `name` from the journal's directory to `path`. */
   z.object({ type: z.literal("staged"), path: entryPath, name: count }),
 ]);
 

@@ -23,7 +23,7 @@ export interface CopyResult extends CopyState {
   /** The bytes that this board has sent. */
   readonly sentBytes: number;
   readonly heldMs: number;
-  /** Set on the target, if it has checked its copy or has received it in full. */
+  /** The damage found. Set on the receiving board, if it has checked its copy or received it in full. */
   readonly findings?: PassFindings;
 }
 
@@ -52,7 +52,7 @@ export interface EntryRange {
   readonly length: number;
 }
 
-/** The content that a check reads, besides the status of all entries. */
+/** Selects the file content that a check reads. The metadata of all files is always checked. */
 export interface CheckScope {
   /** If set, the check reads content from the beginning at full speed, for at most this time. */
   readonly readMsMax?: number;
@@ -62,7 +62,7 @@ export interface CheckScope {
 
 export interface CopyHealth {
   readonly damage: string | undefined;
-  /** The content of some entries can be checked only by a comparison with the source. */
+  /** True if some files have no stored checksum, so only a comparison with the source can check them. */
   readonly lacksSums: boolean;
 }
 
@@ -70,8 +70,8 @@ export interface SendOptions {
   /** Pauses the volume's writers. Called up to three times, and not at all if nothing has changed. */
   readonly holdStill: HoldStill;
   /**
-   * For a volume of a group. Waits until each pass of the group has voted, and returns whether all votes are true. So
-   * an unchanged volume joins the pause that another one needs.
+   * Set for a volume in a group. Waits until every volume's pass has called it, and returns whether all passed `true`.
+   * This lets an unchanged volume join the pause that another one needs.
    */
   readonly all?: ((vote: boolean) => Promise<boolean>) | undefined;
   /** The copy fails if a pass with paused pods takes longer than this. The default is 20 s. */
@@ -95,7 +95,7 @@ export interface VolumeCopier {
   receive(place: string, link: CopyLink, signal: AbortSignal, checks?: PassChecks, agree?: Agree): Promise<CopyResult>;
   /** Compares the copy's files with their recorded state. Damage is reported by every check until it is repaired. */
   check(place: string, scope: CheckScope, signal: AbortSignal): Promise<CopyHealth>;
-  /** Finishes or drops an interrupted pass. Undefined if there is no complete copy. `agreedTime`: see `Agree`. */
+  /** Finishes or drops an interrupted update, and returns the copy's state if complete. `agreedTime`: see `Agree`. */
   open(place: string, agreedTime?: number): Promise<CopyState | undefined>;
   /**
    * Renames the complete copy's files to `directory`, which is missing or empty and on the same file system, and

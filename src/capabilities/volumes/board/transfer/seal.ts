@@ -1,9 +1,9 @@
-/** Seals: the checksums that a target records for each entry it writes, and how a later reading is judged. Pure. */
+/** Seals: the checksums that the receiving board records for each file. Later checks find damage by them. Pure. */
 import { crc32 } from "node:zlib";
-import { digestOf, type Entry } from "./listing.ts";
+import { computeDigest, type Entry } from "./listing.ts";
 
 export interface Seal {
-  /** The checksum of the entry's status line on the target; or the entry's defect, until a pass replaces the entry. */
+  /** The checksum of the file's metadata in the copy; or the kind of damage, until the file is sent again. */
   readonly mark: number | "differs" | "unreadable" | undefined;
   /** The checksum of the entry's content and attributes. Both boards compute it in the same way. */
   readonly sum: string | undefined;
@@ -11,7 +11,7 @@ export interface Seal {
 
 /** The seal of an entry without checksums: release 0.6.0 records none, and a power cut may lose the newest. */
 export const noSeal: Seal = { mark: undefined, sum: undefined };
-/** Replaces the sum of an entry that cannot be read. */
+/** The value that is used as the checksum of an unreadable file. */
 export const unreadable = "unreadable";
 
 /** An entry as it is on the target's disk now. */
@@ -22,7 +22,7 @@ export interface Reading {
   readonly isLinkedRight: boolean;
 }
 
-/** A status line is `PATH//MODE UID GID LINKS SIZE MTIME CTIME CTIME_NS`. A directory's mark covers it up to `GID`. */
+/** A parsed line `PATH//MODE UID GID LINKS SIZE MTIME CTIME CTIME_NS`. `mark` is its CRC (directories: up to `GID`). */
 export interface Status {
   readonly path: string;
   readonly mark: number;
@@ -58,7 +58,7 @@ export function clampToPortableSeconds(seconds: number): number {
 }
 
 /** Describes how the entry's type or size differs from the listing, if at all. */
-export function typeOrSizeDifference(entry: Entry, status: Status): string | undefined {
+export function findTypeOrSizeChange(entry: Entry, status: Status): string | undefined {
   if (status.kind !== entry.kind) return "has another type";
   return entry.kind === "f" && status.size !== entry.size ? `has ${status.size} of ${entry.size} bytes` : undefined;
 }
@@ -72,7 +72,7 @@ export function matchesListing(entry: Entry, status: Status): boolean {
 
 export interface Verdict {
   readonly seal: Seal;
-  /** The copy has the data that was sent, but the source differs, although no program has changed the entry. */
+  /** True if the source file is silently corrupted: the copy has the data that was sent, and no program changed it. */
   readonly isSourceDamaged?: boolean;
 }
 
@@ -94,7 +94,7 @@ export function findDamagedSide(
   if (seal.sum !== undefined && own.sum !== seal.sum) return { seal: { ...seal, mark: "differs" } };
   const kept = seal.sum === undefined ? seal : sound;
   if (atSource === unreadable) return { seal: kept, isSourceDamaged: true };
-  // An entry marked as doubtful may have newer content at the source, which the next pass sends.
+  // A difference is no damage if the file may have changed at the source. The next pass sends it.
   if (atSource === undefined || entry.doubt !== undefined) return { seal: kept };
   return seal.sum === undefined ? { seal: { mark: "differs", sum: atSource } } : { seal: kept, isSourceDamaged: true };
 }
@@ -102,13 +102,13 @@ export function findDamagedSide(
 /** Returns one line for each seal, preceded by a digest of these lines. */
 export function formatSeals(seals: readonly Seal[]): string {
   const lines = seals.map(({ mark = "", sum = "" }) => `${mark} ${sum}`).join("\n");
-  return `${digestOf(lines)}\n${lines}`;
+  return `${computeDigest(lines)}\n${lines}`;
 }
 
 /** Returns the seals, or undefined if the text is damaged. */
 export function parseSeals(text: string): readonly Seal[] | undefined {
   const [digest, ...lines] = text.split("\n");
-  if (digestOf(lines.join("\n")) !== digest) return undefined;
+  if (computeDigest(lines.join("\n")) !== digest) return undefined;
   return lines.map((line) => {
     const [mark, sum] = line.split(" ");
     const isWord = mark === "differs" || mark === "unreadable";

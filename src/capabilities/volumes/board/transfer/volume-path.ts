@@ -16,7 +16,7 @@ function isValidFileName(name: string): boolean {
   return hasOnlyBytes && name !== "" && name !== "." && name !== ".." && name.length <= nameBytesMax;
 }
 
-export function parentOf(path: string): string {
+export function parentPath(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf("/")));
 }
 

@@ -13,7 +13,7 @@ export interface CollectorOptions {
   readonly discarded: () => readonly string[];
 }
 
-export function collectorPart({ directories: { trash, calls }, clock, discarded }: CollectorOptions): Part {
+export function trashCleanerPart({ directories: { trash, calls }, clock, discarded }: CollectorOptions): Part {
   async function freeReservedSpace(disk: string): Promise<void> {
     const space = await calls
       .requireAnswer(disk)

@@ -7,7 +7,7 @@ import { isRedundantData, trashedSchema } from "../../contract/volume-report.ts"
 export const trashNoteSchema = trashedSchema.omit({ id: true, disk: true }).extend({
   /** A sequence number, because the board's clock may jump. */
   number: z.int(),
-  /** For how long the directory was in the trash while earlier processes ran. */
+  /** How long the directory was in the trash before this process started, counting only running time. */
   keptMs: z.number(),
 });
 export type TrashNote = z.infer<typeof trashNoteSchema>;
@@ -18,7 +18,7 @@ export interface TrashEntry {
   readonly disk: string;
   readonly path: string;
   readonly note: TrashNote;
-  /** The note's file cannot be read, and is left as it is. */
+  /** True if the entry's metadata file cannot be read. That file is then never overwritten. */
   readonly isNoteDamaged: boolean;
   /** When this process first saw the entry, by the monotonic clock. */
   readonly seenMs: number;

@@ -25,7 +25,7 @@ import {
   wouldFitAfterEmptying,
 } from "./plan.ts";
 
-/** `<id>-<name>`, or `<id>-copy-<name>`. The name identifies the directory in a shell, even without its note. */
+/** Matches `<id>-<name>` and `<id>-copy-<name>`. The name lets a user recognize the directory in a shell. */
 const entryName = /^([0-9a-f]{8})-(copy-)?(.+)$/;
 const noteName = /^([0-9a-f]{8})\.json(\.new)?$/;
 const removingPrefix = "removing-";
@@ -80,7 +80,7 @@ export class Trash implements SpareSpace {
         isNoteDamaged: false,
         seenMs: clock.monotonicMs(),
       };
-      // Deleting a claim must free a full disk, even if the note cannot be written.
+      // Ignores a full disk when writing the metadata file, because deleting a claim must still free space.
       await this.#writeNote(entry, entry.note).catch((thrown: unknown) => {
         if (!hasErrorCode(thrown, "ENOSPC") && !hasErrorCode(thrown, "EDQUOT")) throw thrown;
       });
@@ -92,7 +92,7 @@ export class Trash implements SpareSpace {
     });
   }
 
-  /** Rereads the trash of that volumes directory. Writes nothing, unless a power cut left an orphaned note. */
+  /** Rereads the trash of a disk. Writes nothing, except to remove metadata files that have no directory. */
   read(disk: string): Promise<void> {
     return this.#renames.run(() => this.#loadEntries(disk));
   }
@@ -204,7 +204,7 @@ export class Trash implements SpareSpace {
         id,
         disk,
         path: join(trash, name),
-        note: note ?? fallbackNote(volume, copy !== undefined),
+        note: note ?? defaultMetadata(volume, copy !== undefined),
         isNoteDamaged: note === undefined,
         seenMs: this.#options.clock.monotonicMs(),
       });
@@ -226,7 +226,7 @@ async function readNote(path: string): Promise<TrashNote | undefined> {
   return trashNoteSchema.safeParse(jsonOf(await readFile(path, "utf8").catch(() => ""))).data;
 }
 
-/** Builds the note for a directory without a readable one: default retention, and sorted as the newest. */
-function fallbackNote(name: string, isCopy: boolean): TrashNote {
+/** Builds the metadata for a trashed directory that has no readable one: default retention, sorted as newest. */
+function defaultMetadata(name: string, isCopy: boolean): TrashNote {
   return { name, isCopy, reason: "unknown", keepMs: defaultTrashMs, keptMs: 0, number: 2 ** 40 };
 }

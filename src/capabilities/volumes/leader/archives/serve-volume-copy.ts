@@ -17,7 +17,7 @@ import { ArchiveClient } from "./copy-client.ts";
 
 const progressMs = 1_000;
 
-/** A transfer replaces data although its WebSocket is a GET, so it needs the right to POST, too. */
+/** The rights for a transfer. It can replace data, so it needs POST too, although a WebSocket opens with GET. */
 export const transferRights: PluginStream["rights"] = (asked, { query: { namespace } }) =>
   namespace ? shareRights(namespace, "change") : [asked, { ...asked, verb: "post" }];
 
@@ -29,7 +29,7 @@ export async function openArchiveTransfer(
 ): Promise<() => Promise<void>> {
   if (protocol !== "websocket") throw ApiError.badRequest("volumes are copied over a WebSocket");
   const stored = await objects.get(persistentVolumeResource, { namespace: "", name }, signal);
-  await requireOwnSave(objects, stored, query, signal);
+  await requireOwnVolumeRead(objects, stored, query, signal);
   const { spec } = stored;
   if (spec.local === undefined) {
     throw ApiError.badRequest(`persistentvolume "${name}" is not a directory of one board: copy its data yourself`);
@@ -62,7 +62,7 @@ export async function openArchiveTransfer(
  * Limits the user of a namespace to reading the volume of one of its claims, on the board that has it. Such a user cannot
  * write archives, because boards unpack them as root, with all owners, device files and attributes.
  */
-async function requireOwnSave(
+async function requireOwnVolumeRead(
   objects: StreamSources["objects"],
   volume: PersistentVolume,
   query: URLSearchParams,

@@ -23,7 +23,7 @@ export function ephemeralClaimsController(context: ControllerContext): Controlle
     for (const claim of buildEphemeralClaims(pod)) {
       if (claims.cache.get(`${claim.metadata.namespace}/${claim.metadata.name}`) !== undefined) continue;
       await client.create(persistentVolumeClaimResource, claim, signal).catch((thrown: unknown) => {
-        // The cache is behind, or the name is taken: then the scheduler explains why the pod waits.
+        // Ignores AlreadyExists: the cache is behind, or the name is taken and the scheduler reports that.
         if (!isAlreadyExists(thrown)) throw thrown;
       });
     }

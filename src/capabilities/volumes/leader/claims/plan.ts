@@ -61,7 +61,7 @@ export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
   }
   if (!isProtected) return { step: "protect" };
   return claim.status.phase === "Bound" || claim.spec.volumeName !== undefined
-    ? planNamedVolume(snapshot, claim.spec.volumeName ?? "")
+    ? planVolumeBinding(snapshot, claim.spec.volumeName ?? "")
     : planUnboundClaim(snapshot);
 }
 
@@ -75,7 +75,7 @@ function planClaimDeletion({ claim, volumes }: ClaimSnapshot): ClaimStep {
   return { step: "noteClaim", volume, text };
 }
 
-function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: string): ClaimStep {
+function planVolumeBinding({ claim, volumes, nodes }: ClaimSnapshot, volumeName: string): ClaimStep {
   const volume = volumes.get(volumeName);
   if (volume === undefined) {
     if (claim.status.phase !== "Bound") return planPhaseChange(claim, "Pending");
@@ -94,7 +94,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   if (claim.status.phase === "Bound") {
     const requested = claim.spec.resources.requests;
     const isOurs = volume.metadata.finalizers?.includes(localVolumeFinalizer) === true;
-    // A claim can only request more space if its class allows expansion.
+    // Expansion needs no permission check here: a claim can request more only if its StorageClass allows that.
     if (isOurs && storageBytes(requested) > storageBytes(capacity))
       return warnIfLargerThanDisk(storageBytes(requested), volume, nodes) ?? { step: "growVolume", volume };
     if (!isOurs || sameJson(claim.status.capacity, capacity)) return { step: "none" };
@@ -219,7 +219,7 @@ export type VolumeStep =
   | { readonly step: "makeAvailable" }
   | { readonly step: "explain"; readonly reason: string; readonly message: string }
   | { readonly step: "addFinalizer"; readonly finalizer: string }
-  /** Nothing depends on the volume, or its board was deleted and cannot remove the directory. */
+  /** Removes a finalizer: nothing needs the volume, or its board was deleted and cannot remove the directory. */
   | { readonly step: "removeFinalizer"; readonly finalizer: string };
 
 export interface VolumeFilesContext {
@@ -257,8 +257,8 @@ export function planVolume(
 }
 
 /**
- * Each board on which pods have used the volume reclaims it in turn. These boards are recorded while the claim exists,
- * because its pods are gone afterwards.
+ * Plans the next step of reclaiming a volume. Each board whose pods have used it removes its data in turn. These boards
+ * are recorded while the claim exists, because its pods are gone afterwards.
  */
 function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: VolumeFilesContext): VolumeStep {
   const known = boardsWithData(volume);
@@ -267,7 +267,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
     return known === undefined || boards.length > known.length ? { step: "noteBoards", boards } : { step: "none" };
   }
   if (phase !== "Released") return { step: "none" };
-  // Bramble of an earlier version kept this volume's data when its claim was deleted. Users may rely on that.
+  // No boards are recorded, so keeps the data as earlier releases did. Users may rely on that.
   if (known === undefined) {
     return {
       step: "explain",
@@ -275,7 +275,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
       message: `the data of the last claim is kept, because no board is recorded as having it: to remove it, set the annotation ${usedOnAnnotation} to the name of the board`,
     };
   }
-  // The data of a deleted board is gone with the board.
+  // Waits only for boards that still exist, because a deleted board's data is gone with it.
   if (known.some((board) => nodes.has(board))) return { step: "none" };
   return reclaimActionOf(volume) === "remove" ? { step: "delete" } : { step: "makeAvailable" };
 }

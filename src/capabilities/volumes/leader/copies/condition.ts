@@ -6,21 +6,21 @@ import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/
 import { unreadableReportText } from "../../contract/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-settings.ts";
 import { describeRemedyWithoutCopy } from "../../contract/lost-data.ts";
-import { copyDamageOn, describeSourceDamage } from "./damage.ts";
+import { describeSourceDamage, getCopyDamage } from "./damage.ts";
 import {
-  boardReport,
   type CopyFacts,
   findBoardWithUnreadableReport,
   findSendFailure,
+  getReport,
   isReady,
   keepersWithCompleteCopy,
 } from "./facts.ts";
 import {
   areCopiesFromSameMoment,
   claimNames,
-  copiedSiblings,
   findBoardWithoutGroupSupport,
   hasPlan,
+  listCopiedSiblings,
   siblingsWithCopyOn,
 } from "./group.ts";
 import { findPromotionCandidates } from "./promotion.ts";
@@ -51,13 +51,13 @@ export function computeCopiedCondition(facts: CopyFacts, plan: CopyPlan, claim: 
   return (
     unreadableReportCondition(facts) ??
     findSourceProblemCondition(facts, plan, claim) ??
-    adjustForSiblings(facts, plan, computeKeepersCondition(facts, plan))
+    adjustForGroup(facts, plan, computeKeepersCondition(facts, plan))
   );
 }
 
 function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
   const { source } = plan;
-  const { isMissing, problem } = boardReport(facts, source);
+  const { isMissing, problem } = getReport(facts, source);
   const isThere = isReady(facts, source);
   if (isThere && problem !== undefined) return falseCondition("Failing", `${source}: ${problem}`);
   if (isThere && plan.takeover !== undefined)
@@ -68,7 +68,7 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const holders = keepersWithCompleteCopy(facts, plan);
   const { obstacle } = findPromotionCandidates(facts, plan);
   const withheld = obstacle === undefined ? "" : `; it is not promoted automatically, because ${obstacle}`;
-  const force = holders.every((holder) => copyDamageOn(facts, holder) !== undefined) ? " --force" : "";
+  const force = holders.every((holder) => getCopyDamage(facts, holder) !== undefined) ? " --force" : "";
   const remedy =
     holders.length > 0
       ? `${holders.map((holder) => describeCopy(facts, holder)).join(", and ")}${withheld}. To use the copy: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
@@ -78,17 +78,17 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
 }
 
 function describeMissingCopy(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {
-  const hindered = keepers.find((keeper) => boardReport(facts, keeper).problem !== undefined);
+  const hindered = keepers.find((keeper) => getReport(facts, keeper).problem !== undefined);
   if (hindered !== undefined)
-    return `${hindered} may have a copy, but cannot read it: ${boardReport(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
+    return `${hindered} may have a copy, but cannot read it: ${getReport(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
   const aside = facts.asides?.find(({ board }) => isReady(facts, board));
   return `no board has a copy. ${describeRemedyWithoutCopy(claim, aside, isReady(facts, source))}`;
 }
 
 /** Adjusts the claim's own condition for the other claims of its pods. */
-function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
+function adjustForGroup(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
   const adding = (text: string) => ({ ...own, message: `${own.message}; ${text}` });
-  const copied = copiedSiblings(facts);
+  const copied = listCopiedSiblings(facts);
   const together = `it is copied together with ${claimNames(copied)}`;
   if (own.reason === "Stale" && copied.length > 0)
     return adding(`${together}, and is not updated while one of them cannot be copied`);
@@ -146,7 +146,7 @@ function computeKeepersCondition(facts: CopyFacts, plan: CopyPlan): CopyConditio
 }
 
 function keeperProblemCondition(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondition | undefined {
-  const { copy, problem } = boardReport(facts, keeper);
+  const { copy, problem } = getReport(facts, keeper);
   if (!isReady(facts, keeper)) return falseCondition("KeeperAway", `${keeper}, which keeps a copy, is offline`);
   const failure = problem ?? findSendFailure(facts, plan, keeper)?.message;
   if (copy?.damage !== undefined) {
@@ -173,7 +173,7 @@ function keeperProblemCondition(facts: CopyFacts, plan: CopyPlan, keeper: string
 }
 
 function describeCopy(facts: CopyFacts, holder: string): string {
-  const { time, damage } = boardReport(facts, holder).copy ?? {};
+  const { time, damage } = getReport(facts, holder).copy ?? {};
   const text = time === undefined ? `${holder} has a copy` : `the copy on ${holder} is from ${formatTime(time)}`;
   return damage === undefined ? text : `${text} (damaged: ${damage})`;
 }

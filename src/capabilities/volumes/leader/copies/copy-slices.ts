@@ -5,11 +5,11 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../../api
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { oldAndNewObjects } from "../../../../client/define-controller.ts";
-import { copyPlanOf, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
-import { copyReportsOf } from "../../contract/copy-report.ts";
+import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
+import { readCopyReports } from "../../contract/copy-report.ts";
 import { copyReportsAnnotation, volumeReportAnnotation } from "../../contract/volume-names.ts";
 
-const byPlannedBoard = (volume: PersistentVolume) => listOtherBoardsInPlan(copyPlanOf(volume));
+const byPlannedBoard = (volume: PersistentVolume) => listOtherBoardsInPlan(getCopyPlan(volume));
 
 export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
   const volumes = informers.for(persistentVolumeResource);
@@ -24,8 +24,8 @@ export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
     reportedAnnotations: [copyReportsAnnotation, volumeReportAnnotation],
     objectsFor(board) {
       const node = nodes.cache.get(board);
-      // A plan that cannot be read names no boards, so the boards that report on the volume keep it.
-      const reported = unreadable.get("").filter(({ metadata }) => node && copyReportsOf(node).has(metadata.name));
+      // An unreadable plan lists no boards, so the volume is still sent to every board that reports on it.
+      const reported = unreadable.get("").filter(({ metadata }) => node && readCopyReports(node).has(metadata.name));
       return [...planned.get(board), ...reported].map(volumeForBoard);
     },
   };

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
-import { formatMoveHold } from "../../contract/volume-names.ts";
+import { formatMoveReason } from "../../contract/volume-names.ts";
 import { computeCopiedCondition } from "./condition.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 import { planCopies } from "./plan.ts";
@@ -47,7 +47,7 @@ function decide({ b, c, awayMs, plan, asked }: Scene) {
 describe("a move to b", () => {
   const scene = {
     plan: { stage: "lastPass", moveTo: "b" },
-    asked: { moveTo: "b", copying: formatMoveHold("b") },
+    asked: { moveTo: "b", copying: formatMoveReason("b") },
   } as const;
   const verified = { round: 1, verified: ["move"] };
 

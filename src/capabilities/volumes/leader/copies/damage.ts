@@ -1,10 +1,10 @@
-/** The effect of the keepers' checks on a move, and on the claim's condition. Pure. */
+/** Decides how damage that boards find affects a move and the claim's condition. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { forMove } from "../../contract/copy-verification.ts";
-import { boardReport, type CopyFacts } from "./facts.ts";
+import { type CopyFacts, getReport } from "./facts.ts";
 
-export function copyDamageOn(facts: Pick<CopyFacts, "boards">, keeper: string): string | undefined {
-  return boardReport(facts, keeper).copy?.damage;
+export function getCopyDamage(facts: Pick<CopyFacts, "boards">, keeper: string): string | undefined {
+  return getReport(facts, keeper).copy?.damage;
 }
 
 /** The keepers that have intact versions of files that are damaged in the volume. */
@@ -13,7 +13,7 @@ export function keepersWithIntactFiles(
   { keepers, epoch }: CopyPlan,
 ): readonly string[] {
   return keepers.filter((keeper) => {
-    const { copy } = boardReport(facts, keeper);
+    const { copy } = getReport(facts, keeper);
     return copy?.sourceDamage !== undefined && copy.epoch === epoch;
   });
 }
@@ -22,18 +22,18 @@ export function keepersWithIntactFiles(
 export function describeSourceDamage(facts: CopyFacts, plan: CopyPlan, claim: string): string | undefined {
   const [keeper] = keepersWithIntactFiles(facts, plan);
   if (keeper === undefined) return undefined;
-  const damage = boardReport(facts, keeper).copy?.sourceDamage;
+  const damage = getReport(facts, keeper).copy?.sourceDamage;
   return `the disk of ${plan.source} has damaged the volume (${damage}). To continue with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}. If you have replaced these files: bramble volume verify ${claim}`;
 }
 
 /** Returns why the volume must not move to the board `to`; undefined if it may. */
 export function moveRefusalReason(facts: CopyFacts, plan: CopyPlan, to: string): string | undefined {
   const better = keepersWithIntactFiles(facts, plan);
-  // The target's own comparison may still be under way.
+  // Refuses only in the last pass, because the target may still be comparing its own copy until then.
   if (better.length > 0 && !better.includes(to) && plan.stage === "lastPass")
     return `the volume on ${plan.source} is damaged, and its copy on ${better[0]} is not: move it there first`;
-  const { copy } = boardReport(facts, to);
-  // A keeper of 0.7.0 or later confirms a last pass only together with its verification.
+  const { copy } = getReport(facts, to);
+  // A last pass without verification means an old release: from 0.7.0 on, boards report both together.
   if (plan.stage === "lastPass" && copy?.round === plan.round && copy.verified?.includes(forMove) !== true)
     return `${to} cannot verify its copy: upgrade it to release 0.7.0 or later, or move the claim with --archive`;
   return undefined;

@@ -10,7 +10,7 @@ export interface CopyBoard {
   readonly isCordoned: boolean;
   /** The claim's pods would start on this board: each has a controller that recreates it, and may run there. */
   readonly runsPods: boolean;
-  /** The board's last report, kept while it is offline. Undefined outside the plan, or from an earlier release. */
+  /** The board's last report on this volume, even if offline. Undefined without a role, or with an old release. */
   readonly report: CopyReport | undefined;
   /** True if the board's report on this volume is, or may be, unreadable. */
   readonly isUnreadable?: boolean;
@@ -20,7 +20,7 @@ export interface CopyFacts {
   readonly volume: string;
   /** The claim's name; empty for a volume without a claim. */
   readonly claim: string;
-  /** The board that the volume's label names. */
+  /** The volume's board, according to the PersistentVolume's label. */
   readonly board: string;
   readonly plan: CopyPlan | undefined;
   readonly settings: CopySettings;
@@ -29,7 +29,7 @@ export interface CopyFacts {
   /** The reclaim policy is `Retain`: the directories and copies outlive the volume. */
   readonly isRetained?: boolean;
   readonly asides?: readonly AsideClaim[];
-  /** The claim's annotation `bramble.io/copying`. */
+  /** Why the claim's pods are blocked, from the annotation `bramble.io/copying`. */
   readonly copying: string | undefined;
   /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
@@ -46,11 +46,11 @@ export interface CopyFacts {
   readonly usedOn: readonly string[];
   /** The other volumes of the same pods, which must be on the same board. Their own `siblings` are empty. */
   readonly siblings: readonly CopyFacts[];
-  /** The time since this leader first saw the plan's round, or the loss of the directory. */
+  /** The time since this leader first saw the plan's current stage, or the loss of the volume's directory. */
   readonly roundMs: number;
 }
 
-export function boardReport({ boards }: Pick<CopyFacts, "boards">, board: string): CopyReport {
+export function getReport({ boards }: Pick<CopyFacts, "boards">, board: string): CopyReport {
   return boards.get(board)?.report ?? {};
 }
 
@@ -66,7 +66,7 @@ export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolea
 /** Whether the source is Ready and has the volume. */
 export function isSourceAvailable(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
   const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
-  return isKnown && takeover === undefined && boardReport(facts, source).isMissing !== true;
+  return isKnown && takeover === undefined && getReport(facts, source).isMissing !== true;
 }
 
 export function findBoardWithUnreadableReport({ board, plan, boards }: CopyFacts): string | undefined {
@@ -74,9 +74,9 @@ export function findBoardWithUnreadableReport({ board, plan, boards }: CopyFacts
 }
 
 export function keepersWithCompleteCopy(facts: Pick<CopyFacts, "boards">, { keepers }: CopyPlan): readonly string[] {
-  return keepers.filter((keeper) => boardReport(facts, keeper).copy !== undefined);
+  return keepers.filter((keeper) => getReport(facts, keeper).copy !== undefined);
 }
 
 export function findSendFailure(facts: CopyFacts, { source }: CopyPlan, keeper: string) {
-  return boardReport(facts, source).failures?.find((failure) => failure.keeper === keeper);
+  return getReport(facts, source).failures?.find((failure) => failure.keeper === keeper);
 }

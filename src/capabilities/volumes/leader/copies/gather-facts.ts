@@ -12,9 +12,9 @@ import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-n
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../../api/volume-names.ts";
 import { findSiblingClaimNames } from "../../contract/claim-groups.ts";
-import { copyPlanOf } from "../../contract/copy-plan.ts";
-import { copyReportsOf, hasUnreadableReport } from "../../contract/copy-report.ts";
-import { type CopySettings, copySettingsOf, noCopies } from "../../contract/copy-settings.ts";
+import { getCopyPlan } from "../../contract/copy-plan.ts";
+import { hasUnreadableReport, readCopyReports } from "../../contract/copy-report.ts";
+import { type CopySettings, getCopySettings, noCopies } from "../../contract/copy-settings.ts";
 import { findAsideClaims } from "../../contract/lost-data.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards } from "../../contract/suited-boards.ts";
 import {
@@ -39,7 +39,7 @@ export interface FleetObjects {
 export interface ClaimedVolume {
   readonly volume: PersistentVolume;
   readonly claim: PersistentVolumeClaim | undefined;
-  /** The pods of the claim's namespace for which `mayWrite` is true. */
+  /** The pods of the claim's namespace that may still write to their volumes. */
   readonly pods: readonly Pod[];
 }
 
@@ -57,7 +57,7 @@ export function gatherCopyFacts(claimed: ClaimedVolume, fleet: FleetObjects): Co
     volumeOfClaim(fleet.claim(namespace, name), (named) =>
       fleet.volumes.find(({ metadata }) => metadata.name === named),
     );
-  // The pods of a group stop one after the other while it changes its board.
+  // Also includes claims that move along, because their pods stop one by one and no longer link them.
   const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
   const names = new Set([...findSiblingClaimNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
   names.delete(own.claim);
@@ -79,14 +79,14 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     awayMs: fleet.awayMs.get(node.metadata.name),
     isCordoned: node.spec.unschedulable === true,
     runsPods: areReplaced && canRunPodsOn(pods, node),
-    report: copyReportsOf(node).get(name),
+    report: readCopyReports(node).get(name),
     isUnreadable: hasUnreadableReport(node, name),
   });
   return {
     volume: name,
     claim: claim?.metadata.name ?? "",
     board: labels?.[boardLabel] ?? "",
-    plan: copyPlanOf(volume),
+    plan: getCopyPlan(volume),
     settings,
     roundMs: fleet.roundMs(volume),
     isDeleted: deletionTimestamp !== undefined && volume.status.phase !== "Bound",
@@ -116,11 +116,11 @@ export function effectiveCopySettings(
   classes: readonly StorageClass[],
 ): CopySettings {
   const { storageClassName = "", persistentVolumeReclaimPolicy } = volume.spec;
-  const plan = copyPlanOf(volume);
+  const plan = getCopyPlan(volume);
   const { keepers, intervalMs, mayBeEmpty } = plan ?? { ...noCopies, keepers: [] };
   const present = { ...noCopies, intervalMs, mayBeEmpty, copies: keepers.length, boards: keepers };
   if (claim === undefined) return persistentVolumeReclaimPolicy === "Recycle" ? noCopies : present;
   const storageClass = storageClassNamed(storageClassName, classes);
   const isClassMissing = storageClass === undefined && storageClassName !== "";
-  return copySettingsOf(claim, storageClass, isClassMissing ? { ...present, boards: [], ...plan?.asked } : noCopies);
+  return getCopySettings(claim, storageClass, isClassMissing ? { ...present, boards: [], ...plan?.asked } : noCopies);
 }

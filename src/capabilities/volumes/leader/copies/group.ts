@@ -1,21 +1,21 @@
 /** Plans for a volume together with the other volumes of its pods. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { areFromSameMoment } from "../../contract/copy-report.ts";
-import { boardReport, type CopyFacts, keepersWithCompleteCopy } from "./facts.ts";
+import { type CopyFacts, getReport, keepersWithCompleteCopy } from "./facts.ts";
 
-/** A volume of a group that has a plan. */
+/** The facts about a volume that has a copy plan. */
 export type Member = CopyFacts & { readonly plan: CopyPlan };
 
 export function hasPlan(facts: CopyFacts): facts is Member {
   return facts.plan !== undefined;
 }
 
-/** The siblings that are copied together with this volume. */
-export function copiedSiblings({ siblings, board }: CopyFacts): readonly CopyFacts[] {
+/** Lists the other volumes of the same pods that are copied together with this one. */
+export function listCopiedSiblings({ siblings, board }: CopyFacts): readonly CopyFacts[] {
   return siblings.filter((sibling) => sibling.board === board && sibling.settings.copies > 0);
 }
 
-/** The siblings that are promoted together with this volume on `keeper`. */
+/** Lists the other volumes of the same pods that have a complete copy on `keeper`, and so are promoted too. */
 export function siblingsWithCopyOn({ siblings, board }: CopyFacts, keeper: string): readonly Member[] {
   return siblings
     .filter(hasPlan)
@@ -26,10 +26,10 @@ export function siblingsWithCopyOn({ siblings, board }: CopyFacts, keeper: strin
 
 /** The shortest copy interval in the group. */
 export function groupIntervalMs(facts: CopyFacts): number {
-  return Math.min(...[facts, ...copiedSiblings(facts)].map(({ settings }) => settings.intervalMs));
+  return Math.min(...[facts, ...listCopiedSiblings(facts)].map(({ settings }) => settings.intervalMs));
 }
 
-/** Plans the volume's group. It joins the group's passes only after its first copy, which may take hours. */
+/** Plans the volume's group. The volume is sent with the group only after its first copy, which may take hours. */
 export function planCopyGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
   if (facts.siblings.length === 0) return undefined;
   const joined = [...keepersWithCompleteCopy(facts, plan), ...(plan.group?.keepers ?? [])];
@@ -40,10 +40,10 @@ export function planCopyGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group
 }
 
 export function areCopiesFromSameMoment(members: readonly CopyFacts[], keeper: string): boolean {
-  return areFromSameMoment(new Map(members.map((member) => [member.volume, boardReport(member, keeper)])));
+  return areFromSameMoment(new Map(members.map((member) => [member.volume, getReport(member, keeper)])));
 }
 
-/** The source or the keeper, if it runs release 0.6.0, which copies each volume separately. */
+/** Returns the volume's board or `keeper` if it runs release 0.6.0, which copies each volume separately. */
 export function findBoardWithoutGroupSupport({ boards, board }: CopyFacts, keeper: string): string | undefined {
   return [board, keeper].find((name) => {
     const report = boards.get(name)?.report;

@@ -3,8 +3,8 @@ import { type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forReplacement, isVerified } from "../../contract/copy-verification.ts";
 import { sortByPenalties } from "../../contract/suited-boards.ts";
 import { keepersWithIntactFiles } from "./damage.ts";
-import { boardOfflineMs, boardReport, type CopyFacts, findSendFailure, isReady, isSourceAvailable } from "./facts.ts";
-import { areCopiesFromSameMoment, copiedSiblings, hasPlan } from "./group.ts";
+import { boardOfflineMs, type CopyFacts, findSendFailure, getReport, isReady, isSourceAvailable } from "./facts.ts";
+import { areCopiesFromSameMoment, hasPlan, listCopiedSiblings } from "./group.ts";
 
 /** The time after which an offline keeper is replaced. Longer than a reboot, because a new copy wears an SD card. */
 export const keeperLostAfterMs = 300_000;
@@ -13,7 +13,7 @@ type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | 
 
 export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   const { boards, settings, isDeleted } = facts;
-  const withFiles = [...boards.keys()].filter((board) => boardReport(facts, board).isKept === true).sort();
+  const withFiles = [...boards.keys()].filter((board) => getReport(facts, board).isKept === true).sort();
   if (isDeleted)
     return {
       keepers: [],
@@ -24,8 +24,8 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
       verifying: undefined,
     };
 
-  const holders = withFiles.filter((board) => boardReport(facts, board).copy !== undefined);
-  // A board that was ordered to remove its copy may have done so since its last report.
+  const holders = withFiles.filter((board) => getReport(facts, board).copy !== undefined);
+  // Also avoids boards that were ordered to drop their copy: they may have done so since their last report.
   const passedOver = union(
     plan.passedOver,
     plan.dropped,
@@ -34,7 +34,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   const chosen = isSourceAvailable(facts, plan)
     ? chooseKeepers(facts, { ...plan, passedOver })
     : plan.keepers.filter((keeper) => settings.copies > 0 && boards.has(keeper));
-  const outOfReach = withFiles.filter((board) => boardReport(facts, board).isOutOfReach === true);
+  const outOfReach = withFiles.filter((board) => getReport(facts, board).isOutOfReach === true);
   const spared = [...holders, ...outOfReach].filter((holder) => !canDropCopy(facts, plan, holder, chosen));
   const keepers = union(chosen, spared, plan.moveTo === undefined ? [] : [plan.moveTo]).filter(
     (board) => board !== plan.source,
@@ -43,7 +43,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
     keepers.includes(board) || spared.includes(board) || (board === plan.source && plan.takeover !== undefined);
   const isReplacing = spared.some((holder) => ![...chosen, plan.source, plan.moveTo].includes(holder));
   const isSettled = chosen.length === keepers.length && chosen.every((board) => hasCurrentCopy(facts, plan, board));
-  // The source reports a missing directory only while `wasCopied` holds.
+  // Keeps `wasCopied` while a copy is wanted or kept, because only then is a missing directory reported.
   const isGuarded = settings.copies > 0 || spared.some((holder) => holder !== plan.moveTo && holder !== plan.source);
   return {
     keepers,
@@ -58,7 +58,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
 /** Chooses the boards for the copies. All volumes of a group rank boards alike, so they get the same ones. */
 function chooseKeepers(facts: CopyFacts, plan: CopyPlan): readonly string[] {
   const own = { ...facts, plan };
-  const members = [own, ...copiedSiblings(facts)];
+  const members = [own, ...listCopiedSiblings(facts)];
   const [first] = members.toSorted((one, other) => (one.claim < other.claim ? -1 : 1));
   const count = (test: (member: CopyFacts) => boolean | undefined) => members.filter(test).length;
   const better = keepersWithIntactFiles(facts, plan);
@@ -67,7 +67,7 @@ function chooseKeepers(facts: CopyFacts, plan: CopyPlan): readonly string[] {
     // A board on which the pods cannot run is penalized only if they can run on another suited board.
     count(({ suited, boards }) => suited.some((other) => boards.get(other)?.runsPods) && !boards.get(board)?.runsPods),
     -count((member) => keeperCandidates(member).includes(board)),
-    -count((member) => boardReport(member, board).copy !== undefined),
+    -count((member) => getReport(member, board).copy !== undefined),
     !better.includes(board),
     board === plan.moveTo,
     -count((member) => member.plan?.keepers.includes(board)),
@@ -78,7 +78,7 @@ function chooseKeepers(facts: CopyFacts, plan: CopyPlan): readonly string[] {
 
 function keeperCandidates(facts: CopyFacts): readonly string[] {
   const { settings, suited, plan, boards } = facts;
-  const holders = [...boards.keys()].filter((board) => boardReport(facts, board).copy !== undefined).sort();
+  const holders = [...boards.keys()].filter((board) => getReport(facts, board).copy !== undefined).sort();
   return [...new Set([...suited, ...(plan?.keepers ?? []), ...holders])].filter(
     (board) =>
       board !== (plan?.source ?? facts.board) &&
@@ -89,7 +89,7 @@ function keeperCandidates(facts: CopyFacts): readonly string[] {
 
 /** Whether the keeper causes a failure, and its copy is missing or stale. One failed pass is not enough. */
 function hasKeeperFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
-  const { copy, problem } = boardReport(facts, keeper);
+  const { copy, problem } = getReport(facts, keeper);
   const isAtFault = problem !== undefined || findSendFailure(facts, plan, keeper)?.isKeepersFault === true;
   return (
     isAtFault &&
@@ -100,7 +100,7 @@ function hasKeeperFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): bool
 }
 
 function hasCurrentCopy(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
-  const { copy } = boardReport(facts, keeper);
+  const { copy } = getReport(facts, keeper);
   const isWell =
     isReady(facts, keeper) && findSendFailure(facts, plan, keeper) === undefined && copy?.damage === undefined;
   return isWell && copy?.epoch === plan.epoch && copy.isStale !== true && !plan.dropped.includes(keeper);
@@ -109,20 +109,20 @@ function hasCurrentCopy(facts: CopyFacts, plan: CopyPlan, keeper: string): boole
 /** Whether this board's copy can be removed safely. */
 function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: readonly string[]): boolean {
   const { settings } = facts;
-  const { copy } = boardReport(facts, holder);
+  const { copy } = getReport(facts, holder);
   if (chosen.includes(holder) || !isSourceAvailable(facts, plan)) return false;
   if (settings.copies === 0) return plan.dropped.includes(holder) || hasSourceConfirmedData(facts, plan);
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
   if (keepersWithIntactFiles(facts, plan).includes(holder)) return false;
-  const hasMoment = (board: string) => areCopiesFromSameMoment([facts, ...copiedSiblings(facts)], board);
+  const hasMoment = (board: string) => areCopiesFromSameMoment([facts, ...listCopiedSiblings(facts)], board);
   if (hasMoment(holder) && !chosen.some(hasMoment)) return false;
-  // A board that was ordered to remove its copy may have done so already; a new verification would not help.
+  // Needs no verified replacement if the copy's removal was already ordered, as it may be gone by now.
   const isProven = (board: string) =>
-    plan.dropped.includes(holder) || isVerified(boardReport(facts, board).copy, forReplacement);
+    plan.dropped.includes(holder) || isVerified(getReport(facts, board).copy, forReplacement);
   const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
   const isEnough = (board: string) =>
-    hasCurrentCopy(facts, plan, board) && (mayBeEmpty || boardReport(facts, board).copy?.isEmpty !== true);
+    hasCurrentCopy(facts, plan, board) && (mayBeEmpty || getReport(facts, board).copy?.isEmpty !== true);
   const wanted = settings.boards.length === 0 ? settings.copies : Math.min(settings.copies, settings.boards.length);
   return chosen.length >= wanted && chosen.every(isEnough) && chosen.every(isProven);
 }
@@ -134,17 +134,17 @@ function hasSourceConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): bo
 }
 
 /**
- * Whether the copy lacks changes of the volume. While the source is unavailable, every copy becomes stale without
- * lacking data, so the earlier answer is kept.
+ * Whether the copy lacks changes of the volume. While the source is unavailable, the earlier answer is kept, because
+ * every copy then ages without missing any data.
  */
 function isCopyBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);
   // A group is not copied while one of its volumes is missing.
-  const siblings = copiedSiblings(facts).filter(hasPlan);
+  const siblings = listCopiedSiblings(facts).filter(hasPlan);
   if (!isSourceAvailable(facts, plan) || siblings.some((sibling) => !isSourceAvailable(sibling, sibling.plan)))
     return was;
   const isLate =
-    boardReport(facts, keeper).copy?.isStale === true || (boardOfflineMs(facts, keeper) ?? 0) >= staleAfterMs(plan);
+    getReport(facts, keeper).copy?.isStale === true || (boardOfflineMs(facts, keeper) ?? 0) >= staleAfterMs(plan);
   return isLate || (was && !hasCurrentCopy(facts, plan, keeper));
 }
 

@@ -6,13 +6,13 @@
 import { formatTime } from "../../../../api/meta/time.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
-import { formatMoveHold } from "../../contract/volume-names.ts";
-import { copyDamageOn, moveRefusalReason } from "./damage.ts";
+import { formatMoveReason } from "../../contract/volume-names.ts";
+import { getCopyDamage, moveRefusalReason } from "./damage.ts";
 import {
   boardOfflineMs,
-  boardReport,
   type CopyFacts,
   findBoardWithUnreadableReport,
+  getReport,
   isReady,
   isSourceAvailable,
   keepersWithCompleteCopy,
@@ -29,7 +29,7 @@ import {
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
 import { answerMsMax, findBoardWithNewestCopy, findPromotionCandidates, msUntilPromotion } from "./promotion.ts";
 
-/** After this time the volume returns to its previous board, if that board is online. */
+/** The timeout for turning a copy into the volume. The volume then returns to its old board, if that is online. */
 const takeoverMsMax = 60_000;
 
 export interface CopyNews {
@@ -41,13 +41,13 @@ export interface CopyNews {
 export interface CopyStep {
   /** The next plan. Its `source` is also written to the volume's board label. */
   readonly plan: CopyPlan;
-  /** The requests for a move or a promotion are done, or refused. */
+  /** True if the user's request for a move or promotion is done or refused, and so must be removed. */
   readonly endsRequests?: boolean;
   readonly news?: CopyNews;
 }
 
 export interface CopyDecision extends CopyStep {
-  /** Data that was put aside. It needs a volume and a claim before `plan` is written, which no longer lists it. */
+  /** Old data that boards have kept. Each needs a volume and a claim before `plan`, which omits it, is written. */
   readonly asides: readonly FormerBoard[];
   /** The delay after which the decision may change without any event. */
   readonly recheckMs: number | undefined;
@@ -58,7 +58,7 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const { settings, moveTo, promoteTo, isDeleted } = facts;
   const isAsked = settings.copies > 0 || (moveTo ?? promoteTo) !== undefined;
   if (facts.plan === undefined && (isDeleted || !isAsked)) return undefined;
-  // A user can still promote a copy whose report is readable.
+  // An unreadable report stops planning, except for a promotion: a copy with a readable report can be used.
   const isPromoted = promoteTo !== undefined || facts.plan?.takeover !== undefined;
   if (findBoardWithUnreadableReport(facts) !== undefined && !isPromoted) return undefined;
   const { mayBeEmpty, copies, boards, promoteAfterMs } = settings;
@@ -66,14 +66,12 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const intervalMs = groupIntervalMs(facts);
   const before = { ...(facts.plan ?? createInitialPlan(facts.board)), intervalMs, mayBeEmpty, asked };
   const step = isDeleted ? planDeletion(before) : planSourceBoard(facts, before);
-  const isDone = ({ board, epoch }: FormerBoard) => (boardReport(facts, board).cleared ?? 0) >= epoch;
+  const isDone = ({ board, epoch }: FormerBoard) => (getReport(facts, board).cleared ?? 0) >= epoch;
   const { former } = step.plan;
   const left = isDeleted && facts.isRetained ? [] : former.filter((entry) => !isDone(entry));
   const kept = { ...step.plan, ...planKeepers(facts, step.plan), former: left };
   const plan = { ...kept, group: planCopyGroup(facts, kept) };
-  const asides = former.filter(
-    (entry) => isDone(entry) && boardReport(facts, entry.board).aside?.includes(entry.epoch),
-  );
+  const asides = former.filter((entry) => isDone(entry) && getReport(facts, entry.board).aside?.includes(entry.epoch));
   return { ...step, plan, asides, recheckMs: msUntilRecheck(facts, plan) };
 }
 
@@ -84,7 +82,7 @@ function planDeletion(plan: CopyPlan): CopyStep {
 function planSourceBoard(facts: CopyFacts, plan: CopyPlan): CopyStep {
   if (facts.board !== plan.source) return { plan: planSourceFromLabel(facts, plan), endsRequests: true };
   return (
-    planFollowingSibling(facts, plan) ??
+    planMoveWithGroup(facts, plan) ??
     planTakeover(facts, plan) ??
     planPromotion(facts, plan) ??
     planMove(facts, plan) ??
@@ -92,7 +90,7 @@ function planSourceBoard(facts: CopyFacts, plan: CopyPlan): CopyStep {
   );
 }
 
-/** Updates the plan after a command has changed the board label. That command removes a reachable old directory. */
+/** Updates the plan after a command has changed the board label. The command cleans up an old board that is online. */
 function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   const next = withSource(facts, plan, facts.board);
   const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
@@ -100,8 +98,8 @@ function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   return { ...next, former: [...next.former.filter(({ board }) => board !== facts.board), ...left] };
 }
 
-/** Follows another volume of the group that has changed its board. */
-function planFollowingSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+/** Moves or promotes this volume to the board that another volume of its group has just changed to. */
+function planMoveWithGroup(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const isAhead = ({ source, takeover }: CopyPlan) =>
     takeover?.along?.includes(facts.claim) === true && keepersWithCompleteCopy(facts, plan).includes(source);
   const first = facts.siblings.filter(hasPlan).find((sibling) => isAhead(sibling.plan));
@@ -112,7 +110,7 @@ function planFollowingSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | unde
   return plan.stage === "lastPass" && plan.moveTo === source ? buildMoveStep(facts, plan, source, along) : undefined;
 }
 
-/** Completes or undoes a takeover, for all volumes of a group alike. Until then the old board keeps its data. */
+/** Completes or undoes a change of board, for the whole group alike. Until then the old board keeps its data. */
 function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.takeover === undefined) return undefined;
   const { source } = plan;
@@ -120,7 +118,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
   const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
   const hasTaken = (member: Member) =>
-    hasEnded(member) || (member.plan.source === source && boardReport(member, source).took === member.plan.epoch);
+    hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
   const isLate = facts.roundMs >= takeoverMsMax;
   const hasWayBack = from !== undefined && facts.boards.has(from) && !siblings.some(hasEnded);
   const hanging = [{ ...facts, plan }, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
@@ -131,7 +129,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   }
   if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
   // No pod has run since the takeover began, so the previous board still has the newest data.
-  const { problem = "it has not answered" } = boardReport(hanging, source);
+  const { problem = "it has not answered" } = getReport(hanging, source);
   const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
   const message = `${source} has not turned ${copy} into the volume (${problem}), so the volume stays on ${from}`;
   return {
@@ -161,8 +159,8 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 }
 
 function buildPromotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
-  const damage = copyDamageOn(facts, board);
-  const time = formatTime(boardReport(facts, board).copy?.time ?? 0);
+  const damage = getCopyDamage(facts, board);
+  const time = formatTime(getReport(facts, board).copy?.time ?? 0);
   const siblings = facts.siblings.filter(({ claim }) => along.includes(claim));
   const moment = areCopiesFromSameMoment([facts, ...siblings], board)
     ? "whose copy is from the same time"
@@ -208,13 +206,13 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 /** Whether the claim is held for the move, its pods have stopped, and its source is available. */
 function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, copying, usedOn, plan } = member;
-  return moveTo === to && copying === formatMoveHold(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
+  return moveTo === to && copying === formatMoveReason(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
 }
 
 /** Whether that board has received and verified the last pass. */
 function hasReceivedLastPass(member: Member, to: string): boolean {
   const { plan } = member;
-  const { copy } = boardReport(member, to);
+  const { copy } = getReport(member, to);
   const isSent = plan.stage === "lastPass" && plan.moveTo === to && copy?.round === plan.round;
   return (
     isSent &&
@@ -226,7 +224,7 @@ function hasReceivedLastPass(member: Member, to: string): boolean {
 
 function buildMoveStep(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
   // If files differ between the two boards, the old directory is put aside, so that both versions remain.
-  const fate = boardReport(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
+  const fate = getReport(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
   return {
     plan: planHandover(facts, plan, to, fate, along),
     endsRequests: true,
@@ -252,7 +250,7 @@ function planHandover(
 ): CopyPlan {
   const next = withSource(facts, plan, board);
   const { epoch } = next;
-  const hasData = boardReport(facts, plan.source).isMissing !== true;
+  const hasData = getReport(facts, plan.source).isMissing !== true;
   const { from } = plan.takeover ?? { from: hasData ? plan.source : undefined };
   return {
     ...next,
@@ -261,11 +259,11 @@ function planHandover(
   };
 }
 
-/** Sets a new source, with an epoch above all reported ones: after a fleet restore, those may exceed the plan's. */
+/** Sets the volume's new board, with an epoch above all reported ones, which may be higher after a fleet restore. */
 function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan {
   const known = [...facts.boards.values()].flatMap(({ report }) => [report?.copy?.epoch ?? 0, report?.cleared ?? 0]);
   const ended = { takeover: undefined, stage: undefined, moveTo: undefined };
-  // If a takeover was unfinished, its data was not transferred, so old directories are kept aside.
+  // If the last change of board was not finished, its data was not transferred, so old directories are kept.
   const former = plan.former.map((entry) => (plan.takeover ? { ...entry, fate: "aside" as const } : entry));
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
 }

@@ -1,12 +1,12 @@
 /** Decides whether to promote the copies of a group, and which ones. The result is the same for each volume. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { sortByPenalties } from "../../contract/suited-boards.ts";
-import { copyDamageOn } from "./damage.ts";
+import { getCopyDamage } from "./damage.ts";
 import {
   boardOfflineMs,
-  boardReport,
   type CopyFacts,
   findBoardWithUnreadableReport,
+  getReport,
   isReady,
   keepersWithCompleteCopy,
 } from "./facts.ts";
@@ -21,7 +21,7 @@ import {
 /** Maximum wait for a keeper that is Ready but does not answer. */
 export const answerMsMax = 15_000;
 
-/** The boards whose copies may be promoted now; or the obstacle to a promotion that the claim allows. */
+/** The boards whose copies may be promoted now. If there are none, `obstacle` may give the reason. */
 export type Candidates = { readonly boards: readonly string[]; readonly obstacle?: string };
 
 export function findPromotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidates {
@@ -40,7 +40,7 @@ function findRequestedBoard(own: Member): string | undefined {
 function checkRequestedCandidate(own: Member, board: string): Candidates {
   if (!keepersWithCompleteCopy(own, own.plan).includes(board) || !isReady(own, board)) return { boards: [] };
   for (const member of [own, ...siblingsWithCopyOn(own, board)]) {
-    const damage = member.promotesDamaged === board ? undefined : copyDamageOn(member, board);
+    const damage = member.promotesDamaged === board ? undefined : getCopyDamage(member, board);
     const copy = member === own ? "it" : `the copy of ${member.claim}, a claim of the same pods,`;
     if (damage !== undefined)
       return { boards: [], obstacle: `${copy} is damaged (${damage}). To take it as it is, use --force` };
@@ -54,7 +54,7 @@ function findAutomaticCandidates(own: Member): Candidates {
   const { plan, siblings } = own;
   if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
   const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
-  // A stuck takeover is undone instead: the previous board gets the volume back, and no data is lost.
+  // Promotes nothing if a stuck change of board can be undone, because that loses no data.
   if (members.some(({ plan: { takeover } }) => takeover?.from !== undefined && isReady(own, takeover.from)))
     return { boards: [] };
   if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
@@ -64,11 +64,11 @@ function findAutomaticCandidates(own: Member): Candidates {
     ["no board with a copy is online", (board) => isReady(own, board)],
     [
       "another claim of its pods would not follow",
-      (board) => siblings.every((one) => canPromoteAlong(one, own, board)),
+      (board) => siblings.every((one) => canPromoteTogether(one, own, board)),
     ],
-    ["the copy is damaged", all((member, board) => copyDamageOn(member, board) === undefined)],
+    ["the copy is damaged", all((member, board) => getCopyDamage(member, board) === undefined)],
     ["the copy was stale already", all((member, board) => !member.plan.behind.includes(board))],
-    ["the copy's age is unknown", all((member, board) => boardReport(member, board).copy?.epoch !== 0)],
+    ["the copy's age is unknown", all((member, board) => getReport(member, board).copy?.epoch !== 0)],
     [
       "its pods would not start on the board with the copy",
       all((member, board) => member.boards.get(board)?.runsPods === true),
@@ -87,7 +87,7 @@ function findAutomaticCandidates(own: Member): Candidates {
   return { boards: left };
 }
 
-function canPromoteAlong(sibling: CopyFacts, own: Member, board: string): boolean {
+function canPromoteTogether(sibling: CopyFacts, own: Member, board: string): boolean {
   if (sibling.board === board) return true;
   const isFree = sibling.copying === undefined && findBoardWithUnreadableReport(sibling) === undefined;
   const isKept = siblingsWithCopyOn(own, board).some(({ volume }) => volume === sibling.volume);
@@ -108,20 +108,20 @@ export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | und
 /** For how long the volume has been unreachable; undefined while it is reachable. */
 function volumeUnreachableMs(member: Member): number | undefined {
   const { source, stage } = member.plan;
-  if (boardReport(member, source).isMissing !== true) return boardOfflineMs(member, source);
+  if (getReport(member, source).isMissing !== true) return boardOfflineMs(member, source);
   return stage === "choosing" ? Number.POSITIVE_INFINITY : member.roundMs;
 }
 
-/** The board with the newest copy, once the candidates refuse passes and have reported the ages of their copies. */
+/** Chooses the board with the newest copy. Undefined while waiting for the boards to report their copies' ages. */
 export function findBoardWithNewestCopy(
   facts: CopyFacts,
   plan: CopyPlan,
   candidates: readonly string[],
 ): string | undefined {
   const hasAnswer = (member: Member, board: string) =>
-    member.plan.stage === "choosing" && boardReport(member, board).copy?.round === member.plan.round;
+    member.plan.stage === "choosing" && getReport(member, board).copy?.round === member.plan.round;
   const answers = candidates.flatMap((board) => {
-    const { copy } = boardReport(facts, board);
+    const { copy } = getReport(facts, board);
     const isComplete = [{ ...facts, plan }, ...siblingsWithCopyOn(facts, board)].every((one) => hasAnswer(one, board));
     return copy !== undefined && isComplete ? [{ board, ...copy }] : [];
   });

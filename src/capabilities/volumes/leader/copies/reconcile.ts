@@ -25,11 +25,11 @@ import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import {
   type CopyPlan,
   copyPlanAnnotation,
-  copyPlanOf,
+  getCopyPlan,
   hasUnreadablePlan,
   listOtherBoardsInPlan,
 } from "../../contract/copy-plan.ts";
-import { copyReportsOf } from "../../contract/copy-report.ts";
+import { readCopyReports } from "../../contract/copy-report.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { createClaimForAsideData } from "../../contract/keep-aside.ts";
 import {
@@ -61,18 +61,18 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   const pods = informers.for(podResource);
   const podsByClaim = pods.cache.indexBy(byClaimKey);
   const claimUsers = pods.cache.indexBy((pod) => (byClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : []));
-  /** Indexes the volumes by the keys of the other claims of their groups. */
+  /** Given a claim's key, finds the volumes of the other claims that the same pods use. */
   const bySibling = volumes.cache.indexBy((volume) =>
-    (copyPlanOf(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
+    (getCopyPlan(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
   );
-  const planned = volumes.cache.indexBy((volume) => (copyPlanOf(volume) === undefined ? [] : [""]));
+  const planned = volumes.cache.indexBy((volume) => (getCopyPlan(volume) === undefined ? [] : [""]));
   const recorder = new EventRecorder(context, "volume-copies");
   const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
   const away = new AwayBoards();
   nodes.onChange(({ type, key, object }) =>
     away.note(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
   );
-  /** When this leader first saw each volume's current round, by volume name. */
+  /** When this leader first saw the current stage of each volume's copy plan, by volume name. */
   const rounds = new Map<string, { readonly round: string; readonly sinceMs: number }>();
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
@@ -90,7 +90,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       claim !== undefined && effectiveCopySettings(volume, claim, Array.from(classes.cache.values())).copies > 0;
     const { labels, annotations = {}, finalizers = [] } = volume.metadata;
     const isAsked = [copyPlanAnnotation, moveToAnnotation, promoteToAnnotation].some((key) => key in annotations);
-    // A retained volume that was created again may lack its finalizers. Boards follow its plan, so the leader must, too.
+    // A copy plan alone also counts: a recreated volume may lack its finalizers, but boards still follow its plan.
     const isOwn =
       finalizers.includes(localVolumeFinalizer) ||
       finalizers.includes(copiesFinalizer) ||
@@ -118,7 +118,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     }
     await deletePodsOnOtherBoards(users, facts, decision.plan, signal);
     const condition = computeCopiedCondition(facts, decision.plan, { namespace, name: claimName });
-    // A claim that no longer asks for copies keeps them while they may be the only data left.
+    // Shows the condition even with copies switched off, while the remaining ones may be the only data left.
     const isTold = wantsCopies || (decision.plan.wasCopied && !isSourceAvailable(facts, decision.plan));
     return writeCopiedCondition(claim, isTold ? condition : undefined, decision.recheckMs, signal);
   }
@@ -134,7 +134,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return writeCopiedCondition(claim, condition, undefined, signal);
   }
 
-  /** The claim's own volume, or for data that was put aside also the volume that it came from. */
+  /** Lists the claim's volume and, if the claim preserves old data, the volume that the data came from. */
   function volumesAffectedByClaim({ metadata, spec }: PersistentVolumeClaim): readonly string[] {
     const origin = claims.cache.get(`${metadata.namespace}/${metadata.annotations?.[asideOfAnnotation] ?? ""}`);
     return [spec.volumeName, origin?.spec.volumeName].flatMap((name) => name ?? []);
@@ -147,14 +147,14 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       classes: Array.from(classes.cache.values()),
       awayMs: away.awayMs(clock.monotonicMs()),
       claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
-      roundMs: trackRoundAgeMs,
+      roundMs: trackStageAgeMs,
     };
   }
 
-  function trackRoundAgeMs(volume: PersistentVolume): number {
-    const plan = copyPlanOf(volume);
+  function trackStageAgeMs(volume: PersistentVolume): number {
+    const plan = getCopyPlan(volume);
     const source = nodes.cache.get(plan?.source ?? "");
-    const round = `${plan?.round} ${source && copyReportsOf(source).get(volume.metadata.name)?.isMissing}`;
+    const round = `${plan?.round} ${source && readCopyReports(source).get(volume.metadata.name)?.isMissing}`;
     const nowMs = clock.monotonicMs();
     const known = rounds.get(volume.metadata.name);
     if (known !== undefined && known.round === round) return nowMs - known.sinceMs;
@@ -229,7 +229,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
 
   return defineController(context, {
     name: "volume-copies",
-    // Volumes of the same pods follow each other's decisions.
+    // One at a time, because the plan of a volume depends on those of the other volumes of its pods.
     concurrency: 1,
     for: persistentVolumeResource,
     watches: [

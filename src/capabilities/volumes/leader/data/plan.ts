@@ -7,18 +7,18 @@ import type { StorageClass } from "../../../../api/kinds/storage/storage-class.t
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { copyingAnnotation } from "../../../../api/volume-names.ts";
-import { copyPlanOf } from "../../contract/copy-plan.ts";
+import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { readTrashTimeAnnotation, trashTimeAnnotation } from "../../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation } from "../../contract/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "../../contract/volume-report.ts";
 
 export interface VolumeFacts {
   readonly volume: PersistentVolume;
-  /** The board that the volume's label names. */
+  /** The volume's board, according to the PersistentVolume's label. */
   readonly board: string;
   readonly claim: PersistentVolumeClaim | undefined;
   readonly storageClass: StorageClass | undefined;
-  /** The pods that name the claim. */
+  /** The pods that use the claim. */
   readonly pods: readonly Pod[];
   /** The reports of all boards that have a Node; undefined for an unreadable one. */
   readonly reports: ReadonlyMap<string, VolumeReport | undefined>;
@@ -44,7 +44,7 @@ function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boo
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
       ({ containerID }) => containerID !== undefined,
     );
-  // A finished pod does not block the deletion of its claim, so the pod may have used an earlier claim of that name.
+  // Ignores finished pods, which may have used an earlier, deleted claim of the same name.
   const isUsed = pods.some((pod) => !isPodFinished(pod) && hasStarted(pod));
   return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
 }
@@ -55,7 +55,7 @@ function chooseTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): st
   if (claim === undefined) return present;
   if (controllerOf(claim)?.kind !== "Pod")
     return storageClass === undefined ? present : readTrashTimeAnnotation(storageClass);
-  // A pod also owns the claim of a StatefulSet that scales down with `whenScaled: Delete`.
+  // Checks the pod's volumes, because `whenScaled: Delete` also makes a StatefulSet's pod own its claim.
   const isEphemeral = pods.flatMap(claimsOfPod).some((each) => each.isEphemeral && each.name === claim.metadata.name);
   return isEphemeral ? "0s" : present;
 }
@@ -63,7 +63,7 @@ function chooseTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): st
 /** The message of the claim's condition: the cause, and the next command. Undefined while no data is missing. */
 export function describeMissingData(facts: VolumeFacts, claim: PersistentVolumeClaim): string | undefined {
   const { volume, board, reports } = facts;
-  // A restore is under way.
+  // Reports nothing while a restore is in progress.
   if (claim.metadata.annotations?.[copyingAnnotation] !== undefined) return undefined;
   if (!reports.has(board)) return `${board}, which had the volume, was removed. ${describeRecovery(facts, claim)}`;
   const isOwn = (entry: { readonly volume: string }) => entry.volume === volume.metadata.name;
@@ -90,7 +90,7 @@ function describeRecovery({ volume, board, reports }: VolumeFacts, { metadata }:
   const stray = find(({ strays }) => strays);
   if (stray !== undefined)
     return `${stray.board} has a directory of it: \`bramble volume adopt ${stray.id} --replace\``;
-  if (copyPlanOf(volume)?.wasCopied === true) return `Use its copy: \`bramble volume promote ${claim}\``;
+  if (getCopyPlan(volume)?.wasCopied === true) return `Use its copy: \`bramble volume promote ${claim}\``;
   const trashed = find(({ trash }) => trash);
   const others = `\`bramble backup restore claim ${claim}${place}\` restores a backup, and \`bramble volume start-empty ${claim}${place}\` starts with an empty volume`;
   if (trashed === undefined) return others;

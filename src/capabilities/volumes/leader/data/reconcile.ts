@@ -89,7 +89,7 @@ export function volumeDataController(context: ControllerContext): Controller {
     watches: [
       watch(claims, ({ object: { spec } }) => (spec.volumeName === undefined ? [] : [spec.volumeName])),
       watch(classes, all),
-      // The data for a missing directory may be on any board.
+      // Any board's new report affects all volumes, because the data of a missing directory may be on any board.
       watch(nodes, (change) => {
         const reportOf = ({ metadata }: typeof change.object) => metadata.annotations?.[volumeReportAnnotation];
         return change.type === "updated" && reportOf(change.old) === reportOf(change.object) ? [] : all();

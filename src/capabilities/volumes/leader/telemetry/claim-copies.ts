@@ -3,8 +3,8 @@ import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
 import type { ClaimCopy } from "../../../../protocol/telemetry/workload-telemetry.ts";
-import { copyPlanOf } from "../../contract/copy-plan.ts";
-import { copyReportsOf } from "../../contract/copy-report.ts";
+import { getCopyPlan } from "../../contract/copy-plan.ts";
+import { readCopyReports } from "../../contract/copy-report.ts";
 
 export interface CopiesView {
   readonly node: (name: string) => Node | undefined;
@@ -20,9 +20,9 @@ export interface AgedCopy extends Omit<ClaimCopy, "time"> {
 export function listCopiesWithAges(volume: PersistentVolume | undefined, view: CopiesView): readonly AgedCopy[] {
   if (volume === undefined) return [];
   const { name } = volume.metadata;
-  return (copyPlanOf(volume)?.keepers ?? []).map((keeper) => {
+  return (getCopyPlan(volume)?.keepers ?? []).map((keeper) => {
     const node = view.node(keeper);
-    const copy = node && copyReportsOf(node).get(name)?.copy;
+    const copy = node && readCopyReports(node).get(name)?.copy;
     if (copy === undefined) return { node: keeper, state: "Copying" };
     const heard = view.ages(keeper).find((age) => age.volume === name);
     const time = heard?.time ?? copy.time;

@@ -12,7 +12,7 @@ const underWayMsMax = 3_600_000;
 /** The wording of the problem's title, by the reason of the claim's condition. */
 const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
 
-/** Finds a claim's problem with copies or data put aside. It counts as a problem from the time `fromMs` on. */
+/** Finds a problem with a claim's copies or preserved old data. It is reported from the time `fromMs` on. */
 export function findCopyProblem(
   claim: PersistentVolumeClaim,
   claims: readonly PersistentVolumeClaim[],

@@ -32,11 +32,11 @@ import { SealedListing } from "./check/sealed-listing.ts";
 import { FileCalls } from "./file-calls.ts";
 import { sendVolume } from "./source/send-volume.ts";
 import { type MakeSpace, Place } from "./target/place.ts";
-import { receiveChecked } from "./target/receive-checked.ts";
+import { checkAndReceive } from "./target/receive-checked.ts";
 
 const provenSurveysMax = 256;
 
-/** Use one instance per board: it serializes the calls that change the same copy. */
+/** Copies volumes by sending changed blocks. Use one instance per board: it serializes changes to each copy. */
 export class BlockCopier implements VolumeCopier {
   readonly #clock: Clock;
   readonly #scratchDirectory: string;
@@ -47,7 +47,7 @@ export class BlockCopier implements VolumeCopier {
   readonly #places = new KeyedMutex();
   readonly #receiving = new Set<string>();
 
-  /** `scratchDirectory` is this copier's own, on a disk. Only large volumes and large changes need it. */
+  /** `scratchDirectory` holds this copier's temporary files, on a disk. Only large volumes and changes need it. */
   constructor(clock: Clock, scratchDirectory: string, makeSpace?: MakeSpace) {
     this.#makeSpace = makeSpace;
     this.#clock = clock;
@@ -79,10 +79,10 @@ export class BlockCopier implements VolumeCopier {
   ): Promise<CopyResult> {
     const channel = new Channel(link, this.#clock, signal, this.#collect);
     try {
-      const result = await this.#withJournalSettled(directory, async (place, calls) => {
+      const result = await this.#withJournalApplied(directory, async (place, calls) => {
         this.#receiving.add(directory);
         try {
-          return await receiveChecked(place, channel, checks, this.#createChecker(calls, channel.signal), agree);
+          return await checkAndReceive(place, channel, checks, this.#createChecker(calls, channel.signal), agree);
         } finally {
           this.#receiving.delete(directory);
         }
@@ -98,7 +98,7 @@ export class BlockCopier implements VolumeCopier {
     using calls = new FileCalls();
     const checker = this.#createChecker(calls, signal);
     const withListing = <T>(action: (listing: SealedListing) => Promise<T>) =>
-      this.#withJournalSettled(directory, async (place) => {
+      this.#withJournalApplied(directory, async (place) => {
         const record = await place.read();
         if (record === undefined) throw new CopyError("NoCopy", `${place.files} is gone`);
         return action(new SealedListing(place, record));
@@ -114,15 +114,15 @@ export class BlockCopier implements VolumeCopier {
   }
 
   async open(directory: string, agreedTime?: number): Promise<CopyState | undefined> {
-    // Skips the lock while a pass arrives: that may take hours, and has already handled any earlier journal.
+    // Skips the lock during a transfer, which may take hours and has already handled any earlier journal.
     const reading = this.#receiving.has(directory)
       ? new Place(directory).read()
-      : this.#withJournalSettled(directory, (place) => place.read(), agreedTime);
+      : this.#withJournalApplied(directory, (place) => place.read(), agreedTime);
     return toCopyState(await reading.catch((thrown: unknown) => Promise.reject(toTargetError(thrown))));
   }
 
   async promote(directory: string, volume: string): Promise<CopyState | undefined> {
-    const moving = this.#withJournalSettled(directory, (place) => place.moveTo(volume));
+    const moving = this.#withJournalApplied(directory, (place) => place.moveTo(volume));
     return toCopyState(await moving.catch((thrown: unknown) => Promise.reject(toTargetError(thrown))));
   }
 
@@ -130,7 +130,7 @@ export class BlockCopier implements VolumeCopier {
     return { calls, signal, pace: this.#collect, scratchDirectory: () => this.#prepareScratch() };
   }
 
-  #withJournalSettled<T>(
+  #withJournalApplied<T>(
     directory: string,
     action: (place: Place, calls: FileCalls) => Promise<T>,
     agreedTime?: number,

@@ -1,4 +1,4 @@
-/** The board's records of its copies, and the directories of volumes as a whole. */
+/** File operations for copies: stores the board's records of them, and renames or trashes whole directories. */
 import { readdir, readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isThere } from "../../../../agent/volumes/is-there.ts";
@@ -9,7 +9,7 @@ import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/c
 import type { VolumeDirectories } from "../../board/volume-directories.ts";
 
 const suffix = ".json";
-/** The file of simultaneous copies. It has no `.json` suffix, so that it is not mistaken for a volume's record. */
+/** The file that records which copies are from the same moment. With `.json`, it would look like a volume's record. */
 const momentsName = "moments";
 
 export interface CopyFilesOptions {
@@ -18,7 +18,7 @@ export interface CopyFilesOptions {
   readonly directories: VolumeDirectories;
 }
 
-export function copyFiles({ recordsDirectory, directories }: CopyFilesOptions): CopyFiles {
+export function createCopyFiles({ recordsDirectory, directories }: CopyFilesOptions): CopyFiles {
   const writeJson = async (name: string, value: unknown) => {
     const path = join(recordsDirectory, name);
     if (value === undefined) return (await isThere(path)) ? unlink(path) : undefined;

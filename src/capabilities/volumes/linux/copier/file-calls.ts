@@ -12,7 +12,7 @@ import { type StartedProcess, startProcess } from "../../../../platform/host/chi
 import { missingProgramError, searchPath } from "../../../../platform/host/run-command.ts";
 import type { Attributes } from "../../board/transfer/messages.ts";
 
-/** A request is a line of words: the call, a descriptor, arguments. An answer is a line with errno and a result. */
+/** The Perl program. Each request is a line with call, descriptor and arguments; each answer has errno and result. */
 const program = String.raw`
 use strict; use Config; use Errno;
 my %numbers = (
@@ -99,8 +99,8 @@ export class FileCalls implements Disposable {
   }
 
   /**
-   * After this call, each write changes the file's times. Seeking waits for a write in progress, which has set them
-   * already. Flushing dirty pages makes the next write to a mapped page fault, and only a fault sets the times.
+   * Ensures that every later write changes the file's times. A seek waits for any write in progress. Flushing dirty
+   * pages makes the next write to a mapped page cause a page fault, which updates the times.
    */
   async settle(file: FileHandle): Promise<void> {
     await this.#runSystemCall("settle", file);
@@ -138,7 +138,7 @@ export class FileCalls implements Disposable {
     const answer = Promise.withResolvers<string>();
     this.#waiting.push(answer);
     const { stdin } = this.#child;
-    // The calls of one turn of the event loop wake the process once.
+    // Batches the calls of one event loop turn, so that they wake the Perl process only once.
     if (stdin.writableCorked === 0) {
       stdin.cork();
       setImmediate(() => stdin.uncork());

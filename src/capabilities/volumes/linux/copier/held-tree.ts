@@ -10,7 +10,7 @@ export interface Location {
   readonly at: Buffer;
 }
 
-/** Keeps the directories of the last path open, because sorted paths share them. */
+/** Opens paths in a tree without following links. Keeps the last parents open, because sorted paths share them. */
 export class HeldTree implements AsyncDisposable {
   readonly #root: FileHandle;
   readonly #levels: { readonly name: string; readonly directory: FileHandle }[] = [];

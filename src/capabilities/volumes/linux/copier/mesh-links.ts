@@ -77,7 +77,7 @@ export async function listenForCopies(
 }
 
 function socketToLink(socket: TLSSocket): CopyLink {
-  // Reads and writes report the error.
+  // Ignores the error event, because reads and writes report the same error.
   socket.on("error", () => {});
   return {
     [Symbol.asyncIterator]: () => socket[Symbol.asyncIterator](),

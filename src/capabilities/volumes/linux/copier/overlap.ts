@@ -8,7 +8,7 @@ export const entriesAtOnce = 16;
 export class Overlap implements AsyncDisposable {
   readonly #running: Promise<void>[] = [];
 
-  /** Resolves once the work has begun. Rejects with the failure of earlier work. */
+  /** Starts `work` as soon as a slot is free, and does not wait for its end. Rejects if earlier work has failed. */
   async start(work: () => Promise<void>): Promise<void> {
     if (this.#running.length >= entriesAtOnce) await this.#running.shift();
     const running = work();

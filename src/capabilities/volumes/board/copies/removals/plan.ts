@@ -4,11 +4,11 @@ import { hasRoleInPlan } from "../plan.ts";
 
 export interface RemovalFacts {
   readonly board: string;
-  /** Undefined if the slice has no such volume, or none with a readable plan. */
+  /** The volume; undefined if the board's desired state lacks it, or its copy plan cannot be read. */
   readonly volume: { readonly plan: CopyPlan; readonly isDeleted: boolean } | undefined;
-  /** A voter has confirmed the slice, and the volume's plan is not unreadable. */
+  /** True if a voter has confirmed the desired state, and any copy plan of the volume can be read. */
   readonly isInStep: boolean;
-  /** The last epoch for which the board has cleared the volume's directory, or 0. */
+  /** The last epoch (period on one board) whose old data this board has removed from the volume's directory, or 0. */
   readonly cleared: number;
 }
 
@@ -17,11 +17,11 @@ export type DirectoryFate = "keep" | "aside" | "moved" | "deleted";
 
 export interface Removals {
   /**
-   * `drop`: the plan drops the board's copy. `unnamed`: no plan names the board. An incomplete copy is then removed; a
-   * complete one stays, because it may be the only data left.
+   * The action for the board's copy. `drop`: the plan removes it. `unnamed`: no plan lists the board, so an incomplete
+   * copy is removed; a complete one stays, because it may be the only data left.
    */
   readonly copy: "keep" | "drop" | "unnamed";
-  /** The fate of the volume's directory, for each due entry of this board in the plan's `former` list. */
+  /** The action for the volume's old directory, for each earlier period in which this board had the volume. */
   readonly directory: readonly { readonly entry: FormerBoard; readonly fate: DirectoryFate }[];
 }
 

@@ -1,4 +1,4 @@
-/** The checks that a target makes of its copy without the source (`docs/design/verified-copies.md`). */
+/** The checks that a board makes of its copy without contacting the source (`docs/design/verified-copies.md`). */
 import { crc32 } from "node:zlib";
 import { type Clock, delay } from "../../../../../lib/clock.ts";
 import type { CopyHealth, EntryRange } from "../../../board/transfer/ports.ts";
@@ -9,7 +9,7 @@ import { type Reader, readCopyEntries } from "./read-entries.ts";
 import { verifyContent } from "./read-through.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
-/** A fifth of a slow SD card's read rate, and enough for 2 TB a week. */
+/** The read rate of background checks: a fifth of a slow SD card's rate, and enough for 2 TB a week. */
 const slowBytesPerMs = 4_000;
 
 export interface Checker extends Reader {
@@ -25,7 +25,7 @@ export async function checkCopyHealth(listing: SealedListing, checker: Checker):
   return { damage: await inspectCopy(listing, { scratchDirectory }, checker), lacksSums };
 }
 
-/** Reads as much of the content as the time allows. */
+/** Verifies the checksums of as many files as can be read within `limitMs`. */
 export async function verifyContentWithin(
   listing: SealedListing,
   limitMs: number,
@@ -57,7 +57,7 @@ export async function listEntriesInRange(listing: SealedListing, { from, length 
   return due;
 }
 
-/** Reads entries at a limited rate while passes continue. The caller must recheck the returned paths afterwards. */
+/** Reads files at a limited rate, and returns those that look damaged. Recheck them: updates continue meanwhile. */
 export async function findSuspectPathsSlowly(
   place: Place,
   due: readonly SealedEntry[],

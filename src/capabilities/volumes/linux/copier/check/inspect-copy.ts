@@ -1,12 +1,12 @@
-/** The cheap check: compares the names and the status of a copy's real files with its listing and its seals. */
+/** The cheap check: compares the names and metadata of a copy's files with its listing and recorded checksums. */
 import { type Entry, formatEntry, sortsBefore } from "../../../board/transfer/listing.ts";
 import {
   findDamagedSide,
+  findTypeOrSizeChange,
   matchesListing,
   parseStatusLine,
   type Status,
   statusChecksum,
-  typeOrSizeDifference,
 } from "../../../board/transfer/seal.ts";
 import { Findings } from "./findings.ts";
 import { type Reader, readCopyEntries } from "./read-entries.ts";
@@ -15,7 +15,7 @@ import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 import { walkCopy, walkCopySorted } from "./walk-copy.ts";
 
 export interface QuickCheck {
-  /** Every entry has the status that was sealed, and there is no other entry. */
+  /** True if every file has its recorded metadata, and there is no extra file. */
   readonly isAsSealed: boolean;
   readonly lacksSums: boolean;
 }
@@ -44,11 +44,11 @@ export interface Inspection {
   readonly scratchDirectory: string;
   /** Receives the listing that makes the source repair the copy. */
   readonly repair?: RepairListing;
-  /** The source must also compare the entries that have no sum, block by block. */
+  /** If true, the source must also compare the files that have no recorded checksum, block by block. */
   readonly distrustsUnsummed?: boolean;
 }
 
-/** Describes any damage. An entry whose status has changed is read, and sealed again if it is intact. */
+/** Describes any damage in the copy. A file with changed metadata is read; if intact, its checksums are renewed. */
 export async function inspectCopy(
   listing: SealedListing,
   { scratchDirectory, repair, distrustsUnsummed = false }: Inspection,
@@ -98,7 +98,7 @@ export async function inspectCopy(
   }
   return damage.text;
 
-  /** The source removes the extra entry, or sends its own entry of that name. */
+  /** Records a file that is not in the listing, so that the source removes or replaces it. */
   async function recordExtraEntry(status: Status, mayBeListed: boolean): Promise<void> {
     if (!mayBeListed) damage.add(status.path, "does not belong there");
     await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${chooseRepairMode(status)}`, true);
@@ -117,7 +117,7 @@ async function inspectEntry(
   reader: Reader,
 ): Promise<{ readonly seal: SealedEntry["seal"]; readonly fault?: string }> {
   if (status === undefined) return { seal, fault: "is missing" };
-  const difference = typeOrSizeDifference(entry, status);
+  const difference = findTypeOrSizeChange(entry, status);
   if (difference !== undefined) return { seal, fault: difference };
   if (seal.mark === status.mark) return { seal };
   if (seal.mark === undefined && (entry.kind === "d" || matchesListing(entry, status)))

@@ -9,12 +9,12 @@ import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
 import { clampToPortableSeconds, type Reading, statusChecksum, unreadable } from "../../../board/transfer/seal.ts";
-import { isVolumePath, parentOf } from "../../../board/transfer/volume-path.ts";
+import { isVolumePath, parentPath } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
 import { HeldTree, openEntry, openToRead, pathInOpenDirectory } from "../held-tree.ts";
 import { entriesAtOnce, Overlap } from "../overlap.ts";
-import { matchesListedStamp } from "../source/open-entry.ts";
+import { isStillAsListed } from "../source/open-entry.ts";
 import type { Place } from "../target/place.ts";
 
 const smallBytesMax = 64 * 1024;
@@ -27,10 +27,10 @@ export interface Reader {
   pace(bytes: number): Promise<void> | void;
 }
 
-/** `disk` bypasses the page cache, which could hide a bad block. `status` reads no content, and gives no sum. */
+/** How to read a file: `disk` bypasses the page cache, which could hide a bad block; `status` reads only metadata. */
 export type Depth = "disk" | "cache" | "status";
 
-/** Returns one reading for each entry, or undefined where the entry is missing. */
+/** Reads the metadata and checksum of each listed file in the copy; undefined for a missing file. */
 export async function readCopyEntries(
   place: Place,
   entries: readonly Entry[],
@@ -59,10 +59,10 @@ export function checksumSourceEntries(
 ): Promise<readonly (string | undefined)[]> {
   return readEachEntry(root, entries, reader, unreadable, async (entry, held, at) => {
     const stats = await held.stat({ bigint: true });
-    if (!matchesListedStamp(stats, entry)) return undefined;
+    if (!isStillAsListed(stats, entry)) return undefined;
     // Reads through the page cache, because the pods work with the cached content.
     const sum = await checksumEntry(held, at, stats, reader, "cache");
-    return matchesListedStamp(await held.stat({ bigint: true }), entry) ? sum : undefined;
+    return isStillAsListed(await held.stat({ bigint: true }), entry) ? sum : undefined;
   });
 }
 
@@ -82,14 +82,14 @@ async function readEachEntry<T>(
       await using held = at && (await openEntry(at));
       results.set(entry, at && held && (await read(entry, held, at)));
     } catch (thrown) {
-      // A link may be replaced while it is read.
+      // Ignores EINVAL and missing paths, because a symbolic link may be replaced while it is read.
       if (isDiskDamageError(thrown)) results.set(entry, failed);
       else if (!hasErrorCode(thrown, "EINVAL")) ignoreMissingPath(thrown);
     }
   };
   await using tree = new HeldTree(root);
   const valid = entries.filter(({ path }) => isVolumePath(path));
-  for (const siblings of Map.groupBy(valid, ({ path }) => parentOf(path)).values()) {
+  for (const siblings of Map.groupBy(valid, ({ path }) => parentPath(path)).values()) {
     const locating = tree.locate(siblings[0]?.path ?? "").then((location) => location?.parent);
     await locating.catch(() => {});
     await using overlap = new Overlap();

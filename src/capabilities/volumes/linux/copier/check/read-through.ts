@@ -1,15 +1,15 @@
-/** Reads the content of a copy, and compares it with its seals and with the source. Marks damage in the seals. */
+/** Reads a copy's content, compares it with the recorded checksums and with the source, and records any damage. */
 
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError } from "../../../board/transfer/copy-error.ts";
-import { digestOf } from "../../../board/transfer/listing.ts";
+import { computeDigest } from "../../../board/transfer/listing.ts";
 import { findDamagedSide, type Reading, unreadable } from "../../../board/transfer/seal.ts";
 import type { Findings } from "./findings.ts";
 import { type Reader, readCopyEntries } from "./read-entries.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
 export interface ReadingPlan {
-  /** Called once for each entry, in the order of the listing. */
+  /** Whether to read this file. Called once for each entry, in the order of the listing. */
   isWanted(sealed: SealedEntry): boolean;
   /** Present if the source reads the same entries at the same time. */
   readonly source?: { readonly channel: Channel; readonly damage: Findings } | undefined;
@@ -18,7 +18,7 @@ export interface ReadingPlan {
 export async function verifyContent(listing: SealedListing, plan: ReadingPlan, reader: Reader): Promise<void> {
   const { source } = plan;
   for (const digest of listing.record.pages) {
-    // `inspectCopy` reports a page that is lost.
+    // Skips a lost page of the listing, which `inspectCopy` reports.
     const page = (await listing.read(digest)) ?? [];
     const lines = page.flatMap((sealed, line) => (plan.isWanted(sealed) ? [line] : []));
     const wanted = lines.flatMap((line) => page[line] ?? []);
@@ -44,7 +44,7 @@ export async function verifyContent(listing: SealedListing, plan: ReadingPlan, r
   }
 }
 
-/** Compares one digest of a page's sums first. The single sums cross the link only if that digest differs. */
+/** Fetches the source's checksums for a listing page. Compares one digest first, and fetches them only if it differs. */
 async function requestSourceChecksums(
   listing: SealedListing,
   channel: Channel,
@@ -59,7 +59,7 @@ async function requestSourceChecksums(
   }
   const changed = new Set(answer.changed);
   const own = (await reading).map((one, index) => (changed.has(index) ? undefined : (one?.sum ?? "missing")));
-  if (digestOf(own.join()) === answer.digest) return own;
+  if (computeDigest(own.join()) === answer.digest) return own;
   await channel.send({ type: "askEachSum" });
   const sums = (await channel.expect("eachSum")).payload.toString().split(",");
   if (sums.length !== own.length || !sums.every((sum) => /^\w{0,16}$/.test(sum))) throw badPeerError("invalid sums");

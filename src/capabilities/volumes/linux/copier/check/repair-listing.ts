@@ -1,8 +1,8 @@
 /**
- * The listing that a target sends instead of its own to get its copy repaired: damaged entries get a doubt, and extra
- * ones are listed. An ordinary pass then resends or removes them, even from a source of release 0.6.0.
+ * A modified listing that a board sends to get its copy repaired: damaged files are marked as possibly changed, and
+ * extra files are added. An ordinary update then resends or removes them, even from a source of release 0.6.0.
  */
-import { digestOf, encodePage } from "../../../board/transfer/listing.ts";
+import { computeDigest, encodePage } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 ** 20;
@@ -11,7 +11,7 @@ const pageBytesMax = 512 * 1024;
 
 export class RepairListing implements AsyncDisposable {
   readonly pages: string[] = [];
-  /** The copy's own pages that are not among `pages`. */
+  /** The digests of the copy's own listing pages that the repair listing replaces. */
   readonly replaced = new Set<string>();
   /** The replaced pages that are missing or damaged. */
   readonly lost = new Set<string>();
@@ -66,7 +66,7 @@ export class RepairListing implements AsyncDisposable {
     const page = encodePage(this.#lines);
     this.#lines = [];
     this.#bytes = 0;
-    this.pages.push(digestOf(page));
-    this.#extents.set(digestOf(page), await this.#scratch.append(page));
+    this.pages.push(computeDigest(page));
+    this.#extents.set(computeDigest(page), await this.#scratch.append(page));
   }
 }

@@ -1,4 +1,4 @@
-/** Seals the entries that a copy has just written. All others keep their seals, so that their damage stays visible. */
+/** Records checksums for the files that an update has written. Other files keep theirs, so damage stays visible. */
 import { readdir } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 import { type Entry, sortsBefore } from "../../../board/transfer/listing.ts";
@@ -38,7 +38,7 @@ export interface Sealing {
 }
 
 /** Records the checksums of newly written entries. Call it after applying the journal, while old pages exist. */
-export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Reader): Promise<void> {
+export async function recordChecksums(now: SealedListing, sealing: Sealing, reader: Reader): Promise<void> {
   const { before, written, repairedPages, depth } = sealing;
   const names = new Set(await readdir(now.place.listing));
   const inBefore = new Set(before?.record.pages);
@@ -59,7 +59,7 @@ export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Rea
       .filter(({ entry, isSame }) => written.has(entry) && (!isSame || repairedPages.has(digest)))
       .map(({ entry }) => entry);
     const readings = await readCopyEntries(now.place, fresh, reader, depth);
-    const seals = new Map(fresh.map((entry, index) => [entry, sealFromReading(readings[index])]));
+    const seals = new Map(fresh.map((entry, index) => [entry, toChecksums(readings[index])]));
     for (const { entry, seal, isSame } of page) {
       const sum = seals.get(entry)?.sum;
       if (isSame && sum !== undefined && sum !== (seal.sum ?? sum)) sealing.sourceDamage.add(entry.path, "differs");
@@ -71,7 +71,7 @@ export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Rea
   }
 }
 
-function sealFromReading(reading: Reading | undefined): Seal {
+function toChecksums(reading: Reading | undefined): Seal {
   if (reading === undefined) return noSeal;
   if (reading.sum === unreadable) return { mark: "unreadable", sum: undefined };
   return { mark: reading.mark, sum: reading.sum || undefined };

@@ -1,11 +1,11 @@
 /**
- * The pages of a copy's listing, with the seals of their entries. The seals are stored among the pages, so release
- * 0.6.0 removes them when it changes the copy, and no outdated seal remains.
+ * The pages of a copy's listing, with the checksums (seals) of their files. The checksums are stored beside the pages,
+ * so release 0.6.0 removes them when it changes the copy, and no outdated one remains.
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
-import { digestOf, type Entry, parsePage } from "../../../board/transfer/listing.ts";
+import { computeDigest, type Entry, parsePage } from "../../../board/transfer/listing.ts";
 import type { CopyRecord } from "../../../board/transfer/messages.ts";
 import { formatSeals, noSeal, parseSeals, type Seal } from "../../../board/transfer/seal.ts";
 import { openToRead } from "../held-tree.ts";
@@ -25,7 +25,7 @@ export class SealedListing {
     this.record = record;
   }
 
-  /** Returns the page's entries with their seals; undefined if the page is missing or damaged. */
+  /** Returns a listing page's files with their recorded checksums; undefined if the page is missing or damaged. */
   async read(digest: string): Promise<readonly SealedEntry[] | undefined> {
     const page = await this.page(digest);
     if (page === undefined) return undefined;
@@ -35,7 +35,7 @@ export class SealedListing {
 
   async page(digest: string): Promise<Buffer | undefined> {
     const page = await this.#readFile(digest);
-    return page !== undefined && digestOf(page) === digest ? page : undefined;
+    return page !== undefined && computeDigest(page) === digest ? page : undefined;
   }
 
   async seals(digest: string): Promise<readonly Seal[] | undefined> {
@@ -44,7 +44,7 @@ export class SealedListing {
     return text && parseSeals(text.toString());
   }
 
-  /** Stores a page's seals if they have changed. Syncs to disk only if one of them marks damage. */
+  /** Stores a page's checksums if they have changed. Syncs to disk only if one of them records damage. */
   async write(digest: string, page: readonly SealedEntry[]): Promise<void> {
     const seals = page.map(({ seal }) => seal);
     const text = formatSeals(seals);
@@ -53,7 +53,7 @@ export class SealedListing {
     const name = page.some(({ entry }) => entry.doubt !== undefined) ? dated : lasting;
     const hasDamage = seals.some(({ mark }) => typeof mark === "string");
     await writeFile(join(this.place.listing, name), text, { flush: hasDamage }).catch((thrown: unknown) => {
-      // An intact copy on a full or read-only disk is still intact.
+      // Ignores a write error unless damage must be recorded: a full or read-only disk does not harm the copy.
       if (hasDamage) throw thrown;
     });
   }

@@ -4,7 +4,7 @@ import { OperationalError } from "../../../../../lib/errors.ts";
 import { levelsMax } from "../../../board/transfer/volume-path.ts";
 import { startProgram, startSort } from "../source/list-volume.ts";
 
-/** Prints the lines that `parseStatusLine` reads. An unreadable entry is left out, and so counts as missing. */
+/** A Perl program that prints one metadata line for each file. An unreadable file is omitted, so it counts as missing. */
 const program = String.raw`
 use strict; no warnings; use Config; use Fcntl;
 my %numbers = (x86_64 => [217, 332], aarch64 => [61, 291]);
@@ -55,7 +55,7 @@ export async function* walkCopySorted(
 ): AsyncGenerator<string, undefined, undefined> {
   const walk = startProgram("perl", ["-e", program, files, "times"], "/", signal);
   const sort = startSort(scratchDirectory, signal);
-  // If a program ends early, its own message has the cause.
+  // Ignores pipe errors: if a program ends early, its own error message has the cause.
   const feeding = pipeline(walk.child.stdout, sort.child.stdin).catch(() => {});
   try {
     for await (const lines of splitLines(sort.child.stdout)) yield* lines;

@@ -1,8 +1,8 @@
-/** The source's side of a comparison, which a target may ask for before a copy. The pods run meanwhile. */
+/** Answers the receiving board's requests for checksums before a copy is updated. The pods keep running. */
 import type { FileHandle } from "node:fs/promises";
 import { bufferCollector } from "../../../../../platform/host/heap-tuning.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
-import { digestOf, parsePage } from "../../../board/transfer/listing.ts";
+import { computeDigest, parsePage } from "../../../board/transfer/listing.ts";
 import type { Received } from "../../../board/transfer/messages.ts";
 import { checksumSourceEntries } from "../check/read-entries.ts";
 import { FileCalls } from "../file-calls.ts";
@@ -20,7 +20,7 @@ export async function answerChecksumRequests(
   const scratchDirectory = await prepareScratch();
   using calls = new FileCalls();
   await using pages = new ListingPages(channel, scratchDirectory);
-  // The pages that both boards have need not cross the link.
+  // Lists the volume first, so that listing pages that both boards have need not be transferred.
   await listVolume(root, scratchDirectory, channel.signal, async (page) => void (await pages.keep(page)));
   const reader = { calls, signal: channel.signal, pace: bufferCollector() };
   let sums: readonly (string | undefined)[] = [];
@@ -34,7 +34,7 @@ export async function answerChecksumRequests(
         reader,
       );
       const changed = sums.flatMap((sum, index) => (sum === undefined ? [index] : []));
-      await channel.send({ type: "sums", digest: digestOf(sums.join()), changed });
+      await channel.send({ type: "sums", digest: computeDigest(sums.join()), changed });
     }
     message = await channel.expect("copy", "askSums", "askEachSum");
   }

@@ -4,9 +4,9 @@ import type { FileHandle } from "node:fs/promises";
 import { withDiskRemedy } from "../../../../../lib/disk-faults.ts";
 import { findChangedRanges, hashBlocks, segmentBytes } from "../../../board/transfer/block-hashes.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
-import { digestOf, type Entry } from "../../../board/transfer/listing.ts";
+import { computeDigest, type Entry } from "../../../board/transfer/listing.ts";
 import type { Content, Message, MessageOf } from "../../../board/transfer/messages.ts";
-import { isVolumePath, levelsMax, parentOf, quotePath } from "../../../board/transfer/volume-path.ts";
+import { isVolumePath, levelsMax, parentPath, quotePath } from "../../../board/transfer/volume-path.ts";
 import type { HeldTree } from "../held-tree.ts";
 import { entriesAtOnce } from "../overlap.ts";
 import type { Extent } from "../scratch.ts";
@@ -15,13 +15,13 @@ import type { PassOptions, Source } from "./source.ts";
 
 /** Two writes within this time may leave the same time on a file: some file systems count whole seconds. */
 const sameTimeMsMax = 2_000;
-/** The doubt of a skipped entry, whose state in the copy is unknown. Most other doubts are digests of attributes. */
+/** Marks a skipped file, whose state in the copy is unknown. Most other such marks are digests of attributes. */
 const unknown = "unknown";
 /** Like `unknown`, but the copy has a regular file at that path, whose blocks may be reused. */
 const outdated = "outdated";
 const none = Buffer.alloc(0);
 
-/** An entry that is new, or that has another stamp or a doubt in the previous listing. */
+/** A file that may need sending: it is new, has other metadata than before, or was marked as possibly changed. */
 export interface Suspect {
   readonly entry: Entry;
   readonly previous: Entry | undefined;
@@ -29,7 +29,7 @@ export interface Suspect {
 
 interface Opened extends Suspect, OpenEntry {
   readonly parent: FileHandle;
-  /** Whether the next change will show in the entry's stamp. */
+  /** True if the file's next change is sure to change its listed times. */
   readonly isCertain: boolean;
 }
 
@@ -55,10 +55,10 @@ export class EntrySender {
     return this.#queueMessage({ type: "remove", path });
   }
 
-  /** Sends the entries, and returns for each its doubt: a mark that makes the next pass compare it again. */
+  /** Sends the files. Returns for each one a mark if the next pass must compare it again. */
   async send(suspects: readonly Suspect[]): Promise<ReadonlyMap<Entry, string | undefined>> {
     const doubts = new Map<Entry, string | undefined>();
-    for (const siblings of Map.groupBy(suspects, ({ entry }) => parentOf(entry.path)).values()) {
+    for (const siblings of Map.groupBy(suspects, ({ entry }) => parentPath(entry.path)).values()) {
       for (let from = 0; from < siblings.length; from += entriesAtOnce) {
         this.#options.signal.throwIfAborted();
         await this.#sendSiblings(siblings.slice(from, from + entriesAtOnce), doubts);
@@ -115,13 +115,13 @@ export class EntrySender {
       ? { type: "directory", path, attributes }
       : stats.isSymbolicLink()
         ? { type: "symlink", path, attributes }
-        : { type: "special", path, kind: specialKindOf(stats), device: Number(stats.rdev), attributes };
-    const doubt = digestOf(JSON.stringify([message, target.toString("hex")]));
+        : { type: "special", path, kind: specialFileType(stats), device: Number(stats.rdev), attributes };
+    const doubt = computeDigest(JSON.stringify([message, target.toString("hex")]));
     if (!isUnchanged(opened, doubt)) await this.#putFirstMessage(opened, message, target);
     return doubt;
   }
 
-  /** Returns the file's doubt value, or undefined if the file is left for a later pass. */
+  /** Sends a file's changed blocks. Returns a digest of its attributes, or undefined if left for a later pass. */
   async #sendFile(opened: Opened): Promise<string | undefined> {
     const { entry, attributes } = opened;
     const size = Number(opened.stats.size);
@@ -135,7 +135,7 @@ export class EntrySender {
       await this.#queueMessage(message, payload);
     };
     await this.#sendBlocks(opened, content, base, put);
-    const doubt = digestOf(JSON.stringify([attributes, size]));
+    const doubt = computeDigest(JSON.stringify([attributes, size]));
     if (hasBegun || base === undefined || !isUnchanged(opened, doubt)) await put({ type: "fileEnd", size, attributes });
     if (this.#options.held !== undefined && !(await opened.isAsListed())) this.changing = entry.path;
     return doubt;
@@ -188,7 +188,7 @@ export class EntrySender {
   }
 
   async #putFirstMessage({ entry, parent }: Opened, message: Message, payload?: Buffer): Promise<void> {
-    const path = parentOf(entry.path);
+    const path = parentPath(entry.path);
     if (path !== this.#lastParent) {
       this.#lastParent = path;
       const { mtimeNs } = await parent.stat({ bigint: true });
@@ -212,7 +212,7 @@ function isUnchanged({ entry, previous }: Suspect, doubt: string): boolean {
   return previous?.stamp === entry.stamp && previous.doubt === doubt;
 }
 
-function specialKindOf(stats: BigIntStats): MessageOf<"special">["kind"] {
+function specialFileType(stats: BigIntStats): MessageOf<"special">["kind"] {
   if (stats.isFIFO()) return "fifo";
   if (stats.isSocket()) return "socket";
   return stats.isBlockDevice() ? "block" : "character";

@@ -36,7 +36,7 @@ export async function listVolume(
 ): Promise<Listed> {
   const { lines, survey } = startFind(root, signal);
   const sort = startSort(scratchDirectory, signal);
-  // If sort ends early, its own message has the cause.
+  // Ignores pipe errors: if `sort` ends early, its own error message has the cause.
   const feeding = pipeline(lines, sort.child.stdin).catch(() => {});
   const cutter = new PageCutter();
   try {

@@ -1,11 +1,11 @@
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
-import { digestOf, type Entry, parsePage } from "../../../board/transfer/listing.ts";
+import { computeDigest, type Entry, parsePage } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 * 2 ** 20;
 
-/** The listing pages of one copy: those of its passes, and those of the target, fetched when needed. */
+/** Stores the pages of file listings during one transfer. Fetches the receiving board's pages when needed. */
 export class ListingPages implements AsyncDisposable {
   readonly #channel: Channel;
   readonly #scratch: Scratch;
@@ -18,7 +18,7 @@ export class ListingPages implements AsyncDisposable {
 
   /** Stores the page in scratch space, and returns its digest. */
   async keep(page: Buffer): Promise<string> {
-    const digest = digestOf(page);
+    const digest = computeDigest(page);
     if (!this.#kept.has(digest)) this.#kept.set(digest, await this.#scratch.append(page));
     return digest;
   }
@@ -28,7 +28,7 @@ export class ListingPages implements AsyncDisposable {
     if (extent !== undefined) return this.#scratch.read(extent);
     await this.#channel.send({ type: "askPage", digest });
     const { payload } = await this.#channel.expect("page");
-    if (digestOf(payload) === digest) return payload;
+    if (computeDigest(payload) === digest) return payload;
     const remedy = "Check the other board's disk, and have the copy created again";
     throw new CopyError("TargetFailed", `the copy's list of files is damaged. ${remedy}`);
   }

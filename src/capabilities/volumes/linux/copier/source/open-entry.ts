@@ -46,7 +46,7 @@ export async function openListedEntry(
   const file = stats.isFile() ? stack.use(await openToRead(descriptorPath(held))) : undefined;
   if (file !== undefined && settles) await calls.settle(file);
   const attributes = attributesOf(stats, await calls.extendedAttributes(held));
-  const isAsListed = async () => matchesListedStamp(await held.stat({ bigint: true }), entry);
+  const isAsListed = async () => isStillAsListed(await held.stat({ bigint: true }), entry);
   const opened = { stats, attributes, target, isAsListed };
   if (file === undefined) return { ...opened, segments: () => [] };
   if (stats.size > smallBytesMax) return { ...opened, segments: () => readSegments(file, stats, calls) };
@@ -55,7 +55,7 @@ export async function openListedEntry(
 }
 
 /** Whether this is the listed entry, with the same size and ctime. */
-export function matchesListedStamp(stats: BigIntStats, entry: Entry): boolean {
+export function isStillAsListed(stats: BigIntStats, entry: Entry): boolean {
   const hasSameTime = Math.abs(Number(stats.ctimeNs) / 1e6 - entry.changedMs) < 0.01;
   return isSameEntry(stats, entry) && Number(stats.size) === entry.size && hasSameTime;
 }

@@ -43,7 +43,7 @@ export async function runPass(source: Source, before: readonly string[], options
   return { ...listed, time, listingMs, tookMs, pages, hasChanged, hasDoubts, changing, isComplete };
 }
 
-/** Merges the pages that the listings do not share. Returns the fresh listing with its doubts. */
+/** Compares two listings, and sends the differences. Returns the new pages, with marks on files to recheck. */
 async function sendDifference(
   before: readonly string[],
   fresh: readonly string[],

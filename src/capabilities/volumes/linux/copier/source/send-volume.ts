@@ -24,7 +24,7 @@ const holdsMax = 3;
 /** The most bytes of whole files sent during a pause. Above this, another pass and another pause are cheaper. */
 const wholeBytesMax = 512 * 1024;
 const heldMemoryBytes = 8 * 2 ** 20;
-/** After a pass this short, little can have changed. */
+/** A pass that is shorter than this leaves so few changes that no more is needed before the pause. */
 const shortPassMs = 300;
 /** If a listing takes longer than this, and two passes found no difference, the pods are not paused. */
 const longListingMs = 2_000;
@@ -36,7 +36,7 @@ export interface SourceContext {
   readonly clock: Clock;
   /** Makes the directory for temporary files, and returns it. */
   scratchDirectory(): Promise<string>;
-  /** Surveys that were found to equal a copy, by its id. The target cannot record them without a write. */
+  /** Listing digests known to match a copy, by the copy's ID. They are kept here to save the receiver a disk write. */
   readonly provenSurveys: Map<string, string>;
 }
 
@@ -49,7 +49,7 @@ export async function sendVolume(
   const { clock } = context;
   await using root = await open(directory, pathOnly | constants.O_DIRECTORY);
   const { copy } = await answerChecksumRequests(root, channel, context.scratchDirectory);
-  // Always awaited: a promise that rejects while the files are being closed would count as unhandled, and end the process.
+  // Ends the transfer. Always await it: a rejection while files are closed would be unhandled, and end the process.
   const end = async (state: CopyState, hasChanged: boolean, heldMs: number) => {
     if (!hasChanged) await channel.send({ type: "unchanged", time: state.time });
     await channel.expect("done");
@@ -96,7 +96,7 @@ export async function sendVolume(
   const hasWaited = options.all !== undefined && clock.monotonicMs() - votedMs > shortPassMs;
   const latest = hasWaited ? await runPass(source, first.pages, channel) : first;
   const { last, heldMs } = await runPassesUntilConsistent(source, latest, options, all);
-  // Only another volume of the group has changed.
+  // Reports no change if the pause was needed only for another volume of the group.
   if (isSame && !source.hasSentChanges) return await end(last, false, heldMs);
   const known = new Set(atTarget);
   for (const digest of last.pages)
@@ -119,7 +119,7 @@ async function runPassesUntilConsistent(
   let heldMs = 0;
   for (let hold = 1; hold <= holdsMax; hold += 1) {
     pass = await runCatchUpPasses(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
-    // The volumes of a group may have been unchanged at different times.
+    // Only a single volume may skip the pause: a group's volumes may have been unchanged at different times.
     const wasStill = options.all === undefined && pass.isComplete && !pass.hasChanged;
     if (wasStill && pass.listingMs > longListingMs) return { last: pass, heldMs };
     // A pause that is too short to list the volume would only harm the pods.

@@ -1,9 +1,9 @@
-/** The hashes of the files that this copy has read, as the target will have them. A later pass compares with these. */
+/** Keeps the block hashes of the files sent so far in one transfer, so that a later pass sends only new changes. */
 import { createCipheriv, randomBytes } from "node:crypto";
 import { segmentHashesBytesMax } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError } from "../../../board/transfer/copy-error.ts";
-import { digestOf } from "../../../board/transfer/listing.ts";
+import { computeDigest } from "../../../board/transfer/listing.ts";
 import type { Content } from "../../../board/transfer/messages.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
@@ -14,7 +14,7 @@ const filesMax = { small: 10_000, large: 30_000 };
 const smallBytesMax = 64 * 1024;
 const forgottenBits = 2 ** 22;
 const tagBytes = 16;
-/** The segment's index, the length of its hashes, and its tag. */
+/** The size of a segment's header, which has its index, the length of its hashes, and its Poly1305 tag. */
 const headerBytes = 8 + tagBytes;
 
 interface SegmentHashes {
@@ -49,13 +49,13 @@ export class SentHashes implements AsyncDisposable {
     return this.#files.get(contentKey(content));
   }
 
-  /** Whether the target's own hashes of the file may be out of date, although `find` has none. */
+  /** Whether the file may have been sent without keeping its hashes. The receiver's hashes are then outdated. */
   mayBeForgotten(content: Content): boolean {
     const { byte, mask } = bitmapPosition(contentKey(content));
     return (this.#forgotten.readUInt8(byte) & mask) !== 0;
   }
 
-  /** Asks for the hashes of the target's complete copy. */
+  /** Fetches a file's block hashes from the receiving board's last complete copy. */
   async fetch(content: Content, channel: Channel): Promise<Extent> {
     await channel.send({ type: "askHashes", ...content });
     const at = this.#scratch.length;
@@ -77,7 +77,7 @@ export class SentHashes implements AsyncDisposable {
     }
   }
 
-  /** Replaces the file's hashes by those that are handed to the returned function. One file at a time. */
+  /** Returns a function that stores the file's new block hashes in place of the old ones. One file at a time. */
   record(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
     const key = contentKey(content);
     if (!this.#files.has(key) && this.#files.size >= (size > smallBytesMax ? filesMax.large : filesMax.small)) {
@@ -112,5 +112,5 @@ function bitmapPosition(key: string): { readonly byte: number; readonly mask: nu
 
 /** Returns a file's map key. It is a digest, because a path string would keep its whole page in memory. */
 function contentKey({ path, inode }: Content): string {
-  return digestOf(inode === undefined ? path : `/${inode}`);
+  return computeDigest(inode === undefined ? path : `/${inode}`);
 }

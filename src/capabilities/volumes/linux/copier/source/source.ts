@@ -12,7 +12,7 @@ export interface Source {
   /** True if any pass of this copy has sent changes. */
   hasSentChanges: boolean;
   readonly root: FileHandle;
-  /** Whether the file system changes a settled file's times with every write. */
+  /** Whether the file system updates a flushed file's times with every write. */
   readonly hasReliableTimes: boolean;
   readonly channel: Channel;
   readonly pages: ListingPages;
@@ -28,8 +28,8 @@ export interface PassOptions {
   readonly writer: MessageWriter;
   readonly signal: AbortSignal;
   /**
-   * Present while the pods are paused. Such a pass waits neither for the target nor for disk writes. So if only
-   * the target has a file's hashes, the pass sends the whole file, up to `wholeBytesMax` in total, and skips the rest.
+   * Set while the pods are paused. The pass then waits neither for the receiver nor for disk writes. So a file without
+   * local hashes is sent whole, up to `wholeBytesMax` in total; further such files are skipped.
    */
   readonly held?: { readonly wholeBytesMax: number };
 }

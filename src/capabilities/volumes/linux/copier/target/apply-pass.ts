@@ -9,7 +9,7 @@ import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { ByteReader, readMessages } from "../../../board/transfer/frames.ts";
 import type { MessageOf, Received } from "../../../board/transfer/messages.ts";
-import { parentOf } from "../../../board/transfer/volume-path.ts";
+import { parentPath } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { writeAt } from "../file-segments.ts";
 import { HeldTree, openDirectory } from "../held-tree.ts";
@@ -78,7 +78,7 @@ class Entries implements AsyncDisposable {
   }
 
   async remove(path: string): Promise<void> {
-    await this.#enterParentOf(path);
+    await this.#enterParent(path);
     const location = await this.#tree.locate(path);
     if (location !== undefined) await this.#siblings.start(() => this.#removeEntry(location.at));
   }
@@ -123,13 +123,13 @@ class Entries implements AsyncDisposable {
     return this.#siblings[Symbol.asyncDispose]();
   }
 
-  async #enterParentOf(path: string): Promise<void> {
-    if (parentOf(path) !== this.#parent) await this.finish();
-    this.#parent = parentOf(path);
+  async #enterParent(path: string): Promise<void> {
+    if (parentPath(path) !== this.#parent) await this.finish();
+    this.#parent = parentPath(path);
   }
 
   async #ensureParentAndLocate(path: string): Promise<Buffer> {
-    await this.#enterParentOf(path);
+    await this.#enterParent(path);
     const location = await this.#tree.locate(path, (at) => this.#replaceByDirectory(at));
     assert(location !== undefined, "nothing else changes a copy");
     return location.at;

@@ -12,7 +12,7 @@ import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError, CopyError } from "../../../board/transfer/copy-error.ts";
 import { MessageWriter } from "../../../board/transfer/frames.ts";
-import { digestOf } from "../../../board/transfer/listing.ts";
+import { computeDigest } from "../../../board/transfer/listing.ts";
 import type { Attributes, CopyRecord, Received } from "../../../board/transfer/messages.ts";
 import { quotePath } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
@@ -44,7 +44,7 @@ export class Journal implements AsyncDisposable {
   #passFile: FileHandle | undefined;
   #passes = 0;
   #staged = 0;
-  /** At most this much will be added to the disk when the journal is applied. */
+  /** An upper bound of the bytes and inodes that applying the journal will use. */
   readonly #needed = { bytes: 0, inodes: 0 };
   #uncheckedBytes = 0;
 
@@ -84,7 +84,7 @@ export class Journal implements AsyncDisposable {
   }
 
   async addPage(page: Buffer): Promise<void> {
-    const digest = digestOf(page);
+    const digest = computeDigest(page);
     if (!this.#pages.has(digest)) await writeFile(join(this.#place.listing, digest), page);
     this.#pages.add(digest);
     await this.#checkSpacePeriodically(page.length);
@@ -140,7 +140,7 @@ export class Journal implements AsyncDisposable {
 
   async #recordStagedEntry(path: string): Promise<number> {
     this.#staged += 1;
-    // The space for the name in its directory.
+    // Reserves disk space for the file's directory entry.
     this.#needed.bytes += 2 * (path.length - path.lastIndexOf("/") + 8);
     await this.#writer.put({ type: "staged", path, name: this.#staged });
     return this.#staged;
@@ -196,7 +196,7 @@ export class Journal implements AsyncDisposable {
     await this.#place.makeSpace?.(this.#place.journal, this.#needed.bytes);
     const { bsize, blocks, bavail, files, ffree } = await statfs(this.#place.journal);
     const spareBytes = Math.min(spare.share * blocks * bsize, spare.bytesMax);
-    // Btrfs counts no inodes.
+    // Btrfs reports a total of zero inodes, so it is not checked.
     const lacksInodes = files > 0 && ffree < this.#needed.inodes;
     if (!lacksInodes && bavail * bsize >= this.#needed.bytes + spareBytes) return;
     const lack = lacksInodes ? "too few free inodes" : `less than ${byteText(spareBytes)} left with this copy`;

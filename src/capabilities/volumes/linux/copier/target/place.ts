@@ -14,7 +14,7 @@ import type { FileCalls } from "../file-calls.ts";
 import { openToRead } from "../held-tree.ts";
 import { applyPass } from "./apply-pass.ts";
 
-/** `passes` is the number of files in the journal that led to this copy. */
+/** The schema of a copy's record on disk. `passes` is the number of pass files in the journal that produced it. */
 const storedRecord = copyRecord.extend({ version: z.literal(1), passes: z.int() });
 
 /** Frees space for `bytes` on the disk of `path`, as far as the board can. */
@@ -24,9 +24,9 @@ export class Place {
   readonly directory: string;
   /** The directory with the copied files. */
   readonly files: string;
-  /** An extra link to each file with hard links, named after its inode at the source. */
+  /** The directory with one extra hard link to each hard-linked file, named after its inode at the source. */
   readonly inodes: string;
-  /** The pages of the listing, by their digests, and their seals. */
+  /** The directory with the pages of the file listing, named by their digests, and the files' checksums. */
   readonly listing: string;
   /** The journal's directory. It exists from the first change of a pass until all are applied or dropped. */
   readonly journal: string;
@@ -34,7 +34,7 @@ export class Place {
   readonly #record: string;
   /** The path of the next record. Once that file exists, the journal is complete and will be applied. */
   readonly #nextRecord: string;
-  /** The next record, while the journal waits for the journals of other volumes. */
+  /** The path of the next record while the journal waits for those of the group's other volumes. */
   readonly #preparedRecord: string;
 
   constructor(directory: string, makeSpace?: MakeSpace) {
@@ -56,7 +56,7 @@ export class Place {
   /** The newest complete copy, which may still be in the journal. */
   async read(): Promise<CopyRecord | undefined> {
     const record = (await readRecord(this.#nextRecord)) ?? (await readRecord(this.#record));
-    return record !== undefined && (await exists(this.files)) ? record : undefined;
+    return record !== undefined && (await pathExists(this.files)) ? record : undefined;
   }
 
   /** Creates the journal. With `isFirst` there is no complete copy, so existing files are removed as leftovers. */
@@ -75,17 +75,17 @@ export class Place {
     await this.commitPrepared(record.time);
   }
 
-  /** Marks a prepared journal as complete, if it leads to the copy of that time. `settle` makes that durable. */
+  /** Marks a prepared journal as complete, if its copy has this time. `settle` then syncs that change to disk. */
   async commitPrepared(time: number): Promise<void> {
     if ((await readRecord(this.#preparedRecord))?.time === time) await rename(this.#preparedRecord, this.#nextRecord);
   }
 
-  /** Applies a complete journal and drops any other. Writes nothing without one. `onApplied` sees the old pages. */
+  /** Applies a complete journal, or drops an incomplete one. `onApplied` runs before old listing pages are removed. */
   async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
-    if (!(await exists(this.journal))) return;
+    if (!(await pathExists(this.journal))) return;
     const next = await readRecord(this.#nextRecord);
     if (next !== undefined) {
-      // An earlier process may have ended before its last step reached the disk.
+      // Syncs first, because an earlier process may have ended before its last step reached the disk.
       await syncDirectory(this.journal);
       for (let pass = 0; pass < next.passes; pass += 1) await this.#applyAndDeletePass(pass, calls);
       await rename(this.#nextRecord, this.#record);
@@ -94,7 +94,7 @@ export class Place {
     }
     await this.#removeUnusedPages();
     await removeTree(this.journal);
-    // Last, because the journal held the directories that were removed.
+    // Deletes unused hard links last, because removed directories in the journal still held links until now.
     if (await hasEntries(this.inodes))
       await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
   }
@@ -102,10 +102,10 @@ export class Place {
   /** Renames the copy's files to `directory`, and returns its record. Call `settle` first. Safe to repeat. */
   async moveTo(directory: string): Promise<CopyRecord | undefined> {
     const record = await readRecord(this.#record);
-    if (record !== undefined && (await exists(this.files))) {
+    if (record !== undefined && (await pathExists(this.files))) {
       await makeDirectories(dirname(directory), 0o700);
       await rename(this.files, directory);
-    } else if ((await exists(this.files)) || !(await exists(directory))) {
+    } else if ((await pathExists(this.files)) || !(await pathExists(directory))) {
       throw new CopyError("NoCopy", "this board has no complete copy of the volume");
     }
     await syncDirectory(dirname(directory));
@@ -117,7 +117,7 @@ export class Place {
 
   /** Applies one pass and deletes it durably. A pass may be applied twice, but never after a later pass. */
   async #applyAndDeletePass(pass: number, calls: FileCalls): Promise<void> {
-    if (!(await exists(this.passFile(pass)))) return;
+    if (!(await pathExists(this.passFile(pass)))) return;
     await applyPass(this.passFile(pass), this, calls);
     await this.#syncFileSystem(calls);
     await unlink(this.passFile(pass));
@@ -142,7 +142,7 @@ export class Place {
   }
 }
 
-/** Names a page's seal files. `dated` is for pages with doubts, whose files may change under the same digest. */
+/** Names a listing page's checksum files. `dated` is for pages whose files may change without a new digest. */
 export function sealFileNames(
   digest: string,
   { time }: CopyRecord,
@@ -164,7 +164,7 @@ async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | 
   }
 }
 
-async function exists(path: string): Promise<boolean> {
+async function pathExists(path: string): Promise<boolean> {
   return (await lstat(path).catch(ignoreMissingPath)) !== undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Receives one copy, with the checks before it, the repair within it, and the seals after it. */
+/** Receives one update of a copy: checks the copy first, repairs any damage, and then records new checksums. */
 
 import type { Channel } from "../../../board/transfer/channel.ts";
 import type { Agree, CopyResult, PassChecks } from "../../../board/transfer/ports.ts";
@@ -7,16 +7,16 @@ import { Findings } from "../check/findings.ts";
 import { compareStatusChecksums, inspectCopy } from "../check/inspect-copy.ts";
 import { verifyContent } from "../check/read-through.ts";
 import { RepairListing } from "../check/repair-listing.ts";
-import { sealCopy, WrittenEntries } from "../check/seal-copy.ts";
+import { recordChecksums, WrittenEntries } from "../check/seal-copy.ts";
 import { type SealedEntry, SealedListing } from "../check/sealed-listing.ts";
 import type { Place } from "./place.ts";
 import { receiveVolume } from "./receive-volume.ts";
 
-/** One copy compares about this many bytes of the entries without a sum. Each entry counts at least `entryBytes`. */
+/** Limits how many bytes of files without a checksum one update compares. Each file counts at least `entryBytes`. */
 const unsummed = { bytesMax: 256e6, entryBytes: 64e3 };
 
-/** Receives, checks and seals one pass, and leaves no journal. Call `Place.settle` first. */
-export async function receiveChecked(
+/** Checks the copy, receives one update and records its checksums. Leaves no journal. Call `Place.settle` first. */
+export async function checkAndReceive(
   place: Place,
   channel: Channel,
   checks: PassChecks,
@@ -32,7 +32,7 @@ export async function receiveChecked(
   const prepared =
     before && checks.before && (await prepareRepair(before, channel, checks, checker, sourceDamage, stack));
   const repair = prepared?.repair.isNeeded ? prepared.repair : undefined;
-  // The pods have stopped, so this runs while the source lists its volume. The files change only after the commit.
+  // The pods are stopped, so checks in parallel with the transfer. The files change only after the commit.
   const isQuickCheckDue = before !== undefined && checks.isLast === true && checks.before === undefined;
   const glancing = isQuickCheckDue ? compareStatusChecksums(before, signal).catch(() => undefined) : undefined;
   const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
@@ -46,10 +46,12 @@ export async function receiveChecked(
   const repairedPages = repair?.replaced ?? new Set<string>();
   const depth = checks.isLast ? "status" : "cache";
   await place.settle(calls, (record) =>
-    // The copy is complete without seals. A later comparison with the source adds them.
-    sealCopy(new SealedListing(place, record), { before, written, repairedPages, sourceDamage, depth }, checker).catch(
-      () => {},
-    ),
+    // Ignores errors: the copy is complete without checksums, and a later comparison with the source adds them.
+    recordChecksums(
+      new SealedListing(place, record),
+      { before, written, repairedPages, sourceDamage, depth },
+      checker,
+    ).catch(() => {}),
   );
   if (checks.before === undefined && checks.isLast !== true && before !== undefined) return result;
   const now = repair !== undefined || isSuspect ? await place.read() : undefined;

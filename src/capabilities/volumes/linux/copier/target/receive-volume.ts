@@ -5,7 +5,7 @@ import { ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { hashBlocks } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError } from "../../../board/transfer/copy-error.ts";
-import { digestOf } from "../../../board/transfer/listing.ts";
+import { computeDigest } from "../../../board/transfer/listing.ts";
 import type { Content, CopyRecord } from "../../../board/transfer/messages.ts";
 import type { Agree, CopyResult, CopyState } from "../../../board/transfer/ports.ts";
 import type { RepairListing } from "../check/repair-listing.ts";
@@ -84,7 +84,7 @@ export async function receiveVolume(
 }
 
 function summarizeCopy({ time, files, bytes, survey, pages }: CopyRecord) {
-  return { time, files, bytes, survey, id: digestOf([time, ...pages].join()) };
+  return { time, files, bytes, survey, id: computeDigest([time, ...pages].join()) };
 }
 
 /** Reads a page of the listing; undefined if it is missing, which the source treats as damage. */
