@@ -15,7 +15,7 @@ export function missingRequirements(facts: RequirementFacts): readonly string[] 
   return checkRequirements(facts).map(formatFinding);
 }
 
-/** Empty if none of the board's networks overlaps the fleet's ranges. */
+/** Returns one message for each of the board's networks that overlaps the fleet's pod or Service range. */
 export async function overlappingNetworks(
   { podCidr, serviceCidr = defaultServiceCidr }: Pick<BoardIdentity, "podCidr" | "serviceCidr">,
   root: Pick<HostRoot, "text" | "run"> = directoryRoot("/"),

@@ -1,4 +1,4 @@
-/** The entry point of the program in a checkout and in npm's package: its parts are in a file beside it. */
+/** The entry point in a Git checkout and in the npm package. Loads the code from `bramble.parts` in the same folder. */
 import { Buffer } from "node:buffer";
 import { openSync, readSync } from "node:fs";
 import { createRequire } from "node:module";

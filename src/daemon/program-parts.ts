@@ -1,9 +1,8 @@
 /**
- * Runs a program that the bundler has cut into parts. A part is read and compiled when it is first needed: a board keeps in
- * memory only what it uses. All parts are in one file, so that a running program never finds parts of a newer one.
- *
- * The file begins with the length of its index and the index itself, in JSON, from whose end places are counted. The first
- * part is the program.
+ * Runs a program that the bundler has split into parts. A part is read and compiled on first use, to save memory. All
+ * parts are in one file, so that a running program never loads parts of a newer version. The file holds the index's
+ * length, the index as JSON, and then the parts. Offsets count from the end of the index. The first part is the entry
+ * point.
  */
 import type { Buffer } from "node:buffer";
 import { Script } from "node:vm";
@@ -19,7 +18,7 @@ export interface PartsIndex {
   readonly parts: readonly { readonly name: string; readonly text: Place; readonly code?: Place }[];
 }
 
-/** Reads from the file of parts. */
+/** Reads `length` bytes at an offset of the `bramble.parts` file. */
 export type ReadParts = (at: number, length: number) => Buffer;
 
 export const thisV8 = `${process.version} ${process.arch}`;
@@ -33,7 +32,7 @@ export function runParts(read: ReadParts, requireOther: Require): void {
   if (program !== undefined) partLoader({ index, begin }, read, requireOther)(program.name);
 }
 
-/** Returns the `require` of the parts. `onCompiled` is called with each part that it compiles. */
+/** Returns a `require` function that loads the program's parts. Calls `onCompiled` for each compiled part. */
 export function partLoader(
   { index, begin }: ReturnType<typeof readIndex>,
   read: ReadParts,

@@ -101,7 +101,7 @@ async function requireRunnable(identity: BoardIdentity, directory: FleetDirector
   }
 }
 
-/** After an unexpected error, memory can no longer be trusted: the supervisor starts a new process from the disk. */
+/** Exits on unexpected errors, because memory may be inconsistent. The supervisor then starts a new process. */
 function exitOnBugs(log: Logger): (error: unknown) => never {
   const fail = (error: unknown): never => {
     log.error("fatal error, the process exits", { err: error });
@@ -138,7 +138,7 @@ interface Run {
   readonly movesMs: number[];
 }
 
-/** Runs the board and its voter, if any, until the signal, a new address or CA, or the board's refusal as a clone. */
+/** Runs the board and its voter, if any, until the signal aborts, the address or CA changes, or a clone is found. */
 async function runUntilChange(board: Board, run: Run): Promise<void> {
   const { manager, fail, signal, movesMs } = run;
   const { identity, directory, environment } = board;
@@ -154,7 +154,7 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
     identity,
     isWaiting: membership.lacksAddress,
     changes: () => movesMs.filter((atMs) => systemClock.monotonicMs() - atMs < changeCountsMs).length,
-    // Pods reach other boards again long before this board has restarted its services.
+    // Contacts the peers at once, so that pods reach other boards long before this board's services restart.
     onSeen: () => void networkService.read(running.services).greetPeers(),
   };
   const address = await waitForNewAddress(

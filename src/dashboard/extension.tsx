@@ -22,7 +22,7 @@ export interface AddedPage {
   readonly View: ComponentType;
   /** The icon of its entry in the navigation. A page without one belongs to the entry "Fleet". */
   readonly icon?: IconName;
-  /** A kind of object whose problems link to this page. */
+  /** Problems of objects of this kind link to this page. */
   readonly kind?: string;
 }
 
@@ -36,7 +36,7 @@ interface SectionProps {
   readonly boardSettings: { readonly board: BoardState };
   /** A section below the progress of a workload's rollout. */
   readonly rollout: { readonly workload: WorkloadState };
-  /** The content of a ConfigMap or Secret; with `board`, as that board gets it. */
+  /** A section with the content of a ConfigMap or Secret; if `board` is set, with that board's values. */
   readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
   /** A section on the storage page, after the claims. */
   readonly storage: object;
@@ -44,9 +44,9 @@ interface SectionProps {
 
 /** A format other than manifests that "Apply YAML" accepts. Its code should be loaded on demand. */
 export interface ProjectFormat {
-  /** Undefined if none of the opened files has this format. */
+  /** Picks the main file from the opened files; undefined if none has this format. */
   open(files: Files): Promise<{ readonly main: Uint8Array; readonly beside: Files } | undefined>;
-  /** Undefined if the text has another format. Throws `ManifestError`. */
+  /** Converts the text to manifests; undefined if it has another format. Throws `ManifestError`. */
   convert(api: KubeApi, text: string, beside: Files, namespace: string): Promise<Project | undefined>;
 }
 
@@ -56,7 +56,7 @@ export type Files = ReadonlyMap<string, Uint8Array>;
 export interface Project {
   readonly manifests: readonly Manifest[];
   readonly notes: readonly Fault[];
-  /** Finds the objects that were removed from the project. Returns a function that deletes and returns them. */
+  /** Finds the objects that are no longer in the project. Returns a function that deletes those objects and lists them. */
   planRemoval(): Promise<(isDryRun: boolean) => Promise<readonly Manifest[]>>;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Must be imported first. Makes zod interpret schemas instead of compiling them to code, which the page's policy
- * forbids.
- */
+/** Must be imported first. Stops zod from compiling schemas to code, which the Content Security Policy forbids. */
 import { config } from "zod";
 
 config({ jitless: true });

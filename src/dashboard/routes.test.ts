@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { hrefOf, parseRoute, type Route, tokenIn } from "./routes.ts";
+import { hrefOf, parseRoute, parseTokenHash, type Route } from "./routes.ts";
 
 describe("an address", () => {
   it.each<[Route, string]>([
@@ -29,7 +29,8 @@ describe("an address", () => {
   );
 
   it("may hold a token, and nothing else beside it", () => {
-    expect(tokenIn("#token=eyJh.b_c-d.e")).toBe("eyJh.b_c-d.e");
-    for (const hash of ["#/fleet", "#token=", "#token=a/b", "#/pods/token=a/b"]) expect(tokenIn(hash)).toBeUndefined();
+    expect(parseTokenHash("#token=eyJh.b_c-d.e")).toBe("eyJh.b_c-d.e");
+    for (const hash of ["#/fleet", "#token=", "#token=a/b", "#/pods/token=a/b"])
+      expect(parseTokenHash(hash)).toBeUndefined();
   });
 });

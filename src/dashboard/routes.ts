@@ -1,4 +1,4 @@
-/** The current view, as the part of the address after `#`. Pure. */
+/** Converts between dashboard views and URL fragments (the part after `#`). Pure. */
 
 export const podTabs = ["log", "events", "terminal"] as const;
 export type PodTab = (typeof podTabs)[number];
@@ -22,7 +22,7 @@ export type Route =
   | { readonly view: "add-board" }
   /** The page of an extension. */
   | { readonly view: "added"; readonly name: string }
-  /** An object to edit; absent for a new manifest. */
+  /** The YAML editor. `edited` is the object to edit; absent for a new manifest. */
   | { readonly view: "apply"; readonly edited?: ObjectPlace };
 
 export interface ObjectPlace {
@@ -112,12 +112,12 @@ export function parseRoute(hash: string, added: readonly { readonly name: string
 }
 
 /** The token in an address like `#token=eyJ…`; undefined for any other. */
-export function tokenIn(hash: string): string | undefined {
+export function parseTokenHash(hash: string): string | undefined {
   return /^#\/?token=([\w.-]+)$/.exec(hash)?.[1];
 }
 
 /** The code in an address like `#code=k3…`, as `bramble dashboard` prints it; undefined for any other. */
-export function codeIn(hash: string): string | undefined {
+export function parseCodeHash(hash: string): string | undefined {
   return /^#\/?code=(\w+)$/.exec(hash)?.[1];
 }
 

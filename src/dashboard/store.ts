@@ -7,9 +7,9 @@ import { KubeApi, RefusedError, unauthorized } from "./link/kube-api.ts";
 import { type Connection, LiveFeed } from "./link/live-feed.ts";
 import { forgetDevice } from "./link/remembered-browsers.ts";
 import { hiddenSubjects, type Scope, subscribedNamespaces } from "./link/topic-filters.ts";
-import { codeIn } from "./routes.ts";
+import { parseCodeHash } from "./routes.ts";
 import { applyMessages } from "./state/apply-messages.ts";
-import { isCurrent, type Moment } from "./state/board-status.ts";
+import { hasCurrentData, type Moment } from "./state/board-status.ts";
 import { sortByName } from "./state/by-name.ts";
 import { emptyFleet, type FleetState } from "./state/fleet-state.ts";
 import { keepRetained } from "./state/keep-retained.ts";
@@ -42,7 +42,7 @@ export const connection = signal<Connection>({ type: "connecting" });
 export const isLoaded = signal(false);
 const unlimited: Scope = { granted: [], refused: [] };
 const scope = signal<Scope>(unlimited);
-/** The subjects that this user's roles hide, such as `nodes` or `daemonsets`. */
+/** The resources that this user may not see, such as `nodes` or `daemonsets`. */
 export const hidden = computed(() => hiddenSubjects(scope.value));
 /** The namespaces that this user may see; undefined for all. */
 export const seenNamespaces = computed(() => subscribedNamespaces(scope.value));
@@ -63,11 +63,11 @@ window.setInterval(() => {
 }, 1000);
 window.addEventListener("hashchange", () => {
   // A sign-in link was opened in this tab.
-  if (codeIn(location.hash) !== undefined || takeLinkToken()) location.reload();
+  if (parseCodeHash(location.hash) !== undefined || takeLinkToken()) location.reload();
   else hash.value = location.hash;
 });
 
-/** Returns the current time and the connection's start, from which views tell how old their data is. */
+/** Returns the current time and the time of connecting. Views use both to compute the age of their data. */
 export function currentMoment(): Moment {
   const { value } = connection;
   return { nowMs: now.value, ...(value.type === "live" && { connectedSinceMs: value.sinceMs }) };
@@ -77,14 +77,14 @@ export function currentMoment(): Moment {
 const awayNames = computed(() => {
   const at = currentMoment();
   return boardsByName.value
-    .filter((board) => !isCurrent(board, at))
+    .filter((board) => !hasCurrentData(board, at))
     .map(({ node }) => node)
     .join(" ");
 });
 /** Nodes of which only the last known state is available; the same applies to their pods. */
 export const awayBoards = computed<ReadonlySet<string>>(() => new Set(awayNames.value.split(" ")));
 
-/** Throws `RefusedError` for an invalid token, and `TypeError` if the voter is unreachable. */
+/** Signs in and connects. Throws `RefusedError` for an invalid token, and `TypeError` if the voter is unreachable. */
 export async function signIn(token: string, facts: FleetFacts): Promise<void> {
   const api = new KubeApi(token);
   const user = await api.whoAmI().catch((error: unknown) => {
@@ -138,7 +138,7 @@ export function reconnectNow(): void {
   feed?.retry();
 }
 
-/** Resolves to whether the user has access to the namespace. If so, the browser remembers it. */
+/** Subscribes to a namespace, and returns whether the user has access. If so, the browser remembers the name. */
 export async function showNamespace(name: string): Promise<boolean> {
   const isSeen = (await feed?.hear(name)) === true;
   if (isSeen) rememberNamespace(name);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { examine } from "./examine.ts";
+import { runChecks } from "./examine.ts";
 import type { EngineFacts, HostFacts, StorageFacts } from "./facts.ts";
 import type { Finding, Severity } from "./finding.ts";
 import { healthyBoard } from "./testing/healthy-board.ts";
@@ -13,7 +13,7 @@ function examined(ailment: Ailment): readonly Finding[] {
     const whole: unknown = facts[group];
     facts[group] = Array.isArray(part) ? part : { ...(whole as object), ...(part as object) };
   }
-  return examine(facts as unknown as HostFacts);
+  return runChecks(facts as unknown as HostFacts);
 }
 
 const engine = (part: Partial<EngineFacts>): Ailment => ({ engine: part });
@@ -37,7 +37,7 @@ const withoutNftables = {
 
 describe("examine", () => {
   it("finds nothing on a healthy board", () => {
-    expect(examine(healthyBoard)).toEqual([]);
+    expect(runChecks(healthyBoard)).toEqual([]);
     expect(examined(podman({}))).toEqual([]);
   });
 

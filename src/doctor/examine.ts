@@ -19,7 +19,7 @@ import type { Finding, Severity } from "./finding.ts";
 const rank: Readonly<Record<Severity, number>> = { error: 0, warning: 1, note: 2 };
 
 /** Returns the findings for these facts, the most severe first. Pure. */
-export function examine(facts: HostFacts): readonly Finding[] {
+export function runChecks(facts: HostFacts): readonly Finding[] {
   const requirements = checkRequirements(facts.requirements);
   // The other facts are only valid on Linux.
   if (facts.requirements.platform !== "linux") return requirements;
@@ -41,7 +41,7 @@ export function examine(facts: HostFacts): readonly Finding[] {
   return sortBySeverity([...requirements, ...rest.flatMap((check) => check(facts))]);
 }
 
-/** A voter-only machine needs only the checks of the disk and the clock. */
+/** Checks only the disk and the clock, which is all that a voter-only machine needs. */
 export function examineVoterOnly(facts: HostFacts): readonly Finding[] {
   return sortBySeverity([...checkClock(facts), ...checkStorage(facts)]);
 }

@@ -29,7 +29,7 @@ export const programNames = [
 ] as const;
 export type ProgramName = (typeof programNames)[number];
 
-/** Keyed by the names in `programs.ts`; missing programs are absent. The version is undefined if none is printed. */
+/** The installed programs, by their names in `programs.ts`. The version is undefined if the program prints none. */
 export type InstalledPrograms = Readonly<Record<string, { readonly version: string | undefined }>>;
 
 export interface HostFacts {
@@ -82,7 +82,7 @@ export interface SystemFacts {
   /** The entropy in the kernel's pool, in bits. */
   readonly entropyBits: number | undefined;
   readonly hasRandomDevice: boolean;
-  /** The names of what the board's image cannot do; empty on other systems. */
+  /** The names of the OS image's known limits; empty if the system is not one of Bramble's images. */
   readonly imageLimits: readonly string[];
 }
 
@@ -105,7 +105,7 @@ export interface RefusedRules {
   readonly effect: string;
   /** Whether all pods need these rules. */
   readonly isEssential: boolean;
-  /** The error of nft, which explains the refusal if no option does. */
+  /** The error message of nft, shown if no missing kernel option explains the refusal. */
   readonly error: string;
   readonly lacking: readonly KernelLack[];
 }
@@ -150,12 +150,12 @@ export type Medium = "sd" | "emmc" | "nvme" | "ssd" | "disk" | "virtual" | "memo
 export interface StorageFacts {
   readonly path: string;
   readonly purpose: "data" | "images";
-  /** Where its file system is mounted. */
+  /** The mount point of the file system that contains `path`. */
   readonly mountPoint: string;
   readonly fileSystem: string;
   readonly isReadOnly: boolean;
   readonly medium: Medium;
-  /** The disk's name, `mmcblk0`. */
+  /** The disk's name, such as `mmcblk0`. */
   readonly device: string | undefined;
   readonly sizeBytes: number | undefined;
   readonly freeBytes: number | undefined;
@@ -177,7 +177,7 @@ export interface NetworkFacts {
   readonly upstreamServers: readonly string[];
   /** The service, if any, that delays the engine at boot until there is a network. */
   readonly waitService: string | undefined;
-  /** `restricted`: it runs, and its settings exclude Bramble's links. */
+  /** NetworkManager's state. `restricted` means that it runs, but ignores Bramble's interfaces. */
   readonly networkManager: "absent" | "restricted" | "unrestricted";
   /** The Wi-Fi interfaces that are connected. */
   readonly wifiLinks: readonly { readonly name: string; readonly savesPower: boolean | undefined }[];
@@ -215,7 +215,7 @@ export interface MembershipFacts {
 }
 
 export interface FleetFacts {
-  /** Undefined where the data directory belongs to no fleet. */
+  /** The board's identity; undefined if the data directory belongs to no fleet. */
   readonly identity:
     | { readonly fleet: string; readonly node: string; readonly isVoter: boolean; readonly address: string }
     | undefined;

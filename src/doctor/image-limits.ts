@@ -1,6 +1,6 @@
-/** What a board image may be unable to do. Its recipe names the limits, and a test keeps the guide's table equal to these. */
+/** The possible limits of a board's OS image. Each image's recipe names its own. A test compares them with the guide. */
 
-/** A file on the image with the names of its limits, one a line. */
+/** The file in the OS image that lists its limits, one name per line. */
 export const imageLimitsPath = "/usr/lib/bramble-image/limits";
 
 export const imageLimitNames = [

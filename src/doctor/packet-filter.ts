@@ -27,14 +27,14 @@ export type FilterVerdict = "accept" | "drop" | "return" | { readonly chain: str
 export interface FilterMatch {
   /** Undefined for a match that the doctor does not understand. */
   readonly field: PacketField | undefined;
-  /** Alternatives: `tcp`, `eth*`, `80-90`, `10.0.0.0/8`. */
+  /** The values of which one must match, such as `tcp`, `eth*`, `80-90` or `10.0.0.0/8`. */
   readonly values: readonly string[];
   readonly isNegated: boolean;
 }
 
 export type PacketField = "family" | "in" | "out" | "protocol" | "port" | "source" | "destination" | "state";
 
-/** A field that is left out may have any value. `state` has the connection's states, such as `new` and `dnat`. */
+/** A packet to test. A missing field may have any value. `state` lists conntrack states, such as `new` and `dnat`. */
 export type Packet = { readonly hook: "input" | "forward" | "output" } & {
   readonly [Field in PacketField]?: readonly string[];
 };
@@ -75,14 +75,14 @@ function evaluateChain(
   return "return";
 }
 
-/** Undefined if the result cannot be determined. */
+/** Whether a rule's condition matches the packet; undefined if that cannot be determined. */
 function isMatch({ field, values, isNegated }: FilterMatch, packet: Packet): boolean | undefined {
   const actual = field === undefined ? undefined : packet[field];
   if (actual === undefined) return undefined;
-  return values.some((value) => actual.some((each) => covers(value, each))) !== isNegated;
+  return values.some((value) => actual.some((each) => matchesValue(value, each))) !== isNegated;
 }
 
-function covers(value: string, actual: string): boolean {
+function matchesValue(value: string, actual: string): boolean {
   if (value.endsWith("*")) return actual.startsWith(value.slice(0, -1));
   const [, first, last] = /^(\d+)-(\d+)$/.exec(value) ?? [];
   if (first !== undefined) return Number(actual) >= Number(first) && Number(actual) <= Number(last);

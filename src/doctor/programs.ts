@@ -9,7 +9,7 @@ export interface Program {
   readonly versions?: VersionRange;
 }
 
-/** A version is compared in as many parts as the limit has: 3.2.26 is not newer than 3.2. */
+/** The supported versions. Only as many numbers are compared as the limit has: 3.2.26 is not newer than 3.2. */
 export interface VersionRange {
   readonly oldest: string;
   readonly newestTried: string;
@@ -100,13 +100,13 @@ export function debianPackageOf(name: string): string | undefined {
   return programs.find((program) => program.name === name)?.debianPackage;
 }
 
-/** A text that does not begin with a version counts as `tried`. */
+/** Compares a version with the supported range. A text that does not begin with a number counts as `tried`. */
 export function classifyVersion(version: string, { oldest, newestTried }: VersionRange): "older" | "tried" | "newer" {
   if (compareVersions(version, oldest) < 0) return "older";
   return compareVersions(version, newestTried) > 0 ? "newer" : "tried";
 }
 
-/** The difference in the first part that differs; NaN if that part is missing or not a number. */
+/** Compares two versions by the first number that differs; NaN if that number is missing or invalid. */
 function compareVersions(version: string, limit: string): number {
   const parts = version.split(".");
   const differences = limit.split(".").map((part, index) => Number.parseInt(parts[index] ?? "", 10) - Number(part));

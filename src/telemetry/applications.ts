@@ -28,7 +28,7 @@ import { type DaemonSetView, daemonSetTelemetry, type TargetBoards } from "./top
 import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
 import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./topics/workload.ts";
 import { type Application, serviceSelectsLabels } from "./verdicts/application.ts";
-import { failedRun } from "./verdicts/failed-run.ts";
+import { findFailedRun } from "./verdicts/failed-run.ts";
 import { isKnownToRun, type JudgedWorkload, judgeWorkload } from "./verdicts/judge.ts";
 
 export const workloadResources = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"] as const;
@@ -103,7 +103,7 @@ export class Applications {
 
   find(place: Pick<Application, "resource" | "namespace" | "name">, view: FleetView): Application | undefined {
     const { resource, namespace, name } = place;
-    const described = this.#describe(resource, `${namespace}/${name}`, view);
+    const described = this.#describeWorkload(resource, `${namespace}/${name}`, view);
     if (described === undefined) return undefined;
     const { object, template, pods } = described;
     const [staging] = this.#additions.flatMap((each) => each.staging?.(object) ?? []);
@@ -149,7 +149,7 @@ export class Applications {
     });
   }
 
-  #describe(resource: string, key: string, view: FleetView): Described | undefined {
+  #describeWorkload(resource: string, key: string, view: FleetView): Described | undefined {
     const { daemonsets, deployments, statefulsets, jobs, cronjobs } = this.informers;
     const pods = this.#podsOf.get(`${resource} ${key}`);
     switch (resource) {
@@ -179,7 +179,7 @@ export class Applications {
         const object = cronjobs.cache.get(key);
         if (object === undefined) return undefined;
         const runs = this.#jobsOf.get(object.metadata.uid ?? "");
-        const failed = failedRun(object, runs);
+        const failed = findFailedRun(object, runs);
         return {
           object,
           template: object.spec.jobTemplate.spec.template,
@@ -195,7 +195,7 @@ export class Applications {
   }
 }
 
-/** The published workloads that an autoscaler may have as its target. */
+/** Returns the resource of an autoscaler's target kind; undefined if that kind has no telemetry topic. */
 export function scaledResource(kind: string): "deployments" | "statefulsets" | undefined {
   if (kind === "Deployment") return "deployments";
   return kind === "StatefulSet" ? "statefulsets" : undefined;

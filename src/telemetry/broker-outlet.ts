@@ -26,11 +26,11 @@ export class BrokerOutlet implements TelemetryOutlet {
     this.#handlers.push(handler);
   }
 
-  /** Call this when this voter starts or stops publishing: it must lead and be connected. */
+  /** Turns publishing on or off. A voter publishes only while it is the leader and is connected. */
   setSpeaking(isSpeaking: boolean): void {
     if (isSpeaking === this.#hasReaders) return;
     this.#hasReaders = isSpeaking;
-    // The next publisher sends every topic again, and so does this one when it returns.
+    // Clears the cache, because every topic is sent again whenever a voter starts publishing.
     this.#retained.clear();
     for (const handler of this.#handlers) handler(isSpeaking);
   }

@@ -20,10 +20,10 @@ import type { BoardStates } from "./availability/board-states.ts";
 import type { Outlets } from "./outlets.ts";
 import type { FleetView } from "./topics/fleet-view.ts";
 
-/** Called once on each voter, before the informers run. */
+/** Creates a capability's additions to telemetry. Called once on each voter, before the informers run. */
 export type TelemetryExtension = (context: ExtensionContext) => TelemetryAdditions;
 
-/** Watches a kind. Each change updates `attention`, and the `topicsOf` the old and the new object. */
+/** Watches a kind. Each change rechecks the problems, and republishes the topics that `topicsOf` returns. */
 export type Follow = <T extends ApiObject>(
   resource: Resource<T>,
   topicsOf?: (object: T) => Iterable<TelemetryTopic>,

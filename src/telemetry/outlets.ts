@@ -12,7 +12,7 @@ export class Outlets {
   readonly #all = new Map<TelemetryOutlet, OutletTraits>();
   readonly #onChange: (begins: boolean) => void;
 
-  /** `begins` is true if an outlet has new readers. They need every topic before the call returns. */
+  /** `onChange` gets true if a broker has new readers; it must then publish every topic before it returns. */
   constructor(onChange: (begins: boolean) => void) {
     this.#onChange = onChange;
   }
@@ -21,7 +21,7 @@ export class Outlets {
     return this.#all.keys().some((outlet) => outlet.hasReaders);
   }
 
-  /** Returns a function that removes the outlet. */
+  /** Adds a broker to publish on. Returns a function that removes it. */
   add(outlet: TelemetryOutlet, traits: OutletTraits): () => void {
     this.#all.set(outlet, traits);
     outlet.onReadersChange((begins) => this.#onChange(begins));

@@ -14,8 +14,8 @@ import type { FleetView } from "./topics/fleet-view.ts";
 import { namespacedName } from "./topics/topic-of.ts";
 import { isOwnApplication } from "./verdicts/application.ts";
 
-/** `known` has the dates of lasting problems. A `board` that is not a voter sees only its own pods and problems. */
-export function overviewOf(topics: FleetTopics, known: Attentions, board: string | undefined): Overview {
+/** Builds the overview. `known` has the dates of lasting problems. A non-voter `board` sees only its own entries. */
+export function buildOverview(topics: FleetTopics, known: Attentions, board: string | undefined): Overview {
   const view = topics.view();
   const troubles = topics.troubleView();
   const seesAll = board === undefined || troubles.isVoter(board);
@@ -41,13 +41,13 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
     applications,
     attention: attention.filter(isOwn),
     upgrade,
-    claims: claimsOf(topics, view).filter(isOwn),
+    claims: listLocalClaims(topics, view).filter(isOwn),
     paths: paths?.filter(isOwn),
   };
 }
 
 /** The claims with a volume on a board's disk. */
-function claimsOf(topics: FleetTopics, view: FleetView): ClaimOverview[] {
+function listLocalClaims(topics: FleetTopics, view: FleetView): ClaimOverview[] {
   return Array.from(topics.informers.claims.cache.values())
     .sort((one, other) => objectKey(one).localeCompare(objectKey(other)))
     .flatMap((claim) => {

@@ -8,7 +8,7 @@ export interface TelemetryOutlet {
    */
   onReadersChange(handler: (hasReaders: boolean) => void): void;
   /**
-   * Retained for new subscribers. `undefined` deletes the topic; `""` keeps an empty message that says it was removed.
+   * Publishes a retained message. `undefined` deletes the topic; `""` retains an empty message that marks its removal.
    * Never waits: a slow reader gets only the latest state.
    */
   retain(topic: string, payload: string | undefined): void;

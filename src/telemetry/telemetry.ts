@@ -14,7 +14,7 @@ import type { LeaderContext } from "./extension.ts";
 import { FleetTopics, type FleetTopicsOptions, nodeTopics } from "./fleet-topics.ts";
 import { followEvents } from "./follow-events.ts";
 import { Outlets } from "./outlets.ts";
-import { overviewOf } from "./overview.ts";
+import { buildOverview } from "./overview.ts";
 import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
 import { eventNews } from "./topics/event-news.ts";
 import { claimTopic, namespacedName } from "./topics/topic-of.ts";
@@ -46,9 +46,9 @@ export class Telemetry {
   readonly #listeners = new Set<AttentionListener>();
   /** The topics to publish, by name, so that a topic with several changes is published once. */
   readonly #due = new Map<string, TelemetryTopic>();
-  /** The second up to which the history of each board is published. */
+  /** For each board, the time in seconds of the last history sample that was published. */
   readonly #historyPublished = new Map<string, number>();
-  /** Each workload's verdict and count at the last check, by topic name. */
+  /** Each workload's status and number of running pods at the last check, by topic name. */
   #judged: ReadonlyMap<string, string> = new Map();
   #cancelFlush: (() => void) | undefined;
   #endEvents = () => {};
@@ -61,7 +61,7 @@ export class Telemetry {
         ...options,
         onPresence: (node) => this.#presenceChanged(node),
         onTelemetry: (node) => this.#onMeasurement(node),
-        onCopies: (copies) => this.#touchClaims(copies),
+        onCopies: (copies) => this.#republishClaims(copies),
         onDownloads: (downloads) =>
           this.#schedulePublish(downloads.map(({ namespace, pod }) => ({ about: "pod", namespace, name: pod }))),
       },
@@ -90,9 +90,9 @@ export class Telemetry {
     };
   }
 
-  /** With `board`, returns only the entries that concern that board. */
+  /** Returns the overview for `bramble status`; with `board`, only the entries that concern that board. */
   overview(board: string | undefined): Overview {
-    return overviewOf(this.#topics, this.#attention.attentions, board);
+    return buildOverview(this.#topics, this.#attention.attentions, board);
   }
 
   /** Starts the work of the extensions that only the leader does. The signal must abort when the term ends. */
@@ -117,7 +117,7 @@ export class Telemetry {
         this.#historyPublished.delete(metadata.name);
       } else this.#boards.setReady(metadata.name, findCondition(status.conditions, "Ready")?.status);
       this.#schedulePublish([...nodeTopics(metadata.name), { about: "fleet" }]);
-      this.#touchClaims(this.#boards.copyAges(metadata.name));
+      this.#republishClaims(this.#boards.copyAges(metadata.name));
       this.#schedulePublish(
         Iterator.from(daemonsets.cache.values()).map((set) => ({
           about: "workload",
@@ -149,7 +149,7 @@ export class Telemetry {
       { about: "node", node, what: "mesh" },
       { about: "node", node, what: "uplink" },
     ]);
-    this.#touchClaims(volumes);
+    this.#republishClaims(volumes);
     // The history is published rarely: current readers have already received each measurement.
     const last = history?.samples.at(-1)?.[0] ?? 0;
     if (Math.abs(last - (this.#historyPublished.get(node) ?? 0)) < historySeconds) return;
@@ -157,7 +157,7 @@ export class Telemetry {
     this.#schedulePublish([{ about: "node", node, what: "history" }]);
   }
 
-  #touchClaims(volumes: readonly { readonly volume: string }[]): void {
+  #republishClaims(volumes: readonly { readonly volume: string }[]): void {
     for (const { volume } of volumes) {
       const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};
       if (name !== undefined) this.#schedulePublish([claimTopic({ name, namespace })]);
@@ -182,7 +182,7 @@ export class Telemetry {
     const { client, clock, random, log } = this.#options;
     this.#markDue(this.#topics.all());
     this.#attention.look();
-    this.#flush();
+    this.#publishDue();
     this.#endEvents();
     const ending = new AbortController();
     this.#endEvents = () => ending.abort(new Error("the last reader has left"));
@@ -213,7 +213,7 @@ export class Telemetry {
       judged.set(key, text);
     }
     this.#judged = judged;
-    this.#flush();
+    this.#publishDue();
   }
 
   #schedulePublish(touched: Iterable<TelemetryTopic>): void {
@@ -221,14 +221,14 @@ export class Telemetry {
     if (this.#listeners.size > 0 || this.#hasReaders) this.#attention.touch();
     if (!this.#hasReaders) return;
     this.#markDue(touched);
-    this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => this.#flush());
+    this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => this.#publishDue());
   }
 
   #markDue(topics: Iterable<TelemetryTopic>): void {
     for (const topic of topics) this.#due.set(this.#topics.name(topic), topic);
   }
 
-  #flush(): void {
+  #publishDue(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
     const payloadOf = this.#topics.payloads(this.#attention.attentions);

@@ -14,7 +14,7 @@ import { claimTopic, namespacedName, podTopic } from "./topics/topic-of.ts";
 type Touch = (touched: Iterable<TelemetryTopic>) => void;
 type TopicsOf<T> = (object: T) => Iterable<TelemetryTopic>;
 
-/** The topics are computed lazily. */
+/** Passes the topics of each changed object to `touch`. They are computed only if `touch` iterates them. */
 function touchOnChange<T>(informer: Informer<T>, topicsOf: TopicsOf<T>, touch: Touch): void {
   informer.onChange((change) => touch(oldAndNewObjects(change).values().flatMap(topicsOf)));
 }

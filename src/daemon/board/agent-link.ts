@@ -9,7 +9,7 @@ import { sharedBrokerOf } from "./shared-broker.ts";
 /** The MQTT keep-alive on a metered link. A lost board is noticed after one and a half intervals. */
 const meteredKeepAliveSeconds = 60;
 
-/** The board's link to its home voter. It connects after `setVoters`. */
+/** Creates the board's link to its home voter. The link connects only after `setVoters` is called. */
 export function openAgentLink(board: Board): HomeLink {
   const { identity, credentials, environment, telemetry } = board;
   const { fleet, node, address, ports, voterId } = identity;

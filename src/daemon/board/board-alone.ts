@@ -1,6 +1,6 @@
 /**
- * A board that belongs to no fleet and has manifests of static pods. It runs as a member of a fleet without voters, whose
- * files are in a directory of their own, until it joins a real one.
+ * Runs static pods on a board that has not joined a fleet. Until it joins, the board acts as a member of a fleet
+ * without voters, whose files are in a separate directory.
  */
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";

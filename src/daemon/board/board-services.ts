@@ -4,7 +4,7 @@ import type { VoterMembership } from "../voter/voter-membership.ts";
 
 export const membershipService = defineService<VoterMembership>("membership");
 
-/** The voters' control brokers. */
+/** The addresses of the voters' MQTT control brokers. */
 export const votersFeed = defineLatest<readonly string[]>("voters", []);
 
 /** Possible addresses of voters, found by searching the LAN. */

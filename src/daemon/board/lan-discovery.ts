@@ -11,7 +11,7 @@ import { createLanOpener } from "../../platform/lan/lan-socket.ts";
 import { seekVoters } from "../../platform/lan/seek-voters.ts";
 import { type FleetKey, mdnsServiceName } from "../../platform/lan/voter-records.ts";
 
-/** Answers boards that search the LAN for a voter of `caPem`, by default the present CA, until the signal aborts. Never rejects. */
+/** Answers boards that search the LAN for a voter with the CA `caPem`, until the signal aborts. Never rejects. */
 export async function answerOnLan(board: Board, signal: AbortSignal, caPem?: string): Promise<void> {
   const options = lanOptions(board, caPem);
   const { address, ports } = board.identity;

@@ -7,7 +7,7 @@ import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
 import { readKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 
-/** Writes the new address to the board's files. The identity is last, so that a power cut repeats all steps. */
+/** Writes the new address to the board's files. The identity file is last, so all steps repeat after a power cut. */
 export async function moveBoard(directory: FleetDirectory, identity: BoardIdentity, address: string): Promise<void> {
   const { ports, voterId } = identity;
   const former = `${identity.address}:${ports.mqtt}`;

@@ -17,11 +17,11 @@ export interface CertificateOptions {
   readonly board: Pick<Board, "credentials" | "directory" | "environment">;
   readonly membership: Pick<VoterMembership, "identity" | "authority" | "members"> &
     Partial<Pick<VoterMembership, "certificates">>;
-  /** Control brokers of the voters. */
+  /** Returns the addresses of the voters' control brokers. */
   readonly voters: () => readonly string[];
 }
 
-/** Returns a new certificate, without the CA's. This board signs it if it has the CA key; otherwise a voter does. */
+/** Returns a new board certificate, without the CA chain. This board signs if it has the CA key; else a voter does. */
 export async function nextCertificate(
   { board, membership, voters }: CertificateOptions,
   signal: AbortSignal,

@@ -27,7 +27,7 @@ export function sharedBrokerOf({
   return { broker, fleetCaPem: caPem, credentials: () => shown };
 }
 
-/** Throws `UsageError` where the CA's file cannot be read or holds no certificate. */
+/** Reads the shared broker's URL and CA. Throws `UsageError` if the CA file is unreadable or has no certificate. */
 export async function readSharedBroker({ mqtt }: Pick<InitOptions, "mqtt">): Promise<SharedBroker | undefined> {
   if (mqtt === undefined) return undefined;
   const { url, caFile } = mqtt;

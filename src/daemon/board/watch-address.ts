@@ -11,7 +11,7 @@ import { presentAddress } from "../../platform/host/network/present-address.ts";
 const checkEveryMs = 2 * pulseMs;
 /** How long a new address must last. A reconnected cable brings the old address back within this time. */
 const steadyMsMin = 5_000;
-/** The longer wait during boot, when interfaces get their addresses one after the other. */
+/** How long a new address must last during boot, when interfaces get their addresses one after the other. */
 const steadyMsAfterBoot = 30_000;
 const bootSeconds = 120;
 /** The longest wait, for a board whose address keeps changing. */
@@ -37,8 +37,8 @@ export interface AddressQuestion {
   /** How many times the address has changed recently. */
   readonly changes: () => number;
   /**
-   * Called as soon as the board has another address, which may be for a moment only, and again for a few seconds, because the
-   * first packets from a new address are easily lost.
+   * Called as soon as a different address appears, even briefly. Called again for a few seconds, because the first
+   * packets from a new address are easily lost.
    */
   readonly onSeen: () => void;
 }
@@ -72,8 +72,8 @@ export async function waitForNewAddress(
 }
 
 /**
- * Whether a router or provider forwards the board's public address to its private one, so that the board never had the
- * public address itself. A voter with its own broker must have that address.
+ * Whether the board's recorded address is a public one that NAT forwards to its private address. Always false for a
+ * voter with its own broker, which must own its address.
  */
 function isForwarded({ address, voterId, sharedBroker }: AddressQuestion["identity"], present: string): boolean {
   if (voterId !== undefined && sharedBroker === undefined) return false;

@@ -38,8 +38,8 @@ const thisBoard: EngineContext = {
 };
 
 /**
- * The old engine's pods end first, so that no pod runs twice. Throws `UsageError`, having changed nothing, if the new engine
- * is not installed, if the old one does not answer, or if it has pods and the change is not confirmed.
+ * Changes the engine. The old engine's pods end first, so none runs twice. Throws `UsageError` before any change if the
+ * new engine is missing, the old one does not answer, or it has pods and the change is not confirmed.
  */
 export async function chooseEngine(
   { engine, isConfirmed }: EngineChoice,
@@ -57,7 +57,7 @@ export async function chooseEngine(
 
   const old = engines[chosenEngine(root)];
   const runtime = await context.open(old.socket);
-  // Undefined if the engine does not answer. It then has no pods if it is not installed, or no pod log was ever linked.
+  // Undefined if the engine does not answer but cannot have pods: it is not installed, or never had a pod log.
   const hasPods = await runtime.list(label.uid).then(
     (containers) => containers.length > 0,
     async (cause: unknown) => {

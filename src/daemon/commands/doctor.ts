@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { defaultServiceCidr } from "../../api/services/service-range.ts";
 import type { DoctorOptions } from "../../cli/cli-actions.ts";
-import { examine, examineVoterOnly } from "../../doctor/examine.ts";
+import { examineVoterOnly, runChecks } from "../../doctor/examine.ts";
 import { type AppliedFix, type DoctorReport, describeStep } from "../../doctor/finding.ts";
 import type { HostRoot } from "../../doctor/ports.ts";
 import { applyFix } from "../../platform/host/doctor/apply-fix.ts";
@@ -42,12 +42,12 @@ export async function examineBoard(
     return Math.max(clockFloorMs, (text === undefined ? undefined : parseClockFloor(text)) ?? 0);
   };
   const voterOnly = await isVoterOnly(root, dataDir);
-  // Read only once: it is slow, and no fix changes it.
+  // The membership is read only once, because reading is slow and no fix changes it.
   const membership = voterOnly ? undefined : await readMembership(root, dataDir, ask);
   const look = async () => {
     const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, processContext);
     if (voterOnly) return examineVoterOnly(facts);
-    return examine({ ...facts, ...(membership !== undefined && { membership }) });
+    return runChecks({ ...facts, ...(membership !== undefined && { membership }) });
   };
   const before = await look();
   if (!fix) return { findings: before, applied: [] };

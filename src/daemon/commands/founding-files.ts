@@ -1,4 +1,4 @@
-/** The data directory of a fleet's first voter, for a new fleet and for one restored from a snapshot. */
+/** Creates the files of a fleet's first voter, for a new fleet or one restored from a snapshot. */
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
 import type { FleetFiles } from "../../platform/host/fleet-directory.ts";

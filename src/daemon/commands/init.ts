@@ -11,8 +11,8 @@ import { foundingFiles } from "./founding-files.ts";
 import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-board.ts";
 
 /**
- * Founds a fleet: its CA, this board as its first voter, and the administrator's kubeconfig. Throws `UsageError`, with
- * the directory as it was, where there is a fleet already or the directory cannot be written.
+ * Creates a fleet: its CA, this board as its first voter, and the administrator's kubeconfig. Throws `UsageError`, and
+ * changes nothing, if a fleet exists already or the directory is not writable.
  */
 export async function initFleet(options: InitOptions, machine: Machine = thisMachine): Promise<NewBoard> {
   const { fleet, dataDir, ports, podCidr, serviceCidr, labels, laptop } = options;
@@ -28,21 +28,21 @@ export async function initFleet(options: InitOptions, machine: Machine = thisMac
     address,
     ports,
     podCidr,
-    // Older releases know only the default, and read this file after a downgrade.
+    // The default range is not written, because older releases must be able to read this file after a downgrade.
     ...(serviceCidr !== undefined && serviceCidr !== defaultServiceCidr && { serviceCidr }),
     ...(sharedBroker !== undefined && { sharedBroker }),
     ...(labels !== undefined && { labels }),
     bootstrap: true,
   };
   const encryptionKeys = keyringText([newEncryptionKey()]);
-  const firstSignIn = laptop && (await admitLaptop(laptop, fleet, pems));
+  const firstSignIn = laptop && (await signLaptopRequest(laptop, fleet, pems));
   const files = await foundingFiles(founder, pems);
   await directory.write({ ...files, caKeyPem: pems.caKeyPem, encryptionKeys, firstSignIn });
   return { fleet, node, address, voter: true, overlaps: await overlappingNetworks(founder) };
 }
 
-/** Throws `TerminalError` if the request is damaged. */
-async function admitLaptop(
+/** Signs an administrator certificate for the laptop. Throws `TerminalError` if its request is damaged. */
+async function signLaptopRequest(
   { request, secret }: LaptopRequest,
   fleet: string,
   pems: AuthorityPems,

@@ -100,7 +100,7 @@ function explainJoinRefusal(cause: ApiError, node: string): UsageError {
   }
 }
 
-/** A certificate for another key or from another CA would make every start fail. */
+/** Throws if the certificate is for another key or from another CA, which would make every start fail. */
 function requireOwnCertificate({ certificatePem }: JoinAnswer, caPem: string, keyPem: string): void {
   if (isCertificateOf(certificatePem, { caPem, keyPem })) return;
   throw new UsageError("the fleet answered with a certificate that is not this board's: try again with another voter");

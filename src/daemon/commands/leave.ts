@@ -1,4 +1,4 @@
-/** `bramble leave`: the fleet forgets this board, then the board removes its pods, network, keys and data. */
+/** `bramble leave`: removes this board from the fleet, then deletes its pods, network, keys and data. */
 import type { LeaveOptions } from "../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { BoardCredentials } from "../../platform/board/board-credentials.ts";

@@ -1,4 +1,4 @@
-/** Facts about a voter's address for the doctor: whether it may change, and whether other voters hear this board. */
+/** Reads facts for the doctor: whether a voter's address may change, and how many voters answer on the LAN. */
 
 import { join } from "node:path";
 import { z } from "zod";

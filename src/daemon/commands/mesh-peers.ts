@@ -7,12 +7,12 @@ import { parseTraffic } from "../../platform/wireguard/parse-dump.ts";
 import { peerRecordPath, readPeerRecord } from "../../platform/wireguard/peer-record.ts";
 import { runWg, timeoutStatus } from "../../platform/wireguard/run-wg.ts";
 
-/** Sorted by name. Throws `UsageError` if `wg` is missing or fails, the board has no mesh, or only root may see it. */
+/** Lists the peers by name. Throws `UsageError` if `wg` is missing, fails or needs root, or there is no mesh. */
 export async function readMeshPeers(
   run: RunCommand = runCommand,
   recordPath = peerRecordPath,
 ): Promise<readonly MeshPeerStatus[]> {
-  const traffic = parseTraffic(await readDump(run));
+  const traffic = parseTraffic(await readWgDump(run));
   const byKey = new Map((await readPeerRecord(recordPath)).map((peer) => [peer.publicKey, peer]));
   return traffic
     .map(({ publicKey, endpoint, handshakeSeconds, receivedBytes, sentBytes }): MeshPeerStatus => {
@@ -29,7 +29,7 @@ export async function readMeshPeers(
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
-async function readDump(run: RunCommand): Promise<string> {
+async function readWgDump(run: RunCommand): Promise<string> {
   try {
     return await runWg(run, ["show", tunnelName, "dump"]);
   } catch (error) {

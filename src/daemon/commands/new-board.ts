@@ -19,7 +19,7 @@ export function describeBoard({ name, address }: Pick<NewBoardOptions, "name" | 
   return { node: name ?? hostLabel(machine.hostname()), address: address ?? ownAddress(machine.interfaces()) };
 }
 
-/** Creates a random voter id, so that a voter that lost its disk is never mistaken for its former self. */
+/** Creates a random voter id, so that a voter that lost its disk never reuses its old id. */
 export function newVoterId(node: string): VoterId {
   return `${node}.${randomHex(4)}` as VoterId;
 }

@@ -74,7 +74,7 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
   throw new UsageError(`${problem}; \`bramble local pods\` lists the pods of this board`, { cause: refusal });
 }
 
-/** A voter-only machine has no Node. It is Ready when the leader confirms its membership through the local API. */
+/** Returns the status of a voter-only machine, which has no Node. It is Ready if the leader confirms its membership. */
 async function readOwnVoter(identity: BoardIdentity, pki: BoardPki, withOverview: boolean): Promise<OwnNode> {
   const { fleet, node, voterId, ports } = identity;
   const server = `127.0.0.1:${ports.api}`;

@@ -24,7 +24,7 @@ import { DamagedStateError } from "../../store/layout.ts";
 import { serverRemovals, serviceDirectories } from "../lists/removals.ts";
 import { emptyDirectory, removeData } from "./remove-data.ts";
 
-/** Throws `UsageError`, before any change, if the board has no fleet, bramble is running, or the engine does not answer. */
+/** Resets the board. Throws `UsageError` before any change if it has no fleet, bramble runs, or the engine is down. */
 export async function resetBoard({ dataDir, keepsData = false, keepsPods = false }: ResetOptions): Promise<void> {
   const directory = new FleetDirectory(dataDir);
   const { ports, voterOnly } = await directory.readIdentity();

@@ -36,7 +36,7 @@ async function isVoterAt(server: string, caPem: string): Promise<boolean> {
   }
 }
 
-/** A voter that was rekeyed after the snapshot has another CA, which the snapshot's CA has named as its successor. */
+/** Whether `server` is a voter of this fleet that got a new CA after the snapshot was taken. */
 async function isRekeyedVoterAt(server: string, caPem: string): Promise<boolean> {
   try {
     const { succession } = await fetchSuccession(server, answerMsMax);

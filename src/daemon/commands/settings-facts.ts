@@ -1,4 +1,4 @@
-/** Reads the facts about this machine that `bramble run` and `bramble config check` check the settings against. */
+/** Reads the facts about this machine that `bramble run` and `bramble config check` need to validate the settings. */
 import { existsSync } from "node:fs";
 import { access, constants, stat, statfs } from "node:fs/promises";
 import { totalmem } from "node:os";
@@ -12,14 +12,14 @@ export const readSettingsFacts: CliActions["settingsFacts"] = async ({ dataDir, 
   const auditFault = auditLog === undefined ? undefined : await whyNotWritable(auditLog, "file");
   const disk = await statfs(dataDir).catch(() => undefined);
   return {
-    ...(await readBoard(dataDir)),
+    ...(await readBoardSettings(dataDir)),
     ...(auditFault !== undefined && { auditFault }),
     memoryBytes: totalmem(),
     ...(disk !== undefined && disk.blocks > 0 && { storageBytes: disk.blocks * disk.bsize }),
   };
 };
 
-async function readBoard(dataDir: string): Promise<SettingsFacts> {
+async function readBoardSettings(dataDir: string): Promise<SettingsFacts> {
   const directory = new FleetDirectory(dataDir);
   try {
     const identity = await directory.findIdentity();

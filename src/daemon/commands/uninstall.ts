@@ -26,7 +26,7 @@ const placed = {
   configuration: "etc/bramble",
 } as const;
 
-/** Every data directory that was ever used contains one of these names. */
+/** A directory that bramble has used for data contains at least one of these names. */
 const ownNames = ["identity.json", "pki", "raft", "state", "slice", "pods", "alone", "native", "clock.json"];
 
 /** Calls `progress` before each step. Throws `UsageError` if the board's pods cannot be removed. */

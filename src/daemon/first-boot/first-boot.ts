@@ -20,7 +20,7 @@ import { writeDurably } from "../../platform/host/write-durably.ts";
 import { hostNameOf, type SystemFile, systemFiles } from "./system-files.ts";
 
 const retries = { delayMsMin: 2_000, delayMsMax: 60_000 };
-/** Retrying does not help: the token is unknown or for another role, or the name is taken. */
+/** HTTP codes for which a retry does not help: the token is unknown or for another role, or the name is taken. */
 const finalCodes = new Set([401, 403, 409]);
 
 export interface FirstBootBoard {
@@ -63,7 +63,7 @@ export async function firstBoot(
     if (file === undefined) {
       throw await errorFile.final(`there is no ${bootFileName} on the boot partition: ${await missingHint(bootDir)}`);
     }
-    await setUpAndEnter(file, options, board, errorFile, progress);
+    await setUpAndJoin(file, options, board, errorFile, progress);
   }
   if (file !== undefined) await removeSecrets(path, file);
   const problems = await board.loadImages(bootDir, progress);
@@ -84,7 +84,7 @@ async function missingHint(bootDir: string): Promise<string> {
     : `rename ${meant} to ${bootFileName}`;
 }
 
-async function setUpAndEnter(
+async function setUpAndJoin(
   bytes: Uint8Array,
   { dataDir, keepSystem }: FirstBootOptions,
   board: FirstBootBoard,
@@ -100,9 +100,9 @@ async function setUpAndEnter(
   }
   const { value: file } = read;
   const { fleet, newFleet, labels } = file;
-  const name = keepSystem ? file.hostName : await setUp(file, board);
+  const name = keepSystem ? file.hostName : await setUpSystem(file, board);
   const common = { dataDir, labels, ports: board.ports, ...(name !== undefined && { name }) };
-  const keepTrying = (enter: () => Promise<NewBoard>) => retry(enter, board, errorFile, networkHints(file));
+  const keepTrying = (enter: () => Promise<NewBoard>) => retryJoin(enter, board, errorFile, networkHints(file));
   if (newFleet !== undefined) {
     const options = { ...common, fleet: newFleet.name, podCidr: defaultPodCidr, laptop: newFleet.laptop };
     const founded = await keepTrying(() => board.init(options));
@@ -117,7 +117,7 @@ async function setUpAndEnter(
   progress(`${joined.node} at ${joined.address} has joined the fleet ${joined.fleet}`);
 }
 
-/** Replaces the file, and then overwrites its former blocks, from which a deleted file can be recovered. */
+/** Rewrites the file without secrets, then zeroes its old blocks so that the secrets cannot be recovered. */
 async function removeSecrets(path: string, bytes: Uint8Array): Promise<void> {
   await using former = await open(path, "r+");
   await writeDurably(path, withoutSecrets(bytes));
@@ -135,8 +135,8 @@ function mistakeText({ line, message }: SettingsMistake): string {
   return `line ${line}: ${message}`;
 }
 
-/** Returns the host name that it has set. */
-async function setUp(file: BootFile, { systemRoot, run }: FirstBootBoard): Promise<string> {
+/** Configures the host name, the network and the SSH keys. Returns the host name. */
+async function setUpSystem(file: BootFile, { systemRoot, run }: FirstBootBoard): Promise<string> {
   const hostName = hostNameOf(file, await readFile(join(systemRoot, "etc/machine-id"), "utf8"));
   for (const each of systemFiles(file, hostName)) await writeSystemFile(systemRoot, each);
   await run(["hostname", hostName]);
@@ -152,8 +152,8 @@ async function setUp(file: BootFile, { systemRoot, run }: FirstBootBoard): Promi
   return hostName;
 }
 
-/** Repeats `enter` while the network or the fleet is missing. `hints` name possible reasons for that. */
-async function retry(
+/** Retries `enter` while the network or the fleet is unreachable. `hints` are possible causes, for the error file. */
+async function retryJoin(
   enter: () => Promise<NewBoard>,
   board: FirstBootBoard,
   errorFile: ErrorFile,

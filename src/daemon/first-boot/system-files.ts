@@ -20,9 +20,9 @@ export function systemFiles(file: BootFile, hostName: string): SystemFile[] {
     { path: "/etc/hosts", text: `127.0.0.1 localhost\n127.0.1.1 ${hostName}\n::1 localhost\n`, mode: 0o644 },
   ];
   if (file.network !== undefined) {
-    files.push({ path: "/etc/systemd/network/10-bramble.network", text: wiredText(file.network), mode: 0o644 });
+    files.push({ path: "/etc/systemd/network/10-bramble.network", text: wiredConfig(file.network), mode: 0o644 });
   }
-  if (file.wifi !== undefined) files.push({ path: wifiPath, text: wifiText(file.wifi), mode: 0o600 });
+  if (file.wifi !== undefined) files.push({ path: wifiPath, text: wifiConfig(file.wifi), mode: 0o600 });
   if (file.sshKeys.length > 0) {
     files.push({ path: "/root/.ssh/authorized_keys", text: `${file.sshKeys.join("\n")}\n`, mode: 0o600 });
   }
@@ -32,7 +32,7 @@ export function systemFiles(file: BootFile, hostName: string): SystemFile[] {
 /** The configuration file that wpa_supplicant's unit for `wlan0` reads. */
 const wifiPath = "/etc/wpa_supplicant/wpa_supplicant-wlan0.conf";
 
-function wiredText({ address, gateway, dns }: WiredNetwork): string {
+function wiredConfig({ address, gateway, dns }: WiredNetwork): string {
   return [
     "[Match]",
     "Name=eth* en*",
@@ -46,7 +46,7 @@ function wiredText({ address, gateway, dns }: WiredNetwork): string {
 }
 
 /** Writes the SSID and the key in hex, so that no character in them can break the file's syntax. */
-function wifiText({ country, network, password }: WifiNetwork): string {
+function wifiConfig({ country, network, password }: WifiNetwork): string {
   const key = password === undefined ? "key_mgmt=NONE" : `psk=${preSharedKey(network, password)}`;
   return [
     "ctrl_interface=/run/wpa_supplicant",

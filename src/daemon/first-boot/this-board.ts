@@ -27,7 +27,7 @@ export const thisBoard: FirstBootBoard = {
   },
 };
 
-/** A board with a cable and Wi-Fi has two addresses, and nobody is there to choose: the default route decides. */
+/** Chooses the address of the default route, because a board with a cable and Wi-Fi has two, and no user to ask. */
 async function chooseAddress(): Promise<{ readonly address?: string }> {
   const address = presentAddress("0.0.0.0", networkInterfaces(), await readFile("/proc/net/route", "utf8"));
   return address === undefined ? {} : { address };

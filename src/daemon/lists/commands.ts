@@ -1,4 +1,4 @@
-/** The commands of capabilities. Their order here is their order in `bramble --help`, and that of their steps in `drain`. */
+/** The commands of capabilities, in the order of `bramble --help` and of their steps in `drain`. */
 
 import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
 import { composeCommands } from "../../capabilities/compose/linux/commands.ts";

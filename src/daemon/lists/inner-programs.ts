@@ -1,4 +1,4 @@
-/** The programs that a board starts as processes of their own, by their first argument. They are not commands. */
+/** The helper programs that a board starts as child processes, keyed by their first argument. Not user commands. */
 import { parserWord } from "../../capabilities/sources/linux/parser-messages.ts";
 
 export const innerPrograms: ReadonlyMap<string, () => Promise<void>> = new Map([

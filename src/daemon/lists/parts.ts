@@ -1,4 +1,4 @@
-/** The parts of a board. They start in this order and stop in reverse; `startParts` checks it against their declarations. */
+/** The parts of a board. They start in this order and stop in reverse; `startParts` checks their dependencies. */
 
 import { backupsPart } from "../../capabilities/backups/linux/backups-part.ts";
 import { composePart } from "../../capabilities/compose/linux/compose-part.ts";

@@ -7,7 +7,7 @@ import { removeNameServers } from "../../capabilities/names/linux/start-names.ts
 import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 
-/** Each function stops a server that outlives bramble. They run before the pod network is removed. */
+/** Functions that stop the servers that keep running without bramble. Called before the pod network is removed. */
 export const serverRemovals: readonly (() => Promise<void>)[] = [
   () => removeIngressProxy(ingressDirectory),
   () => removeNameServers(),

@@ -1,4 +1,4 @@
-/** What capabilities add to the slices that a voter sends to its boards. */
+/** The capabilities' additions to the slices that a voter sends to its boards. */
 import type { SliceExtension } from "../../boards/slice-extension.ts";
 import { composeSlices } from "../../capabilities/compose/leader/compose-slices.ts";
 import { deviceSlices } from "../../capabilities/devices/leader/device-slices.ts";

@@ -1,4 +1,4 @@
-/** The extensions of the public topics. Their order is that of the problems in `attention`, and of the added fields. */
+/** The extensions of the public MQTT topics. Problems in `attention`, and added fields, appear in this order. */
 
 import { backupsTelemetry } from "../../capabilities/backups/leader/backups-telemetry.ts";
 import { composeTelemetry } from "../../capabilities/compose/leader/compose-telemetry.ts";

@@ -1,6 +1,6 @@
 /**
- * A rekey on a board's disk. The running board saves all that it needs in one file. The other files change only before its
- * services start, so no connection of the old CA ever meets a new key, and a power cut only repeats the change.
+ * Applies a rekey to a board's files. The running board saves the rekey in one file; the other files change only before
+ * its services start. So old connections never use a new key, and the change is repeated after a power cut.
  */
 import { createPrivateKey } from "node:crypto";
 import { z } from "zod";
@@ -11,7 +11,7 @@ import { latestRekey, successionSchema } from "../../protocol/rekey-exchange.ts"
 const boardRekeySchema = z.object({
   succession: successionSchema,
   certificatePem: z.string(),
-  /** Only for a voter. */
+  /** The new encryption key for Secrets, encrypted with the voter's public key. Absent on other boards. */
   sealedKey: z.string().optional(),
 });
 type BoardRekey = z.infer<typeof boardRekeySchema>;

@@ -1,4 +1,4 @@
-/** Checks that every machine of the fleet can follow a rekey, before anything is changed. */
+/** Checks that every machine of the fleet can switch to new keys, before anything is changed. */
 import { X509Certificate } from "node:crypto";
 import { ApiError } from "../../api/api-error.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
@@ -15,7 +15,7 @@ import type { Member } from "../../replication/ports.ts";
 import type { VoterState } from "../voter/voter-state.ts";
 import { fetchSuccession } from "./fetch-succession.ts";
 
-/** The first release whose boards follow a rekey. */
+/** The first release that supports a rekey. */
 const rekeySince = "0.7.0";
 
 export interface RekeyContext {
@@ -25,27 +25,27 @@ export interface RekeyContext {
 }
 
 export interface CheckedFleet extends RekeyCheck {
-  /** Each voter with its present certificate, whose key is the one on record. */
+  /** Each voter with its current certificate, whose key matches the one in the store. */
   readonly voters: readonly { readonly member: Member; readonly certificate: X509Certificate }[];
 }
 
-/** Throws `ApiError` (409) with the reason and its remedy. */
+/** Checks that the fleet can be rekeyed. Otherwise throws `ApiError` (409) with the reason and its remedy. */
 export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
   const { board, state, client } = context;
   const { store } = state;
   if (board.identity.sharedBroker !== undefined) {
-    throw cannotRekey("its boards meet at a shared broker, which would not accept a new CA: found a new fleet instead");
+    throw rekeyError("its boards meet at a shared broker, which would not accept a new CA: found a new fleet instead");
   }
   await store.readBarrier();
   if ((await store.reader.get(nextKey)) !== undefined) {
-    throw cannotRekey("a change of the encryption key is unfinished: run `bramble encryption rotate` first");
+    throw rekeyError("a change of the encryption key is unfinished: run `bramble encryption rotate` first");
   }
   const { items: nodes } = await client.list(nodeResource);
   const isBoard = ({ node }: Member) => nodes.some(({ metadata }) => metadata.name === node);
   if (board.identity.voterOnly && !store.members.some(isBoard)) {
-    throw cannotRekey("none of its voters is a board, so its pods would lose the API: run `bramble voters add` first");
+    throw rekeyError("none of its voters is a board, so its pods would lose the API: run `bramble voters add` first");
   }
-  for (const node of nodes) await requireFollower(state, node);
+  for (const node of nodes) await requireRekeySupport(state, node);
   const voters = await Promise.all(
     store.members.map(async (member) => ({ member, certificate: await voterCertificate(context, member) })),
   );
@@ -54,42 +54,42 @@ export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
   return { voters, boards: Array.from(boards, ([node, isAway]) => ({ node, isAway })) };
 }
 
-function cannotRekey(why: string): ApiError {
+function rekeyError(why: string): ApiError {
   return ApiError.fleetConflict(`the fleet cannot be rekeyed, because ${why}`);
 }
 
-async function requireFollower(state: VoterState, { metadata: { name }, status }: Node): Promise<void> {
+async function requireRekeySupport(state: VoterState, { metadata: { name }, status }: Node): Promise<void> {
   const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
-  if (version !== undefined && compareVersions(version, rekeySince) < 0) throw olderRelease(name);
+  if (version !== undefined && compareVersions(version, rekeySince) < 0) throw oldReleaseError(name);
   if ((await recordedKey(state, name)) !== undefined) return;
-  throw cannotRekey(
+  throw rekeyError(
     `it has no record of the key of ${name}: reset that board and join it again, or run \`bramble delete node ${name}\``,
   );
 }
 
-/** The old CA's signature proves nothing after a theft, so the voter must show the key that is on record. */
+/** Fetches a voter's certificate, and compares its key with the stored one: a thief could sign with the old CA. */
 async function voterCertificate({ board, state }: RekeyContext, { id, node, address }: Member) {
   const { caPem, certificatePem } = board.credentials.current;
   if (id === state.id) return new X509Certificate(certificatePem);
   const remedy = `start it, or run \`bramble boards remove ${node}\`, with --stolen if somebody else may have it`;
   const server = `${hostOf(address)}:${board.identity.ports.api}`;
   const { certificate, succession } = await fetchSuccession(server).catch((error: unknown) => {
-    throw cannotRekey(`the voter ${node} does not answer (${messageOf(error)}): ${remedy}`);
+    throw rekeyError(`the voter ${node} does not answer (${messageOf(error)}): ${remedy}`);
   });
   if (publicKeySha256(certificate) !== (await recordedKey(state, node))) {
-    throw cannotRekey(`the machine at ${server} does not have the key of the voter ${node}: ${remedy}`);
+    throw rekeyError(`the machine at ${server} does not have the key of the voter ${node}: ${remedy}`);
   }
-  if (succession === undefined) throw olderRelease(node);
+  if (succession === undefined) throw oldReleaseError(node);
   if (!isSignedBy(certificate.toString(), caPem)) throw concurrentRekey();
   return certificate;
 }
 
 export function concurrentRekey(): ApiError {
-  return cannotRekey("another change of its keys is under way: wait until that has finished");
+  return rekeyError("another change of its keys is under way: wait until that has finished");
 }
 
-function olderRelease(node: string): ApiError {
-  return cannotRekey(`${node} runs an older release, which could not follow: upgrade it, or remove it from the fleet`);
+function oldReleaseError(node: string): ApiError {
+  return rekeyError(`${node} runs an older release, which could not follow: upgrade it, or remove it from the fleet`);
 }
 
 async function recordedKey({ store }: VoterState, node: string): Promise<string | undefined> {

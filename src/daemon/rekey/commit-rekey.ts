@@ -1,4 +1,4 @@
-/** Makes the fleet's new keys and stores them in one transaction. Each board then follows by itself. */
+/** Creates the fleet's new keys and stores them in one transaction. Each board then switches to them by itself. */
 import { X509Certificate } from "node:crypto";
 import { CompactEncrypt } from "jose";
 import { ApiError } from "../../api/api-error.ts";
@@ -26,7 +26,7 @@ import { type Mutation, revision, type StoreKey, type StoreReader } from "../../
 import { fleetKeyKey, foundingKeyKey } from "../voter/fleet-key.ts";
 import { type CheckedFleet, checkRekey, concurrentRekey, type RekeyContext } from "./check-rekey.ts";
 
-/** Throws `ApiError`: 409 if a machine could not follow, or if another rekey came first. Then nothing has changed. */
+/** Rekeys the fleet. Throws `ApiError` (409), without changes, if a machine is not ready or another rekey came first. */
 export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   const { identity, credentials, environment } = context.board;
   const { store, replicated } = context.state;
@@ -56,7 +56,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
     {
       caPem: next.caPem,
       tokenKeyId: (await openServiceAccountKey(tokenKeyPem)).keyId,
-      voters: await handOverToVoters(checked, identity.fleet, authority, secretsKey),
+      voters: await issueVoterCredentials(checked, identity.fleet, authority, secretsKey),
     },
   );
   const putEncrypted = (key: StoreKey, value: string): Mutation => ({
@@ -83,8 +83,8 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   return { caPem: next.caPem, ...administrator };
 }
 
-/** Voters get their certificates in advance, so that they need no majority to follow. */
-function handOverToVoters({ voters }: CheckedFleet, fleet: string, authority: FleetAuthority, key: EncryptionKey) {
+/** Signs new certificates for the voters in advance, so that they can switch to the new CA without a majority. */
+function issueVoterCredentials({ voters }: CheckedFleet, fleet: string, authority: FleetAuthority, key: EncryptionKey) {
   return Promise.all(
     voters.map(async ({ member: { id, node, address }, certificate: { publicKey } }) => ({
       certificatePem: await authority.signBoardKey(publicKey, { fleet, node, address: hostOf(address), voter: id }),

@@ -8,17 +8,17 @@ import { jsonAs } from "../../lib/json-of.ts";
 import { type Succession, successionPath, successionSchema } from "../../protocol/rekey-exchange.ts";
 
 const answerMsMax = 10_000;
-/** Enough for a hundred rekeys. */
+/** The size limit of the response, enough for a hundred rekeys. */
 const answerBytesMax = 1024 * 1024;
 
 export interface SuccessionAnswer {
   /** The server has proved that it holds this certificate's key. Its signature has not been checked. */
   readonly certificate: X509Certificate;
-  /** Null if the fleet was never rekeyed; undefined if the server does not offer a succession. Not verified. */
+  /** The unverified chain of the fleet's CAs. Null if the fleet was never rekeyed; undefined if the server sends none. */
   readonly succession: Succession | null | undefined;
 }
 
-/** Asks the API at `server`, such as `10.99.0.1:6443`, without trusting it and without credentials. */
+/** Fetches the chain of CAs from `server`, such as `10.99.0.1:6443`, without TLS verification or credentials. */
 export async function fetchSuccession(server: string, timeoutMs = answerMsMax): Promise<SuccessionAnswer> {
   const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(timeoutMs) };
   const sent = get(`https://${server}${successionPath}`, options);

@@ -14,12 +14,12 @@ import { fetchSuccession } from "./fetch-succession.ts";
 const pauseMsMin = 1_000;
 const pauseMsMax = 60_000;
 
-/** By voter's host. The next attempt is at infinity while one is running. */
+/** The retry state, by voter's host. `nextMs` is infinite while an attempt is running. */
 const attempts = new Map<string, { readonly nextMs: number; readonly pauseMs: number }>();
 /** Preparations run one after the other, because they write the same file. */
 let preparing: Promise<unknown> = Promise.resolve();
 
-/** Asks a voter that has shown an unknown CA whether the fleet was rekeyed, and follows if so. Never rejects. */
+/** Asks a voter with an unknown CA whether the fleet was rekeyed, and switches to the new CA if so. Never rejects. */
 export async function followVoter(board: Board, host: string): Promise<void> {
   const { clock, log } = board.environment;
   const { nextMs, pauseMs } = attempts.get(host) ?? { nextMs: 0, pauseMs: pauseMsMin };
@@ -36,14 +36,14 @@ export async function followVoter(board: Board, host: string): Promise<void> {
   }
 }
 
-/** Follows a succession from any source. A board without a certificate in it asks the voters at `brokers` for one. */
+/** Switches to the newest CA of `succession`. If that has no certificate for this board, requests one from `brokers`. */
 export function followRekey(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {
-  const prepared = preparing.then(() => prepare(board, succession, brokers));
+  const prepared = preparing.then(() => prepareRekey(board, succession, brokers));
   preparing = prepared.catch(() => {});
   return prepared;
 }
 
-async function prepare(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {
+async function prepareRekey(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {
   const { credentials, directory, environment } = board;
   if (credentials.superseded.aborted) return;
   const rekey = verifiedRekey(succession, credentials.current.caPem);
@@ -61,7 +61,7 @@ async function prepare(board: Board, succession: Succession, brokers: readonly s
   credentials.supersede();
 }
 
-/** Trusts only the new CA, and shows the old certificate, of which the voter checks only the key. */
+/** Requests a certificate from the new CA. Authenticates with the old certificate, of which only the key is checked. */
 async function requestCertificate({ identity, credentials }: Board, caPem: string, brokers: readonly string[]) {
   const current = { ...credentials.current, caPem };
   const body = { address: identity.address, csrPem: await createCsrForKey(identity.node, current.keyPem) };

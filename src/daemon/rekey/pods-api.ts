@@ -1,6 +1,6 @@
 /**
- * The API for the pods of a rekeyed fleet. Most programs read `ca.crt` only once, so voters go on showing pods a
- * certificate of the founding CA. A thief has that CA's key, so pods reach the API only within the mesh.
+ * Serves the API to pods after a rekey. Most programs read `ca.crt` only once, so pods still get a certificate of the
+ * fleet's first CA. A thief may have that CA's key, so pods reach the API only within the mesh.
  */
 import { createPublicKey } from "node:crypto";
 import { nodeResource } from "../../api/kinds/node.ts";
@@ -40,7 +40,7 @@ export function apiServersInMesh(
   };
 }
 
-/** The certificate for this voter's address in the mesh. Client certificates there still need the present CA. */
+/** Provides a certificate of the first CA for this voter's mesh address. Clients still need the current CA's. */
 export function foundingTlsForPods(board: Board, store: ReplicatedStore, foundingCaPem: string): TlsByAddress {
   const { fleet, node, podCidr, serviceCidr } = board.identity;
   const podRange = parsePrefix(podCidr);
@@ -53,7 +53,7 @@ export function foundingTlsForPods(board: Board, store: ReplicatedStore, foundin
       const authority = openFleetAuthority(
         { caPem: foundingCaPem, caKeyPem },
         () => board.environment.clock.nowMs(),
-        // It is signed once for each start, and never renewed.
+        // A long lifetime, because the certificate is signed once at each start and never renewed.
         authorityDays,
         serviceRangeOf(serviceCidr).apiAddress,
       );

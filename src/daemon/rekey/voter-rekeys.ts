@@ -1,4 +1,4 @@
-/** A voter's part in rekeys: it follows those in its state, and tells other boards about them. */
+/** Switches a voter to the rekeys in its replicated state, and passes them on to other boards. */
 import { ApiError } from "../../api/api-error.ts";
 import type { HttpHandlers, HttpListener } from "../../apiserver/http/http-listener.ts";
 import { apiReply, sendReply } from "../../apiserver/http/send-reply.ts";
@@ -12,7 +12,7 @@ import type { ReplicatedStore } from "../../replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { foundingTlsForPods } from "./pods-api.ts";
 
-/** Lets the administrator receive the answer, and the other voters learn of the commit, before connections end. */
+/** The delay before the restart, so that the administrator gets the response and other voters get the commit. */
 const restartAfterMs = 1_000;
 const livenessPath = /^\/(healthz|livez)\b/;
 
@@ -35,7 +35,7 @@ export class VoterRekeys {
     return this.#stored !== undefined;
   }
 
-  /** Resolves when `isInStep` is first true. */
+  /** Resolves once the replicated state and this board's files have the same CA. */
   get whenInStep(): Promise<void> {
     return this.#inStep.promise;
   }
@@ -51,8 +51,8 @@ export class VoterRekeys {
   }
 
   /**
-   * Serves the succession, and holds other requests back while state and files have different CAs. A state that is
-   * behind would accept tokens of the old key, and files that are behind would accept certificates of the old CA.
+   * Serves the chain of CAs, and refuses other requests while the state and the files have different CAs. An outdated
+   * state would accept tokens of the old key, and outdated files would accept certificates of the old CA.
    */
   guard({ handle, upgrade }: HttpHandlers): HttpHandlers {
     return {
@@ -75,13 +75,13 @@ export class VoterRekeys {
     };
   }
 
-  /** Follows the state until the signal aborts. Never rejects. */
+  /** Watches the state for rekeys and applies them, until the signal aborts. Never rejects. */
   follow(signal: AbortSignal): Promise<void> {
     const following = { ...this.#board.environment, reader: this.#store.reader };
-    return followPrefix(following, successionKey, () => this.#act(signal), signal);
+    return followPrefix(following, successionKey, () => this.#applyRekey(signal), signal);
   }
 
-  async #act(signal: AbortSignal): Promise<void> {
+  async #applyRekey(signal: AbortSignal): Promise<void> {
     const board = this.#board;
     const isInStep = await this.isInStep();
     const stored = this.#stored;
@@ -96,7 +96,7 @@ export class VoterRekeys {
     }
   }
 
-  /** Pods that were running, and boards that are away, still trust a former CA. */
+  /** Serves clients that still trust an old CA: pods that were running, and boards that were offline. */
   #serveFormerClients(succession: Succession, signal: AbortSignal): void {
     const board = this.#board;
     if (this.#servesFormerClients || board.identity.voterOnly) return;

@@ -31,7 +31,7 @@ export class BoardAgent extends Agent {
   }
 
   async #connectThroughBoard(options: Options, { board, ...pod }: NonNullable<Options["pod"]>): Promise<Duplex> {
-    // No request's signal is used: kept-alive connections outlive requests, and a stream fails if its board is silent.
+    // Uses no request's signal: kept-alive connections outlive requests, and a stream fails if its board is silent.
     const { signal } = new AbortController();
     const stream = await this.#boards.open(board, { type: "connect", ...pod, port: Number(options.port) }, signal);
     const overStream = { ...options, socket: boardSocket(stream) };

@@ -16,10 +16,10 @@ const attemptsBeforeWork = 3;
 type Store = ReplicatedStore & VoterOperations;
 
 /**
- * Tries until `signal` aborts, as it does at the end of the term. Calls `onStuck` once if no board takes over soon: the
- * fleet must not stay without its controllers. Never rejects.
+ * Tries to transfer leadership to a board until `signal` aborts, as at the end of the term. Calls `onStuck` once if no
+ * board takes over soon, because the fleet needs its controllers. Never rejects.
  */
-export async function handOver(
+export async function handOverLeadership(
   store: Store,
   { clock, log }: Environment,
   signal: AbortSignal,

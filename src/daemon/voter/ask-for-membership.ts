@@ -1,7 +1,4 @@
-/**
- * A board's requests about its voter id, made with its current certificate: a new id, and whether an old one is still
- * valid.
- */
+/** Requests a new voter id for a board, or checks that its old id is still valid. Both use the current certificate. */
 
 import type { Board } from "../../platform/board/board.ts";
 import { parseMembers } from "../../platform/host/board-identity.ts";

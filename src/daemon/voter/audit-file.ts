@@ -4,7 +4,7 @@ import type { Board } from "../../platform/board/board.ts";
 import { RotatingFile } from "../../platform/disk/rotating-file.ts";
 
 const mebibyte = 1024 * 1024;
-/** 32 MB in total, so that the log cannot fill the disk that holds the fleet's state. */
+/** The audit log's size limits: 32 MB in total, so that it cannot fill the disk with the fleet's state. */
 const bounds = { bytesMax: 8 * mebibyte, filesMax: 4, pendingBytesMax: mebibyte };
 
 /** Returns undefined if no audit log is configured. Throws `UsageError` if the file cannot be written. */

@@ -13,7 +13,7 @@ import { revision } from "../../store/types.ts";
 
 /** The store key of the CA's private key. It is outside `/registry/`, so no API request can read it. */
 export const fleetKeyKey = "/bramble/ca";
-/** After a rekey, the private key of the fleet's first CA, which pods still trust. Its prefix makes it confidential, too. */
+/** The store key of the first CA's private key, which pods trust after a rekey. The prefix keeps it confidential. */
 export const foundingKeyKey = `${fleetKeyKey}-founding`;
 
 /** Opens the CA with its key from the store. The key is not cached in memory. */
@@ -31,8 +31,8 @@ export async function openStoredAuthority(
   return openFleetAuthority({ caPem, caKeyPem: stored.value }, () => clock.nowMs(), undefined, apiAddress);
 }
 
-/** Moves the key from the founding voter's disk into the store. Does nothing on any other board, nor a second time. */
-export async function handOverFleetKey(store: ReplicatedStore, directory: FleetDirectory): Promise<void> {
+/** Moves the CA's key from the first voter's disk into the store. Does nothing if the disk has no such key. */
+export async function moveCaKeyToStore(store: ReplicatedStore, directory: FleetDirectory): Promise<void> {
   const caKeyPem = await directory.readCaKey();
   if (caKeyPem === undefined) return;
   await store.readBarrier();

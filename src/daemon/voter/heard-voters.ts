@@ -7,8 +7,8 @@ import { reportValidMs } from "../../telemetry/availability/plan.ts";
 export type SilentSince = (voterId: string) => number | undefined;
 
 /**
- * Every voter reports to all others on the channel `telemetry`, regardless of who leads. Before a voter's first report,
- * silence counts from this voter's start, or from the other's admission if that was later.
+ * Tracks when each voter last sent a message on the `telemetry` channel, which all voters use. Before the first
+ * message, silence counts from this voter's start, or from the other voter's admission if that was later.
  */
 export function trackVoterSilence(
   fleet: Pick<ReplicatedStore, "self" | "members" | "onMembers">,

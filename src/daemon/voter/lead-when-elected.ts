@@ -1,4 +1,4 @@
-/** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
+/** Runs the leader's work: initial objects, controllers and scheduler. Every write carries the leader's Raft term. */
 
 import { reservedBoardPorts } from "../../api/services/kept-ports.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
@@ -24,8 +24,8 @@ import { schedulerController } from "../../scheduler/scheduler.ts";
 import { leaderExtensions } from "../lists/controllers.ts";
 import { builtInKinds } from "../lists/kinds.ts";
 import { apiServersInMesh } from "../rekey/pods-api.ts";
-import { handOver } from "../voter-only/hand-over.ts";
-import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
+import { handOverLeadership } from "../voter-only/hand-over.ts";
+import { clientSigner, moveCaKeyToStore, recordOwnKey } from "./fleet-key.ts";
 import type { VoterApi } from "./voter-api.ts";
 import type { VoterState } from "./voter-state.ts";
 
@@ -50,10 +50,10 @@ export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void>
     const signal = AbortSignal.any([leadership.signal, stopping.signal]);
     const lead = () => {
       // One term's work ends before the next one's begins, so that nothing runs twice in this process.
-      term = term.then(() => leadTerm(options, leadership.term, signal)).catch(options.fail);
+      term = term.then(() => leadForTerm(options, leadership.term, signal)).catch(options.fail);
     };
     const { identity, environment } = options.board;
-    if (identity.voterOnly) void handOver(options.state.replicated, environment, signal, lead);
+    if (identity.voterOnly) void handOverLeadership(options.state.replicated, environment, signal, lead);
     else lead();
   });
   return {
@@ -66,7 +66,7 @@ export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void>
 }
 
 /** Runs the leader's work for one term, until the signal aborts. Rejects only on a bug. */
-async function leadTerm(options: LeaderOptions, term: number, signal: AbortSignal): Promise<void> {
+async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   const { board, api, presence, metrics } = options;
   const { store, replicated, keyring } = options.state;
@@ -77,7 +77,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
   const client = new ApiClient(apiServer.asTransport(identity, term));
   await retryUntilSuccess(options, signal, async () => {
     await ensurePrimary(store, keyring);
-    await handOverFleetKey(store, board.directory);
+    await moveCaKeyToStore(store, board.directory);
     await recordOwnKey(store, board.identity.node, board.credentials.current.certificatePem);
     await ensureServiceAccountKey(store);
     await ensureBootstrapObjects(client.transport, apiServer.plugins);
@@ -121,7 +121,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
   environment.log.info("no longer leading");
 }
 
-/** Every voter serves the API on its own board, on one port. */
+/** Returns the addresses of the API servers: one on each voter, all on the same port. */
 function apiServersOf({ state: { store }, board }: LeaderOptions, signal: AbortSignal): ApiServersSource {
   const hosts = () => store.members.filter(({ role }) => role === "voter").map(({ address }) => hostOf(address));
   return {

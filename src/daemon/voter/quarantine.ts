@@ -9,11 +9,11 @@ import { syncDirectory } from "../../platform/host/write-durably.ts";
 const parts = ["state", "raft"] as const;
 
 /**
- * Moves log and state of the voter to `quarantine/<time>/` and returns that path. The first and the latest such
- * directory are kept. Returns undefined where there was no log to keep, and rejects if that cannot be determined.
+ * Moves the voter's log and state to `quarantine/<time>/` and returns that path. The first and the latest such
+ * directory are kept. Returns undefined if there was no log, and rejects if that cannot be determined.
  */
 export async function quarantine(dataDir: string, nowMs: number): Promise<string | undefined> {
-  if (!(await holdsLog(join(dataDir, "raft")))) {
+  if (!(await hasLogSegments(join(dataDir, "raft")))) {
     for (const part of parts) await rm(join(dataDir, part), { recursive: true, force: true });
     return undefined;
   }
@@ -35,7 +35,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
   return place;
 }
 
-async function holdsLog(directory: string): Promise<boolean> {
+async function hasLogSegments(directory: string): Promise<boolean> {
   const names = (await readdir(directory).catch(ignoreMissing)) ?? [];
   return names.some((name) => name.endsWith(".segment"));
 }

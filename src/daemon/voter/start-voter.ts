@@ -22,15 +22,15 @@ export interface Voter {
   /** An in-process API client with administrator rights. */
   readonly client: ApiClient;
   readonly certificates: ClientCertificates;
-  /** Further addresses of control brokers to try. */
+  /** Sets additional control broker addresses to try, found on the LAN. */
   setFound(brokers: readonly string[]): void;
   /** Stops leading and serving, then writes the last checkpoint. */
   stop(): Promise<void>;
 }
 
 /**
- * Throws `UsageError` if a port is taken, or if the stored data requires a new join. A failed start closes everything,
- * because the board may start the voter again under another id, in the same process.
+ * Starts the voter. Throws `UsageError` if a port is in use, or if the stored data requires a new join. A failed start
+ * closes everything, because the same process may start the voter again under another id.
  */
 export async function startVoter(board: Board, id: VoterId, fail: (error: unknown) => void): Promise<Voter> {
   const opened = new AsyncDisposableStack();

@@ -55,7 +55,7 @@ export async function openHttp(
   opened: AsyncDisposableStack,
 ): Promise<HttpListener> {
   const http = createHttpListener({
-    tls: tlsOf(credentials.current),
+    tls: toTlsFiles(credentials.current),
     address: "0.0.0.0",
     port: identity.ports.api,
     clock,
@@ -64,7 +64,7 @@ export async function openHttp(
   });
   await http.listen();
   opened.defer(() => http.close());
-  opened.defer(credentials.onChange((renewed) => http.setTls(tlsOf(renewed))));
+  opened.defer(credentials.onChange((renewed) => http.setTls(toTlsFiles(renewed))));
   return http;
 }
 
@@ -187,6 +187,6 @@ async function deleteNode(client: ApiClient, name: string): Promise<void> {
   }
 }
 
-function tlsOf({ certificatePem, keyPem, caPem }: BoardPki): TlsFiles {
+function toTlsFiles({ certificatePem, keyPem, caPem }: BoardPki): TlsFiles {
   return { certPem: certificatePem, keyPem, caPem };
 }

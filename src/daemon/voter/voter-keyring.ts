@@ -14,7 +14,7 @@ export async function openKeyring(directory: FleetDirectory): Promise<Keyring> {
   }
 }
 
-/** The fatal error of a voter that cannot decrypt Secrets: its boards would wait for them forever. */
+/** Creates the fatal error for a missing encryption key. Without the key, boards would wait for Secrets forever. */
 export function missingKeyError({ path }: FleetDirectory, keyId: string): UsageError {
   return new UsageError(
     `${path}/encryption.keys lacks the key ${keyId} that the fleet's secrets are encrypted with: ` +

@@ -33,7 +33,7 @@ export interface VoterLinks {
   close(): Promise<void>;
 }
 
-/** Throws `UsageError` where the port of the voter's own broker is taken. */
+/** Connects the voter to other voters and to boards. Throws `UsageError` if its broker's port is in use. */
 export async function openVoterLinks(board: Board, id: VoterId, removed: RemovedBoards): Promise<VoterLinks> {
   const { identity, credentials, environment } = board;
   const { fleet, address, ports } = identity;
@@ -59,7 +59,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
   const broker = await ControlBroker.start({
     fleet,
     voter: id,
-    // In a container, the machine's address is not a local address.
+    // A voter-only machine may run in a container, which cannot bind the machine's address.
     address: identity.voterOnly ? "0.0.0.0" : address,
     port: ports.mqtt,
     credentials: credentials.current,

@@ -1,9 +1,8 @@
 /**
- * The voter on this board: it starts if its data is sound, and gets a new voter id otherwise.
- *
- * A voter whose log is damaged or lost must never use its id again, since it may have made promises that it no longer
- * knows. It quarantines its log and state, requests a new id from the other voters with its current certificate, and
- * starts with an empty log as a learner. The board's pods keep running.
+ * Starts this board's voter if its data is intact, and gets a new voter id otherwise. A voter whose log is damaged or
+ * lost must never use its id again, because its votes and acknowledgements are lost too. The voter quarantines its log
+ * and state, requests a new id from the other voters with its current certificate, and starts with an empty log as a
+ * learner. The board's pods keep running.
  */
 import type { ApiClient } from "../../client/api-client.ts";
 import { backoffMs } from "../../lib/backoff.ts";
@@ -57,7 +56,7 @@ export class VoterMembership {
     return this.#lacksAddress;
   }
 
-  /** Requests a voter id, unless the board has one, until it gets one. `brokers` are the voters' control brokers. */
+  /** Makes this board a voter, unless it is one: keeps requesting a voter id from the voters at `brokers`. */
   invite(brokers: readonly string[]): void {
     if (this.#voter !== undefined || this.#rejoining !== undefined || this.#lacksAddress) return;
     if (this.#stopping.signal.aborted) return;
@@ -71,7 +70,7 @@ export class VoterMembership {
     return leadership?.role === "follower" && leadership.leader === undefined;
   }
 
-  /** Further addresses of control brokers to try. */
+  /** Sets additional control broker addresses to try, found on the LAN. */
   setFound(brokers: readonly string[]): void {
     this.#found = brokers;
     this.#voter?.setFound(brokers);
@@ -82,7 +81,7 @@ export class VoterMembership {
     return this.#voter?.store.members ?? [];
   }
 
-  /** The API of this board's voter, as an administrator; undefined while there is none. */
+  /** An administrator's client for this board's voter; undefined while no voter runs. */
   get client(): ApiClient | undefined {
     return this.#voter?.client;
   }
@@ -100,7 +99,7 @@ export class VoterMembership {
     return openStoredAuthority(this.#voter.store, caPem, environment.clock, identity.serviceCidr);
   }
 
-  /** The time according to another voter; undefined if none knows it or this board is not a voter. Never rejects. */
+  /** Asks another voter for the time. Undefined if none has a reliable time or this board is no voter. Never rejects. */
   async askTime(): Promise<number | undefined> {
     const { voterId } = this.#board.identity;
     if (voterId === undefined) return undefined;
@@ -189,12 +188,12 @@ export class VoterMembership {
     useQuickCompilers();
     voter.setFound(this.#found);
     const { clock } = this.#board.environment;
-    const ask = () => this.#checkStanding(voter, voterId).catch((error: unknown) => this.#handleFailure(error));
+    const ask = () => this.#checkMembership(voter, voterId).catch((error: unknown) => this.#handleFailure(error));
     this.#endWatch = watchMembership({ store: voter.store, clock, ask });
   }
 
-  /** A voter that was removed continues as a plain board; one whose id was replaced requests a new id. */
-  async #checkStanding(voter: Voter, voterId: VoterId): Promise<void> {
+  /** Checks that this voter is still a member. If removed, it becomes a plain board; if replaced, it requests a new id. */
+  async #checkMembership(voter: Voter, voterId: VoterId): Promise<void> {
     const { signal } = this.#stopping;
     const { directory, environment } = this.#board;
     const others = await this.#otherVoterBrokers();

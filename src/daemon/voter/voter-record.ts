@@ -15,7 +15,7 @@ export const voterRecordFile = "voter.json";
 
 const recordSchema = z.object({
   voterId: z.string(),
-  /** Control brokers of the other members, `10.99.0.2:8883`. */
+  /** The control broker addresses of the other members, such as `10.99.0.2:8883`. */
   others: z.array(z.string()),
 });
 type VoterRecord = z.infer<typeof recordSchema>;

@@ -85,7 +85,7 @@ export function registerTelemetryMetrics(
   metrics.gauge("bramble_boards_connected", "Boards connected to this voter.", () => boards.connected.size);
 }
 
-/** One scrape reads all these metrics from a single evaluation of the fleet. */
+/** Registers the metrics of application health and problems. One scrape evaluates the fleet only once. */
 export function registerVerdictMetrics(metrics: MetricRegistry, telemetry: Pick<Telemetry, "overview">): void {
   let overview: Overview | undefined;
   const current = () => {
@@ -108,7 +108,7 @@ export function telemetryService(
   return { connections, isOwnHost: createHostCheck({ certPem: credentials.current.certificatePem, serverNames }) };
 }
 
-/** Must be called before the informers run. Publishes until the signal aborts. */
+/** Publishes the telemetry topics until the signal aborts. Must be called before the informers start. */
 export function publishTelemetry(
   { identity, environment, telemetry }: Board,
   broker: TelemetryBroker,
@@ -162,7 +162,7 @@ interface LeadOptions {
   readonly fail: (error: unknown) => void;
 }
 
-/** Whenever this voter leads, runs the leader's work of telemetry's extensions, until the signal aborts. */
+/** Runs the leader-only work of the telemetry extensions whenever this voter leads, until the signal aborts. */
 export function leadTelemetryWhenElected(
   telemetry: Telemetry,
   { store, apiServer, fail }: LeadOptions,
@@ -177,7 +177,7 @@ export function leadTelemetryWhenElected(
   signal.addEventListener("abort", unsubscribe, { once: true });
 }
 
-/** Creates the outlet to the shared broker. Only a connected leader publishes to it. */
+/** Creates the publisher for the shared broker. It publishes only while this voter is connected and is the leader. */
 function openSharedOutlet(
   link: NonNullable<VoterLinks["shared"]>,
   store: ReplicatedStore,

@@ -5,7 +5,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 
-/** Longer than an election, so that a mere change of the leader causes no requests. */
+/** The wait before the first request: longer than an election, so that a normal leader change causes none. */
 const leaderlessMs = 5_000;
 /** The interval between retries. A fleet without a majority cannot answer, perhaps for a long time. */
 const againMs = 30_000;

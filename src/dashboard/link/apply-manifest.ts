@@ -34,7 +34,7 @@ export type Outcome =
   | { readonly type: "later"; readonly needs: string }
   | { readonly type: "refused"; readonly faults: readonly Fault[]; readonly isConflict: boolean };
 
-/** The same manager as `bramble apply`, so that the two can be mixed. */
+/** The field manager for server-side apply: the same as in `bramble apply`, so that the two do not conflict. */
 const fieldManager = "bramble";
 const notFound = 404;
 const conflict = 409;
@@ -48,7 +48,7 @@ export class Applier {
     this.#kinds = new ServedKinds(api);
   }
 
-  /** `all` contains every manifest of the text. Throws only if the voter does not answer. */
+  /** Applies one manifest; `all` are all manifests of its text. Throws only if the voter does not answer. */
   async apply(manifest: Manifest, all: readonly Manifest[], options: ApplyOptions): Promise<Outcome> {
     const { apiVersion, kind, name, namespace = options.namespace } = manifest;
     const needs = options.isDryRun ? findPrerequisite(manifest, namespace, all) : undefined;
@@ -56,7 +56,7 @@ export class Applier {
       const path = await this.#kinds.pathOf(apiVersion, kind, namespace, name);
       if (path === undefined) {
         if (needs !== undefined) return { type: "later", needs };
-        return refused([{ line: manifest.line, message: `The kind ${kind} does not exist in ${apiVersion}.` }]);
+        return refusedOutcome([{ line: manifest.line, message: `The kind ${kind} does not exist in ${apiVersion}.` }]);
       }
       const before = await this.#fetchObject(path);
       const { body: after, warnings } = await this.#api.ask(buildApplyRequest(manifest, path, options));
@@ -68,7 +68,7 @@ export class Applier {
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       if (error.code === notFound && needs !== undefined) return { type: "later", needs };
-      return refused(
+      return refusedOutcome(
         errorToLineFaults(error, manifest),
         error.code === conflict && options.editedVersion === undefined,
       );
@@ -127,7 +127,7 @@ function errorToLineFaults({ message, causes }: RefusedError, manifest: Manifest
   }));
 }
 
-function refused(faults: readonly Fault[], isConflict = false): Outcome {
+function refusedOutcome(faults: readonly Fault[], isConflict = false): Outcome {
   return { type: "refused", faults, isConflict };
 }
 

@@ -13,7 +13,7 @@ export interface EditedObject {
 
 const ownFields = new Set(["managedFields", "resourceVersion", "uid", "generation", "creationTimestamp"]);
 
-/** Throws `RefusedError`. */
+/** Fetches an object as YAML for editing. Throws `RefusedError`. */
 export async function openObject(api: KubeApi, place: ObjectPlace): Promise<EditedObject> {
   const { body } = await api.ask({ method: "GET", path: objectPath(place) });
   const { status: _, ...object } = isPlainObject(body) ? body : {};

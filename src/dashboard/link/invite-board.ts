@@ -17,7 +17,7 @@ export interface InvitationOptions {
 
 const lifetimeMs = 24 * 60 * 60 * 1000;
 
-/** Throws `RefusedError`. */
+/** Creates a join token that is valid for 24 hours. Throws `RefusedError`. */
 export async function inviteBoard(api: KubeApi, { caSha256, voter }: InvitationOptions): Promise<Invitation> {
   const credential = newTokenCredential(secureRandom);
   const expiresMs = Date.now() + lifetimeMs;

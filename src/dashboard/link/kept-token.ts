@@ -3,7 +3,7 @@
  * local storage, which all tabs share.
  */
 import { z } from "zod";
-import { codeIn, tokenIn } from "../routes.ts";
+import { parseCodeHash, parseTokenHash } from "../routes.ts";
 
 const tabKey = "bramble.token";
 const deviceKey = "bramble.device";
@@ -38,18 +38,18 @@ export function keepDevice(device: KeptDevice): void {
   localStorage.setItem(deviceKey, JSON.stringify(device));
 }
 
-/** Moves a link's token from the URL, where others could read it, to the storage. Returns whether there was a token. */
+/** Moves a sign-in token from the URL, where others could read it, to the storage. Returns whether there was one. */
 export function takeLinkToken(): boolean {
-  const token = takeFromAddress(tokenIn);
+  const token = takeFromUrl(parseTokenHash);
   if (token !== undefined) keepToken(token);
   return token !== undefined;
 }
 
 export function takeLinkCode(): string | undefined {
-  return takeFromAddress(codeIn);
+  return takeFromUrl(parseCodeHash);
 }
 
-function takeFromAddress(find: (hash: string) => string | undefined): string | undefined {
+function takeFromUrl(find: (hash: string) => string | undefined): string | undefined {
   const found = find(location.hash);
   if (found !== undefined) history.replaceState(null, "", location.pathname);
   return found;

@@ -4,7 +4,7 @@
  */
 const key = "bramble.namespaces";
 
-/** `default`, the account's own namespace, and those entered before. The user may have no access to some of them. */
+/** Returns `default`, the ServiceAccount's namespace, and those the user has entered. Some may be forbidden. */
 export function knownNamespaces(user: string): readonly string[] {
   const [, own] = /^system:serviceaccount:([^:]+):/.exec(user) ?? [];
   const named = localStorage.getItem(key)?.split(",") ?? [];

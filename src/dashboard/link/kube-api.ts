@@ -46,7 +46,7 @@ const reviewSchema = z.object({ status: z.object({ userInfo: z.object({ username
 const accessSchema = z.object({ status: z.object({ allowed: z.boolean() }) });
 const namesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });
 const listSchema = z.object({ items: z.array(z.unknown()) });
-/** A verb and a resource, as in roles. */
+/** An action to authorize: a verb and a resource, as in RBAC rules. */
 export interface Action {
   readonly verb: string;
   readonly group: string;
@@ -147,7 +147,7 @@ export class KubeApi {
     return `base64url.bearer.authorization.k8s.io.${encoded}`;
   }
 
-  /** Throws `RefusedError`, and `TypeError` or `TimeoutError` if the voter does not answer. */
+  /** Sends a request. Throws `RefusedError`, or `TypeError` or `TimeoutError` if the voter does not answer. */
   async ask(request: KubeRequest): Promise<KubeReply> {
     const { method, path, query, body, contentType = "application/json", accept = "application/json" } = request;
     const response = await fetch(query === undefined ? path : `${path}?${new URLSearchParams(query)}`, {

@@ -89,7 +89,7 @@ export async function listAll<T>(
   return replies.flatMap(({ body }) => z.object({ items: z.array(schema) }).parse(body).items);
 }
 
-/** `board` is the address of a board, for node ports. */
+/** Lists Services with their URLs. `board` is the address to use in URLs of node ports. */
 export async function listServices(
   api: KubeApi,
   namespaces: Namespaces,
@@ -147,7 +147,7 @@ export async function listConfigs(api: KubeApi, resource: ConfigKind, namespaces
   }));
 }
 
-/** Requests a Table, so that no value reaches the browser before the user asks for it. */
+/** Lists ConfigMaps or Secrets as a Table, so that no value reaches the browser before the user asks for it. */
 export async function listRows<T>(
   api: KubeApi,
   resource: ConfigKind,

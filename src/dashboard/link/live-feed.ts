@@ -26,13 +26,13 @@ export interface FeedOptions {
   readonly namespaces: () => Promise<readonly string[]>;
   readonly onConnection: (connection: Connection) => void;
   readonly onMessages: (messages: readonly RawMessage[]) => void;
-  /** Called when all retained messages have arrived. Objects without one of these topics no longer exist. */
+  /** Called with the topics of all retained messages, once they have arrived. Objects without a topic are deleted ones. */
   readonly onWhole: (topics: ReadonlySet<string>) => void;
   readonly onScope: (scope: Scope) => void;
 }
 
 const pauses = { delayMsMin: 500, delayMsMax: 20_000 };
-/** After this time without another retained message, all of them have arrived. */
+/** If no retained message arrives for this long, all are assumed to have arrived. */
 const wholeMs = 1_500;
 /** The minimum time between two updates, so that the page stays responsive with a busy fleet. */
 const pauseMs = 100;

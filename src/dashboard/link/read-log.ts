@@ -6,9 +6,9 @@ export interface LogSource {
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
-  /** The log of the previous container. */
+  /** Whether to read the log of the container's previous run. */
   readonly isPrevious: boolean;
-  /** One run from the boards' history, instead of a container of a pod that exists. */
+  /** A past container run whose log a board has kept. If set, it is read instead of the pod's container. */
   readonly run?: LogRun | undefined;
 }
 
@@ -61,7 +61,7 @@ export async function readWholeLog(api: KubeApi, source: LogSource): Promise<Blo
   return new Response(await api.stream(logPath(source, {}), AbortSignal.timeout(wholeLogMsMax))).blob();
 }
 
-/** Lists the runs for which boards have logs. Throws `RefusedError`. */
+/** Lists the past container runs whose logs boards have kept. Throws `RefusedError`. */
 export async function readRuns(
   api: KubeApi,
   namespace: string,

@@ -29,10 +29,10 @@ export class ManifestError extends Error {
   }
 }
 
-/** Throws `ManifestError`. */
+/** Parses YAML text into Kubernetes objects. Throws `ManifestError`. */
 export function readManifests(text: string): readonly Manifest[] {
   try {
-    const manifests = parseYaml(text).flatMap(manifestsIn);
+    const manifests = parseYaml(text).flatMap(extractManifests);
     if (manifests.length === 0) throw new ManifestError("The text contains no Kubernetes object.", 1);
     return manifests;
   } catch (error) {
@@ -41,7 +41,7 @@ export function readManifests(text: string): readonly Manifest[] {
   }
 }
 
-function manifestsIn(document: YamlDocument): readonly Manifest[] {
+function extractManifests(document: YamlDocument): readonly Manifest[] {
   const value = yamlValue(document);
   if (value === null) return [];
   const isList = isPlainObject(value) && String(value["kind"]).endsWith("List") && Array.isArray(value["items"]);
@@ -83,7 +83,7 @@ function splitFieldPath(path: string): Path {
   });
 }
 
-/** The line of the field's key, or of its nearest existing parent's. */
+/** Returns the line number of the field at `path`, or of its nearest existing parent. */
 function lineAt({ parsed, lineOf }: YamlDocument, path: Path): number {
   let line = lineOf(parsed.contents);
   let node: unknown = parsed.contents;

@@ -25,7 +25,7 @@ export async function redeemLink(code: string): Promise<string> {
   return redeemAnswerSchema.parse(body).token;
 }
 
-/** Resolves with the device's own token, which the browser keeps. Throws `RefusedError`. */
+/** Creates a long-lived token for this browser, stores it and returns it. Throws `RefusedError`. */
 export async function rememberDevice(token: string): Promise<string> {
   const api = new KubeApi(token);
   const [, namespace, name] = /^system:serviceaccount:([^:]+):(.+)$/.exec(await api.whoAmI()) ?? [];

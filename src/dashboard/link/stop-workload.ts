@@ -26,7 +26,7 @@ export async function setStopped(api: KubeApi, place: ObjectPlace, isStopped: bo
   });
 }
 
-/** Resolves with a function that creates the workload again as it was. */
+/** Deletes a workload, and returns a function that creates it again as it was. */
 export async function deleteWorkload(api: KubeApi, place: ObjectPlace): Promise<() => Promise<void>> {
   const {
     metadata: { uid, ...metadata },

@@ -3,7 +3,7 @@ import {
   filtersForNamespaces,
   filtersPerKind,
   hiddenSubjects,
-  subjectWords,
+  subjectLabels,
   subscribedNamespaces,
 } from "./topic-filters.ts";
 
@@ -21,7 +21,7 @@ it("asks namespace by namespace for what is refused for all of them", () => {
 it("hides only what no namespace shows, whatever namespaces are called", () => {
   const kinds = ["pods/+", "workloads/deployments/+", "events"].map((kind) => `${root}/namespaces/claims/${kind}`);
   const scope = { granted: kinds, refused: [...refused, `${root}/namespaces/default/pods/+`] };
-  expect(subjectWords(hiddenSubjects(scope))).toEqual([
+  expect(subjectLabels(hiddenSubjects(scope))).toEqual([
     ...["nodes", "the fleet summary", "attention", "daemonsets", "statefulsets", "jobs", "cronjobs", "claims"],
   ]);
   expect(subscribedNamespaces(scope)).toEqual(["claims"]);

@@ -11,11 +11,11 @@ export function allTopicsFilter(fleet: string): readonly string[] {
   return [`${telemetryRoot(fleet)}/#`];
 }
 
-/** The kinds of workloads on topics. Roles grant each of them separately. */
+/** The workload resources that have MQTT topics. Roles grant access to each separately. */
 const workloads = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"];
 const anyNamespace = "/namespaces/+/";
 
-/** One filter for each kind that a role may grant, in all namespaces at once. */
+/** Returns one topic filter for each kind that a role may grant, covering all namespaces. */
 export function filtersPerKind(fleet: string): readonly string[] {
   const root = telemetryRoot(fleet);
   const kinds = ["pods/+", ...workloads.map((resource) => `workloads/${resource}/+`), "claims/+", "events"];
@@ -43,12 +43,12 @@ const words: readonly (readonly [subject: string, words: string])[] = [
   ["events", "events"],
 ];
 
-/** The subjects that are refused in every namespace, such as `nodes` or `daemonsets`. */
+/** Returns the resources that the user may not see in any namespace, such as `nodes` or `daemonsets`. */
 export function hiddenSubjects({ granted, refused }: Scope): ReadonlySet<string> {
-  return new Set(refused.map(subjectOf)).difference(new Set(granted.map(subjectOf)));
+  return new Set(refused.map(filterSubject)).difference(new Set(granted.map(filterSubject)));
 }
 
-export function subjectWords(subjects: ReadonlySet<string>): readonly string[] {
+export function subjectLabels(subjects: ReadonlySet<string>): readonly string[] {
   return words.flatMap(([subject, word]) => (subjects.has(subject) ? [word] : []));
 }
 
@@ -62,13 +62,13 @@ export function subscribedNamespaces({ granted, refused }: Scope): readonly stri
   return [...new Set(named)].sort();
 }
 
-function subjectOf(filter: string): string {
+function filterSubject(filter: string): string {
   const [first = "", , kind = "", resource = ""] = levelsBelowRoot(filter);
   if (first !== "namespaces") return first;
   return kind === "workloads" ? resource : kind;
 }
 
-/** The levels after `bramble/<fleet>/telemetry/v1`. */
+/** Returns the topic levels after `bramble/<fleet>/telemetry/v1`. */
 function levelsBelowRoot(filter: string): readonly string[] {
   return filter.split("/").slice(4);
 }

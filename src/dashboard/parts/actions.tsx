@@ -32,10 +32,10 @@ export function showNotice(tone: Notice["tone"], text: string, undo?: Undo): voi
   noticeNumber += 1;
   const notice = { number: noticeNumber, tone, text, undo };
   notices.value = [...notices.value.slice(-2), notice];
-  window.setTimeout(() => dismiss(notice), undo === undefined ? noticeMs : undoMs);
+  window.setTimeout(() => dismissNotice(notice), undo === undefined ? noticeMs : undoMs);
 }
 
-function dismiss(notice: Notice): void {
+function dismissNotice(notice: Notice): void {
   notices.value = notices.value.filter((each) => each !== notice);
 }
 
@@ -43,7 +43,7 @@ function dismiss(notice: Notice): void {
 async function undoAction(notice: Notice): Promise<void> {
   try {
     await notice.undo?.();
-    dismiss(notice);
+    dismissNotice(notice);
     showNotice("good", "Undone.");
   } catch (error) {
     showNotice("bad", errorMessage(error));

@@ -1,6 +1,6 @@
 /**
- * Lets a library that writes style elements work under a policy that forbids them. Their content becomes a style sheet
- * that the document adopts; scripts may do so without an exception in the policy.
+ * Lets a library create `<style>` elements although the Content Security Policy forbids them. Their content goes into
+ * `document.adoptedStyleSheets`, which the policy allows.
  */
 
 export interface AdoptedStyles {
@@ -8,7 +8,7 @@ export interface AdoptedStyles {
   drop(): void;
 }
 
-/** Handles the style elements that `make` creates, even if they are written later. */
+/** Runs `make`, and turns each `<style>` element that it creates into an adopted style sheet, even if filled later. */
 export function withAdoptedStyles(make: () => void): AdoptedStyles {
   const sheets: CSSStyleSheet[] = [];
   const createElement = document.createElement.bind(document);
@@ -17,7 +17,7 @@ export function withAdoptedStyles(make: () => void): AdoptedStyles {
     const sheet = new CSSStyleSheet();
     sheets.push(sheet);
     document.adoptedStyleSheets.push(sheet);
-    // Not a style element: the policy forbids even an empty one.
+    // Returns a `<template>` instead, because the Content Security Policy forbids even an empty `<style>`.
     const element = createElement("template");
     Object.defineProperty(element, "textContent", { set: (text: string) => sheet.replaceSync(text) });
     return element;

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { AlignedData, default as Plot } from "uplot";
 import { formatShare } from "../state/format-values.ts";
 import type { MetricSample } from "../state/metric-history.ts";
-import { colour, paint } from "./theme.ts";
+import { cssColour, paint } from "./theme.ts";
 
 type PlotClass = typeof Plot;
 
@@ -21,8 +21,8 @@ export function BoardCharts({ history }: { readonly history: readonly MetricSamp
         Plot={library.Plot}
         what="CPU and memory"
         lines={[
-          { name: "Processor", colour: "--line-1", values: history.map(({ cpuShare }) => percent(cpuShare)) },
-          { name: "Memory", colour: "--line-2", values: history.map(({ memoryShare }) => percent(memoryShare)) },
+          { name: "Processor", colour: "--line-1", values: history.map(({ cpuShare }) => toPercent(cpuShare)) },
+          { name: "Memory", colour: "--line-2", values: history.map(({ memoryShare }) => toPercent(memoryShare)) },
         ]}
         history={history}
         unit="%"
@@ -71,8 +71,8 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
     const { current } = place;
     if (current === null) return undefined;
     const axis = {
-      stroke: colour("--quiet"),
-      grid: { stroke: colour("--line"), width: 1 },
+      stroke: cssColour("--quiet"),
+      grid: { stroke: cssColour("--line"), width: 1 },
       ticks: { show: false },
       font: "12px system-ui",
     };
@@ -81,7 +81,7 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
         width: current.clientWidth,
         height,
         cursor: { y: false },
-        hooks: { setCursor: [showLatest], setData: [showLatest] },
+        hooks: { setCursor: [showLatestValues], setData: [showLatestValues] },
         scales: range === undefined ? {} : { y: { range } },
         axes: [
           {
@@ -89,7 +89,7 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
             space: 90,
             values: (_, ticks) =>
               ticks.map((tick) =>
-                clockTime(
+                formatClockTime(
                   tick,
                   ticks.some((each) => each % 60 !== 0),
                 ),
@@ -98,10 +98,10 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
           { ...axis, size: 56, values: (_, ticks) => ticks.map((tick) => `${tick} ${unit}`) },
         ],
         series: [
-          { label: "Time", value: (_, second) => (second === null ? "–" : clockTime(second, true)) },
+          { label: "Time", value: (_, second) => (second === null ? "–" : formatClockTime(second, true)) },
           ...lines.map(({ name, colour: property }) => ({
             label: name,
-            stroke: colour(property),
+            stroke: cssColour(property),
             width: 2,
             points: { show: false },
             value: (_: Plot, value: number | null) => (value === null ? "–" : `${Math.round(value)} ${unit}`),
@@ -128,13 +128,13 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
   return <div ref={place} class="chart" role="img" aria-label={`${what}: ${latest}`} />;
 }
 
-/** The legend shows the values under the pointer, otherwise the latest ones. */
-function showLatest(plot: Plot): void {
+/** Shows the latest values in the legend, unless the pointer is over the chart. */
+function showLatestValues(plot: Plot): void {
   if (typeof plot.cursor.idx !== "number") plot.setLegend({ idx: plot.data[0].length - 1 });
 }
 
 /** Formats a time of day in the browser's time zone. */
-function clockTime(epochSeconds: number, withSeconds: boolean): string {
+function formatClockTime(epochSeconds: number, withSeconds: boolean): string {
   return new Date(epochSeconds * 1000).toLocaleTimeString([], {
     hour: "2-digit",
     minute: "2-digit",
@@ -146,6 +146,6 @@ function numberForScreenReader(value: number | null | undefined): string {
   return value === null || value === undefined ? "unknown" : String(Math.round(value));
 }
 
-function percent(share: number | undefined): number | null {
+function toPercent(share: number | undefined): number | null {
   return share === undefined ? null : Number.parseFloat(formatShare(share));
 }

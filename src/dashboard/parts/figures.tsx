@@ -12,7 +12,7 @@ import { now } from "../store.ts";
 const warningShare = 0.8;
 const badShare = 0.93;
 
-/** `what` names the value for screen readers. */
+/** A bar that shows a percentage. `what` names the value for screen readers. */
 export function Meter({ what, share }: { readonly what: string; readonly share: number | undefined }) {
   if (share === undefined) return <Unknown what={what} />;
   const tone = share >= badShare ? "bad" : share >= warningShare ? "warning" : "good";

@@ -1,4 +1,4 @@
-/** The icons of the page, on a grid of 16. Each has a text beside it. */
+/** The dashboard's icons, 16 by 16 units. Each is shown with a text label. */
 import type { ComponentChildren } from "preact";
 
 const drawings = {

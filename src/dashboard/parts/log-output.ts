@@ -21,13 +21,13 @@ export class LogOutput {
 
   add(lines: readonly string[]): void {
     this.#fresh.push(...lines);
-    if (this.#frame === 0) this.#frame = requestAnimationFrame(() => this.#write());
+    if (this.#frame === 0) this.#frame = requestAnimationFrame(() => this.#renderLines());
   }
 
   /** Shows only lines that contain the text, ignoring case; an empty text shows all. */
   search(text: string): void {
     this.#wanted = text.toLowerCase();
-    const lines = this.#kept.filter((line) => this.#isWanted(line));
+    const lines = this.#kept.filter((line) => this.#matchesSearch(line));
     this.#place.replaceChildren(...(lines.length === 0 ? [] : [createLineBlock(lines)]));
     this.#place.scrollTop = this.#place.scrollHeight;
     this.#onCount(lines.length, this.#kept.length);
@@ -41,14 +41,14 @@ export class LogOutput {
     this.#place.replaceChildren();
   }
 
-  #write(): void {
+  #renderLines(): void {
     this.#frame = 0;
     const { scrollHeight, scrollTop, clientHeight } = this.#place;
     const isFollowed = scrollHeight - scrollTop - clientHeight < nearEndPixels;
     const fresh = this.#fresh.slice(-linesMax);
     this.#fresh = [];
     this.#kept = [...this.#kept, ...fresh].slice(-linesMax);
-    const lines = fresh.filter((line) => this.#isWanted(line));
+    const lines = fresh.filter((line) => this.#matchesSearch(line));
     if (lines.length > 0) this.#place.append(createLineBlock(lines));
     this.#dropOldest();
     if (isFollowed) this.#place.scrollTop = this.#place.scrollHeight;
@@ -69,7 +69,7 @@ export class LogOutput {
     return Array.from(this.#place.children, countBlockLines).reduce((sum, lines) => sum + lines, 0);
   }
 
-  #isWanted(line: string): boolean {
+  #matchesSearch(line: string): boolean {
     return this.#wanted === "" || line.toLowerCase().includes(this.#wanted);
   }
 }

@@ -44,7 +44,7 @@ export interface TabsProps {
   readonly current: string;
 }
 
-/** Links to the views that belong together. */
+/** A row of tabs that link to related views. */
 export function Tabs({ label, tabs, current }: TabsProps) {
   return (
     <nav class="tabs page-tabs" aria-label={label}>

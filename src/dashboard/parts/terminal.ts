@@ -1,8 +1,8 @@
-/** Opens xterm, adapted to its container and to the page's policy on styles. */
+/** Opens an xterm.js terminal that fits its element and works under the Content Security Policy. */
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 import { withAdoptedStyles } from "./adopted-styles.ts";
-import { colour } from "./theme.ts";
+import { cssColour } from "./theme.ts";
 
 export interface OpenTerminal {
   readonly columns: number;
@@ -11,7 +11,7 @@ export interface OpenTerminal {
   focus(): void;
   onInput(listener: (text: string) => void): void;
   onResize(listener: (columns: number, rows: number) => void): void;
-  /** The key that leaves the terminal, because Tab belongs to the program. */
+  /** Calls `listener` when F6 is pressed to leave the terminal. Tab cannot do that, as it goes to the program. */
   onLeave(listener: () => void): void;
   close(): void;
 }
@@ -25,7 +25,7 @@ export function openTerminal(place: HTMLElement): OpenTerminal {
     fontSize: 13,
     fontFamily: "ui-monospace, SFMono-Regular, Menlo, Consolas, monospace",
     screenReaderMode: true,
-    theme: { background: colour("--paper"), foreground: colour("--ink"), cursor: colour("--accent") },
+    theme: { background: cssColour("--paper"), foreground: cssColour("--ink"), cursor: cssColour("--accent") },
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);

@@ -20,7 +20,7 @@ matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
 });
 
 /** Returns the current colour of a CSS custom property. */
-export function colour(name: string): string {
+export function cssColour(name: string): string {
   return resolveColour(`var(${name})`);
 }
 

@@ -12,7 +12,7 @@ export interface Answer<T> {
   readonly trouble?: string;
 }
 
-/** Fetches again whenever `key` changes, and every `everyMs` while the page is visible. */
+/** Fetches data from the API, again whenever `key` changes, and every `everyMs` while the page is visible. */
 export function useAnswer<T>(ask: (api: KubeApi) => Promise<T>, key: string, everyMs?: number): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({});
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** The usage of pods, updated while a table with these values is open. */
+/** The CPU and memory usage of pods, refreshed while a table shows it. */
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { doublingMs } from "../../lib/backoff.ts";

@@ -1,10 +1,10 @@
-/** Shows an application's verdict and addresses. */
+/** Shows an application's overall status (its verdict) and its addresses. */
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import { verdictTone } from "../state/workload-progress.ts";
 import { connection } from "../store.ts";
 import { Badge } from "./figures.tsx";
 
-/** Shows a verdict and its reason; grey while the page is disconnected. */
+/** Shows an application's overall status and the reason; grey while the page is disconnected. */
 export function VerdictLine({ verdict }: { readonly verdict: Verdict }) {
   const isLastKnown = connection.value.type === "lost";
   const reason = isLastKnown ? "last known" : verdict.reason;

@@ -8,7 +8,7 @@ import { prependEarlierSamples, withSample } from "./metric-history.ts";
 import { type RawMessage, readMessage } from "./read-message.ts";
 import type { TelemetryMessage } from "./telemetry-message.ts";
 
-/** `nowMs` is the time at which the messages arrived, by the browser's clock. */
+/** Applies messages to the state. `nowMs` is their time of arrival, by the browser's clock. */
 export function applyMessages(
   state: FleetState,
   fleet: string,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { sampleMetrics, sampleStatus } from "../testing/sample-messages.ts";
-import { boardStatusOf, isCurrent, lastMessageAtMs, type Moment } from "./board-status.ts";
+import { boardStatusOf, hasCurrentData, lastMessageAtMs, type Moment } from "./board-status.ts";
 import type { BoardState } from "./fleet-state.ts";
 
 const minute = 60_000;
@@ -58,10 +58,10 @@ describe("a board stands", () => {
 
 describe("figures", () => {
   it("are current only of boards that speak, to a page that listens", () => {
-    expect(isCurrent(board(), connected)).toBe(true);
-    expect(isCurrent(board(), { nowMs: 10 * minute })).toBe(false);
-    expect(isCurrent(board({ availability: "offline" }), connected)).toBe(false);
-    expect(isCurrent(board({ lastMessageMs: 0 }), connected)).toBe(false);
+    expect(hasCurrentData(board(), connected)).toBe(true);
+    expect(hasCurrentData(board(), { nowMs: 10 * minute })).toBe(false);
+    expect(hasCurrentData(board({ availability: "offline" }), connected)).toBe(false);
+    expect(hasCurrentData(board({ lastMessageMs: 0 }), connected)).toBe(false);
   });
 
   it("that the broker had kept are as old as the board says", () => {

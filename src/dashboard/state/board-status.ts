@@ -4,7 +4,7 @@ import type { BoardState } from "./fleet-state.ts";
 export type BoardStatus =
   /** Connected and able to run pods. */
   | "ready"
-  /** Runs pods, but a part of it has a fault. */
+  /** Runs pods, but one of its components has a fault. */
   | "degraded"
   /** Connected but unable to run pods, with a reason. */
   | "not ready"
@@ -17,9 +17,9 @@ export type BoardStatus =
 
 /** The number of missing measurements after which a node counts as silent. */
 const missedMax = 3;
-/** The timeout while a node's interval is unknown: a little more than three intervals of a metered link. */
+/** The silence timeout while a node's measurement interval is unknown: just over three intervals of a metered link. */
 const silenceMsMax = 50 * 60_000;
-/** The shortest timeout: over three normal intervals, because measurements come faster just after connecting. */
+/** The shortest silence timeout: over three normal intervals, because measurements come faster just after connecting. */
 const silenceMsMin = 100_000;
 
 export interface Moment {
@@ -49,7 +49,7 @@ function isSilent({ lastMessageMs, rhythmMs, metrics }: BoardState, { nowMs, con
 }
 
 /** Whether the node's data is current. */
-export function isCurrent(board: BoardState, moment: Moment): boolean {
+export function hasCurrentData(board: BoardState, moment: Moment): boolean {
   if (moment.connectedSinceMs === undefined) return false;
   const boardStatus = boardStatusOf(board, moment);
   return boardStatus === "ready" || boardStatus === "degraded" || boardStatus === "not ready";

@@ -19,7 +19,7 @@ export interface BoardState {
   readonly mesh?: Measured<NodeMesh>;
   /** When the node's last live message arrived; absent while there are only retained ones. */
   readonly lastMessageMs?: number;
-  /** The longest interval between its latest measurements, in milliseconds; absent until there were two. */
+  /** The longest interval between the node's latest measurements, in milliseconds; absent until two have arrived. */
   readonly rhythmMs?: number;
   /** Measurements of the last day and since the page was opened, oldest first. */
   readonly history: readonly MetricSample[];

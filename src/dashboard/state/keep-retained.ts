@@ -2,7 +2,7 @@
 import { parseTelemetryTopic } from "../../protocol/telemetry/topics.ts";
 import type { FleetState } from "./fleet-state.ts";
 
-/** `topics` are the topics on which a message has arrived since connecting. */
+/** Keeps only the objects of `topics`: the topics on which a message has arrived since connecting. */
 export function keepRetained(state: FleetState, fleet: string, topics: ReadonlySet<string>): FleetState {
   const retained = { node: new Set(), pod: new Set(), workload: new Set(), claim: new Set(), attention: new Set() };
   for (const text of topics) {

@@ -9,7 +9,7 @@ export interface Link {
   readonly words: "connected" | "idle" | "never connected" | "node offline" | "last known";
 }
 
-/** WireGuard repeats its handshake every two minutes while there is traffic. */
+/** A link with an older handshake counts as idle. WireGuard repeats it every two minutes while there is traffic. */
 const freshSeconds = 180;
 
 export interface MeshLinkContext {
@@ -18,7 +18,7 @@ export interface MeshLinkContext {
   readonly isPeerAway: boolean;
 }
 
-export function linkOf({ handshakeAgeSeconds }: Peer, { isCurrent, isPeerAway }: MeshLinkContext): Link {
+export function describeLink({ handshakeAgeSeconds }: Peer, { isCurrent, isPeerAway }: MeshLinkContext): Link {
   if (!isCurrent) return { tone: "quiet", words: "last known" };
   if (isPeerAway) return { tone: "quiet", words: "node offline" };
   if (handshakeAgeSeconds === undefined) return { tone: "bad", words: "never connected" };

@@ -10,7 +10,7 @@ export interface Change {
   readonly after?: string;
 }
 
-/** The server updates these with every change. */
+/** Fields that the comparison ignores, because the server updates them with every change. */
 const ownFields = new Set(["metadata.managedFields", "metadata.resourceVersion", "metadata.generation", "status"]);
 const lengthMax = 200;
 

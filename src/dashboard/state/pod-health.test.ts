@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { samplePod } from "../testing/sample-messages.ts";
 import type { PodState } from "./fleet-state.ts";
-import { linkOf } from "./mesh-link.ts";
-import { isTroubled, podTone } from "./pod-health.ts";
+import { describeLink } from "./mesh-link.ts";
+import { hasPodProblem, podTone } from "./pod-health.ts";
 
 const pod = (rest: Partial<PodState>): PodState => ({
   ...samplePod(),
@@ -17,8 +17,8 @@ it("counts a pod that fits no board as troubled, and not one that is about to ge
   expect(podTone(unbound)).toBe("busy");
   const unfit = { ...unbound, message: "0/3 nodes are available: 3 Insufficient memory." };
   expect(podTone(unfit)).toBe("warning");
-  expect(isTroubled(unfit)).toBe(true);
-  expect(isTroubled(unbound)).toBe(false);
+  expect(hasPodProblem(unfit)).toBe(true);
+  expect(hasPodProblem(unbound)).toBe(false);
 });
 
 it.each([
@@ -29,5 +29,5 @@ it.each([
   ["last known", { handshakeAgeSeconds: 100 }, { isCurrent: false }],
 ])("a link is %s", (words, peer, rest) => {
   const measured = { node: "pi-2", receivedBytes: 0, sentBytes: 0, ...peer };
-  expect(linkOf(measured, { isCurrent: true, isPeerAway: false, ...rest }).words).toBe(words);
+  expect(describeLink(measured, { isCurrent: true, isPeerAway: false, ...rest }).words).toBe(words);
 });

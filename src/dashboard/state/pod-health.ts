@@ -15,7 +15,7 @@ export function fitsNoBoard({ phase, node, message }: PodState): boolean {
   return phase === "Pending" && node === undefined && message !== undefined;
 }
 
-export function isTroubled(pod: PodState): boolean {
+export function hasPodProblem(pod: PodState): boolean {
   const tone = podTone(pod);
   return tone === "bad" || tone === "warning";
 }

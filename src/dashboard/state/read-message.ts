@@ -33,43 +33,43 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   if (payload === "") return { about: "gone", topic };
   switch (topic.about) {
     case "fleet":
-      return withContent({ about: "fleet" }, fleetSummarySchema, jsonOf(payload));
-    // Ignored, because the state of the page's own connection is more informative.
+      return parseContent({ about: "fleet" }, fleetSummarySchema, jsonOf(payload));
+    // The fleet's availability is ignored, because the page's own connection state is more informative.
     case "fleetAvailability":
       return { about: "nothing" };
     case "node":
       return parseNodeMessage(topic.node, topic.what, payload);
     case "pod":
-      return withContent({ ...topic, about: "pod" }, podTelemetrySchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "pod" }, podTelemetrySchema, jsonOf(payload));
     case "workload":
-      return withContent({ ...topic, about: "workload" }, workloadTelemetrySchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "workload" }, workloadTelemetrySchema, jsonOf(payload));
     case "claim":
-      return withContent({ ...topic, about: "claim" }, claimTelemetrySchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "claim" }, claimTelemetrySchema, jsonOf(payload));
     case "event":
-      return withContent({ ...topic, about: "event" }, eventNewsSchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "event" }, eventNewsSchema, jsonOf(payload));
     case "attention":
-      return withContent({ ...topic, about: "attention" }, attentionSchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "attention" }, attentionSchema, jsonOf(payload));
   }
 }
 
 function parseNodeMessage(node: string, what: NodeTopicName, payload: string): TelemetryMessage | undefined {
   switch (what) {
     case "availability":
-      return withContent({ about: "availability", node }, availabilitySchema, payload);
+      return parseContent({ about: "availability", node }, availabilitySchema, payload);
     case "status":
-      return withContent({ about: "status", node }, nodeStatusSchema, jsonOf(payload));
+      return parseContent({ about: "status", node }, nodeStatusSchema, jsonOf(payload));
     case "metrics":
-      return withContent({ about: "metrics", node }, nodeMetricsSchema, jsonOf(payload));
+      return parseContent({ about: "metrics", node }, nodeMetricsSchema, jsonOf(payload));
     case "mesh":
-      return withContent({ about: "mesh", node }, nodeMeshSchema, jsonOf(payload));
+      return parseContent({ about: "mesh", node }, nodeMeshSchema, jsonOf(payload));
     case "uplink":
       return { about: "nothing" };
     case "history":
-      return withContent({ about: "history", node }, nodeHistorySchema, jsonOf(payload));
+      return parseContent({ about: "history", node }, nodeHistorySchema, jsonOf(payload));
   }
 }
 
-function withContent<P extends object, S>(
+function parseContent<P extends object, S>(
   place: P,
   schema: z.ZodType<S>,
   value: unknown,

@@ -3,11 +3,11 @@ import { byName } from "./by-name.ts";
 
 export type SortValue = string | number | undefined;
 
-/** Sorts texts with their numbers by value, and numbers by size. Items without a value always come last. */
+/** Sorts items, with texts in natural order (pi-2 before pi-10). Items without a value always come last. */
 export function sortItems<T>(items: readonly T[], sortBy: (item: T) => SortValue, isDescending: boolean): readonly T[] {
   const valued = items.map((item) => ({ item, value: sortBy(item) }));
   const texts = new Set(valued.flatMap(({ value }) => (typeof value === "string" ? [value] : [])));
-  // Comparing texts in this way is slow, so equal ones are compared once.
+  // Natural comparison is slow, so each distinct text is ranked only once.
   const rank = new Map([...texts].sort(byName).map((text, index) => [text, index]));
   const sizeOf = (value: SortValue) => (typeof value === "string" ? rank.get(value) : value) ?? 0;
   const direction = isDescending ? -1 : 1;

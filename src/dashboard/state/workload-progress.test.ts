@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { samplePod, sampleWorkload } from "../testing/sample-messages.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import { formatAge, formatBytes, formatShare } from "./format-values.ts";
-import { boardSteps, podsOf, progressOf } from "./workload-progress.ts";
+import { boardSteps, ownedPods, workloadProgress } from "./workload-progress.ts";
 
 const workload = (rest: Partial<WorkloadState> = {}): WorkloadState => ({
   ...sampleWorkload(),
@@ -43,16 +43,20 @@ describe("a rollout", () => {
     ["0 of 3 updated, 1 failed", { complete: false, updated: 0, boards: [{ node: "pi-1", state: "failed" }] }, 0],
     ["0 of 0 available", { complete: false, desired: 0, updated: 0 }, 0],
   ])("has come so far: %s", (words, rest, share) => {
-    expect(progressOf(workload(rest))).toMatchObject({ words, share });
+    expect(workloadProgress(workload(rest))).toMatchObject({ words, share });
   });
 
   it("has the colour of the verdict, however far it is", () => {
-    expect(progressOf(workload({ verdict: { state: "Down" } })).tone).toBe("bad");
-    expect(progressOf(workload({ complete: false, updated: 1, verdict: { state: "Updating" } })).tone).toBe("busy");
+    expect(workloadProgress(workload({ verdict: { state: "Down" } })).tone).toBe("bad");
+    expect(workloadProgress(workload({ complete: false, updated: 1, verdict: { state: "Updating" } })).tone).toBe(
+      "busy",
+    );
   });
 
   it("has other words for Jobs", () => {
-    expect(progressOf(workload({ complete: false, resource: "jobs", available: 2 })).words).toBe("2 of 3 completed");
+    expect(workloadProgress(workload({ complete: false, resource: "jobs", available: 2 })).words).toBe(
+      "2 of 3 completed",
+    );
   });
 
   it("is shown board by board, trouble first", () => {
@@ -72,6 +76,6 @@ describe("a rollout", () => {
     };
     const own = { resource: "daemonsets", name: "hello" };
     const pods = [pod("a", own), pod("x"), pod("b", own), pod("y", { resource: "deployments", name: "hello" })];
-    expect(podsOf(pods, workload()).map(({ name }) => name)).toEqual(["a", "b"]);
+    expect(ownedPods(pods, workload()).map(({ name }) => name)).toEqual(["a", "b"]);
   });
 });

@@ -1,4 +1,4 @@
-/** The progress of a rollout, as a share and a text, and for each node where that matters. */
+/** Computes the progress of a rollout: as a fraction, as a text, and for each node. */
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import { byName } from "./by-name.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
@@ -25,8 +25,8 @@ export function verdictTone({ state }: Verdict): Tone {
   return verdictTones[state];
 }
 
-/** The progress of a Job or a rollout. The colour comes from the verdict, which shows whether the application works. */
-export function progressOf(workload: WorkloadState): Progress {
+/** Returns the progress of a Job or a rollout. Its colour shows the application's overall status. */
+export function workloadProgress(workload: WorkloadState): Progress {
   const tone = verdictTone(workload.verdict);
   return { ...(workload.resource === "jobs" ? jobProgress(workload) : rolloutProgress(workload)), tone };
 }
@@ -64,20 +64,23 @@ export function boardSteps({ boards = [] }: WorkloadState): readonly BoardStep[]
 }
 
 /** Returns the pods that a workload owns, in their given order. */
-export function podsOf(pods: readonly PodState[], { namespace, resource, name }: WorkloadState): readonly PodState[] {
+export function ownedPods(
+  pods: readonly PodState[],
+  { namespace, resource, name }: WorkloadState,
+): readonly PodState[] {
   return pods.filter(
     (pod) => pod.namespace === namespace && pod.owner?.resource === resource && pod.owner.name === name,
   );
 }
 
 /** The Jobs of a CronJob. */
-export function jobsOf(workloads: Iterable<WorkloadState>, { namespace, resource, name }: WorkloadState) {
+export function ownedJobs(workloads: Iterable<WorkloadState>, { namespace, resource, name }: WorkloadState) {
   return Array.from(workloads).filter(
     (job) => job.namespace === namespace && job.owner?.resource === resource && job.owner.name === name,
   );
 }
 
-/** Ready pods, or those that completed a Job; undefined for CronJobs, which have no pods of their own. */
+/** Formats ready pods (for a Job, completions) as `2 / 3`; undefined for CronJobs, which own no pods. */
 export function readyText({ resource, ready, available, desired }: WorkloadState): string | undefined {
   if (resource === "cronjobs") return undefined;
   return `${resource === "jobs" ? available : ready} / ${desired}`;

@@ -62,7 +62,7 @@ export function AddBoardView() {
 }
 
 function Steps({ invitation: { token, voter } }: { readonly invitation: Invitation & { readonly voter: boolean } }) {
-  const server = joinServer();
+  const server = joinAddress();
   return (
     <section class="card prose" aria-labelledby="join-steps">
       <h2 id="join-steps">Run this on the new node, as root</h2>
@@ -93,7 +93,7 @@ function NewBoards() {
 }
 
 /** Returns the API address to join: the browser's host if it is a voter's address, or else the first voter's. */
-function joinServer(): string {
+function joinAddress(): string {
   const port = location.port === "" ? "443" : location.port;
   const addresses = summary.value?.voters.map(({ address }) => address).filter((address) => address !== "") ?? [];
   const host = addresses.includes(location.hostname) ? location.hostname : (addresses[0] ?? location.hostname);

@@ -28,7 +28,7 @@ export function App() {
   return <SignIn facts={facts} trouble={trouble} />;
 }
 
-/** A sign-in link takes precedence over a stored token. */
+/** Returns the stored token, unless the page was opened with a sign-in link, which takes precedence. */
 function resumedToken(): string | undefined {
   return linkCode.peek() === undefined ? keptToken() : undefined;
 }

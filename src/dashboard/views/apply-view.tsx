@@ -227,8 +227,8 @@ function Faults({ label, faults, onShow }: FaultsProps) {
 }
 
 /**
- * Applies the objects in order, because later ones may need earlier ones. Unless it is a dry run, the first refusal
- * ends it.
+ * Applies the objects in order, because later ones may need earlier ones. Stops at the first error, except in a dry
+ * run.
  */
 async function applyInOrder(
   applier: Applier,

@@ -7,7 +7,7 @@ import { Nothing, Page } from "../parts/page.tsx";
 import { hrefOf, type Route } from "../routes.ts";
 import { byName } from "../state/by-name.ts";
 import type { AttentionState } from "../state/fleet-state.ts";
-import { isTroubled } from "../state/pod-health.ts";
+import { hasPodProblem } from "../state/pod-health.ts";
 import { attention, hidden, podsByName, workloads } from "../store.ts";
 import { AllEvents } from "./event-list.tsx";
 import { PodTable } from "./pods-view.tsx";
@@ -26,7 +26,7 @@ export function AttentionView() {
   );
 }
 
-/** Critical problems first, then the newest. */
+/** Sorts problems: critical ones first, then the newest. */
 export function sortByUrgency(items: Iterable<AttentionState>): readonly AttentionState[] {
   const rank = ({ severity }: AttentionState) => (severity === "critical" ? 0 : 1);
   return Array.from(items).sort((one, other) => rank(one) - rank(other) || byName(other.since, one.since));
@@ -47,7 +47,7 @@ function Asking() {
 
 /** Lists the pods with problems, for users who may not see nodes. */
 function TroubledPods() {
-  const troubled = podsByName.value.filter(isTroubled);
+  const troubled = podsByName.value.filter(hasPodProblem);
   if (troubled.length === 0) return <Nothing>None of your pods has a problem.</Nothing>;
   return <PodTable pods={troubled} label="Pods with problems" />;
 }

@@ -136,7 +136,7 @@ function Decision({ words, pods, isChosen, onChange }: DecisionProps) {
     <label class="check">
       <input type="checkbox" checked={isChosen} onChange={({ currentTarget }) => onChange(currentTarget.checked)} />
       <span>
-        {words} {pods.map(keyOf).join(", ")}
+        {words} {pods.map(podKey).join(", ")}
       </span>
     </label>
   );
@@ -146,11 +146,11 @@ function startEvictions(node: string, { evict }: DrainPlan<BoardPod>): void {
   const api = session.value?.api;
   if (api === undefined) return;
   const stop = new AbortController();
-  setDrain(node, { stop, steps: new Map(evict.map((pod) => [keyOf(pod), { type: "asked" }])) });
+  setDrain(node, { stop, steps: new Map(evict.map((pod) => [podKey(pod), { type: "asked" }])) });
   for (const pod of evict) {
     const tell = (step: PodStep) => {
       const drain = drains.value.get(node);
-      if (drain?.stop === stop) setDrain(node, { stop, steps: new Map(drain.steps).set(keyOf(pod), step) });
+      if (drain?.stop === stop) setDrain(node, { stop, steps: new Map(drain.steps).set(podKey(pod), step) });
     };
     void evictPod(api, pod, tell, stop.signal);
   }
@@ -208,6 +208,6 @@ function Progress({ node, drain: { steps }, onClose }: ProgressProps) {
   );
 }
 
-function keyOf({ metadata: { namespace, name } }: BoardPod): string {
+function podKey({ metadata: { namespace, name } }: BoardPod): string {
   return `${namespace}/${name}`;
 }

@@ -8,7 +8,7 @@ import { formatBytes } from "../state/format-values.ts";
 
 const answerMsMax = 35_000;
 
-/** Renders nothing for users who may not query nodes. */
+/** Shows a node's hardware. Renders nothing for users who may not query nodes. */
 export function Hardware({ node }: { readonly node: string }) {
   const isAllowed = useIsAllowed({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
   if (isAllowed !== true) return null;

@@ -8,7 +8,7 @@ import { ActionButton, notAllowed, useIsAllowed } from "../parts/actions.tsx";
 import { BoardCharts } from "../parts/board-charts.tsx";
 import { Ago, Badge, BoardBadge } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
-import { boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status.ts";
+import { boardStatusOf, hasCurrentData, lastMessageAtMs } from "../state/board-status.ts";
 import type { BoardState } from "../state/fleet-state.ts";
 import { formatAge, formatBytes, formatCount } from "../state/format-values.ts";
 import { boards, currentMoment, podsByName, session } from "../store.ts";
@@ -61,7 +61,7 @@ export function BoardView({ node }: { readonly node: string }) {
       {(isDrainOpen.value || isDraining(node)) && (
         <BoardDrain node={node} onClose={() => (isDrainOpen.value = false)} />
       )}
-      <div class={isCurrent(board, at) ? "stack" : "stack is-stale"}>
+      <div class={hasCurrentData(board, at) ? "stack" : "stack is-stale"}>
         <section class="card" aria-labelledby="figures">
           <h2 id="figures">CPU and memory, last day</h2>
           <BoardCharts history={board.history} />

@@ -4,7 +4,7 @@ import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { VerdictLine } from "../parts/verdict.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { formatAge, formatCount } from "../state/format-values.ts";
-import { jobsOf } from "../state/workload-progress.ts";
+import { ownedJobs } from "../state/workload-progress.ts";
 import { now, workloads } from "../store.ts";
 import { EarlierLogs } from "./earlier-logs.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
@@ -18,7 +18,7 @@ export interface CronJobViewProps {
 export function CronJobView({ cronJob, schedule }: CronJobViewProps) {
   const { namespace, name, suspended, images, created } = cronJob;
   const { cron, timeZone = "UTC", lastRun, lastSuccess, nextRun } = schedule;
-  const jobs = jobsOf(workloads.value.values(), cronJob);
+  const jobs = ownedJobs(workloads.value.values(), cronJob);
   return (
     <Page
       title={name}

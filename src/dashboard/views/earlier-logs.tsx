@@ -79,7 +79,7 @@ function Runs({ namespace, found: { runs, missing } }: { readonly namespace: str
           >
             {runs.toReversed().map((each) => (
               <option key={each.run} value={each.run}>
-                {runText(each)}
+                {describeLogRun(each)}
               </option>
             ))}
           </select>
@@ -97,7 +97,7 @@ function Runs({ namespace, found: { runs, missing } }: { readonly namespace: str
   );
 }
 
-function runText({ startMs, pod, container, node, endMs, exitCode }: LogRun): string {
+function describeLogRun({ startMs, pod, container, node, endMs, exitCode }: LogRun): string {
   const end = endMs === undefined ? "running" : exitCode === undefined ? "ended" : `exit code ${exitCode}`;
   return `${new Date(startMs).toLocaleString()} · ${pod}/${container} on ${node} · ${end}`;
 }

@@ -7,7 +7,7 @@ import { Answered, useAnswer } from "../parts/use-answer.tsx";
 import { news, now, seenNamespaces } from "../store.ts";
 
 const shownMax = 100;
-/** Limits refreshes: a busy fleet has new events all the time, and thousands to read. */
+/** The shortest interval between refreshes: a busy fleet has new events all the time, and thousands to read. */
 const allEveryMs = 5_000;
 
 export interface ObjectEventsProps {

@@ -8,7 +8,7 @@ import { memo } from "../parts/memo.tsx";
 import type { Column } from "../parts/ordered-table.tsx";
 import { Choices, Filter, Nothing, Page } from "../parts/page.tsx";
 import { hrefOf } from "../routes.ts";
-import { type BoardStatus, boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status.ts";
+import { type BoardStatus, boardStatusOf, hasCurrentData, lastMessageAtMs } from "../state/board-status.ts";
 import type { BoardState } from "../state/fleet-state.ts";
 import { usedFraction } from "../state/metric-history.ts";
 import { attention, boardsByName, currentMoment, workloads } from "../store.ts";
@@ -98,7 +98,7 @@ export function FleetView() {
               key={board.node}
               board={board}
               boardStatus={boardStatuses.get(board.node) ?? "unknown"}
-              current={isCurrent(board, at)}
+              current={hasCurrentData(board, at)}
             />
           )}
         />

@@ -9,7 +9,7 @@ import { Nothing } from "../parts/page.tsx";
 import { hrefOf } from "../routes.ts";
 import type { BoardState } from "../state/fleet-state.ts";
 import { formatBytes } from "../state/format-values.ts";
-import { type Link, linkOf, type Peer } from "../state/mesh-link.ts";
+import { describeLink, type Link, type Peer } from "../state/mesh-link.ts";
 import { awayBoards, boardsByName, now } from "../store.ts";
 import { NetworkPage } from "./network-views.tsx";
 
@@ -27,15 +27,15 @@ export function MeshView() {
 }
 
 /** All peers with the state of their links. */
-function linksOf({ node, mesh }: BoardState, away: ReadonlySet<string>): readonly (readonly [Peer, Link])[] {
+function peerLinks({ node, mesh }: BoardState, away: ReadonlySet<string>): readonly (readonly [Peer, Link])[] {
   const isCurrent = !away.has(node);
   return (mesh?.content.peers ?? []).map((peer) => [
     peer,
-    linkOf(peer, { isCurrent, isPeerAway: away.has(peer.node) }),
+    describeLink(peer, { isCurrent, isPeerAway: away.has(peer.node) }),
   ]);
 }
 
-const sumOf = ({ mesh }: BoardState, field: "receivedBytes" | "sentBytes") =>
+const totalBytes = ({ mesh }: BoardState, field: "receivedBytes" | "sentBytes") =>
   (mesh?.content.peers ?? []).reduce((sum, peer) => sum + peer[field], 0);
 
 const columns: readonly Column<BoardState>[] = [
@@ -43,8 +43,8 @@ const columns: readonly Column<BoardState>[] = [
   { key: "up", words: "Connected" },
   { key: "idle", words: "Idle or offline" },
   { key: "never", words: "Never connected" },
-  { key: "in", words: "Received", sortBy: (board) => sumOf(board, "receivedBytes"), isLargestFirst: true },
-  { key: "out", words: "Sent", sortBy: (board) => sumOf(board, "sentBytes"), isLargestFirst: true },
+  { key: "in", words: "Received", sortBy: (board) => totalBytes(board, "receivedBytes"), isLargestFirst: true },
+  { key: "out", words: "Sent", sortBy: (board) => totalBytes(board, "sentBytes"), isLargestFirst: true },
   { key: "age", words: "Measured", sortBy: ({ mesh }) => -(mesh?.atMs ?? 0) },
 ];
 
@@ -69,7 +69,7 @@ interface BoardLinksProps {
 
 const BoardLinks = memo(({ board, away }: BoardLinksProps) => {
   const { node, mesh } = board;
-  const links = linksOf(board, away);
+  const links = peerLinks(board, away);
   const count = (words: Link["words"]) => links.filter(([, link]) => link.words === words).length;
   const never = count("never connected");
   const isAway = away.has(node);
@@ -90,10 +90,10 @@ const BoardLinks = memo(({ board, away }: BoardLinksProps) => {
         {isAway ? <span class="nothing">–</span> : never}
       </td>
       <td class="cell-number" data-label="Received">
-        {formatBytes(sumOf(board, "receivedBytes"))}
+        {formatBytes(totalBytes(board, "receivedBytes"))}
       </td>
       <td class="cell-number" data-label="Sent">
-        {formatBytes(sumOf(board, "sentBytes"))}
+        {formatBytes(totalBytes(board, "sentBytes"))}
       </td>
       <td class="cell-number cell-age" data-label="Measured">
         <Ago atMs={mesh?.atMs} />
@@ -104,7 +104,7 @@ const BoardLinks = memo(({ board, away }: BoardLinksProps) => {
 });
 
 export function Peers({ board }: { readonly board: BoardState }) {
-  const links = linksOf(board, awayBoards.value);
+  const links = peerLinks(board, awayBoards.value);
   if (board.mesh === undefined || links.length === 0) return <Nothing>There are no other nodes.</Nothing>;
   const { atMs } = board.mesh;
   return (
@@ -158,7 +158,7 @@ function Matrix({ boards }: { readonly boards: readonly BoardState[] }) {
           </thead>
           <tbody>
             {boards.map((board) => {
-              const links = new Map(linksOf(board, away).map(([peer, link]) => [peer.node, link]));
+              const links = new Map(peerLinks(board, away).map(([peer, link]) => [peer.node, link]));
               return (
                 <tr key={board.node}>
                   <th scope="row">{board.node}</th>

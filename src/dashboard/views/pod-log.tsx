@@ -15,7 +15,7 @@ export interface PodLogProps {
   readonly pod: string;
   readonly container: string;
   readonly hasRestarted: boolean;
-  /** A run from the boards' history. Its log is not followed. */
+  /** A past container run whose log a board has kept. That log is not followed. */
   readonly run?: LogRun;
 }
 

@@ -10,7 +10,7 @@ export interface PodTerminalProps {
   readonly container: string;
 }
 
-/** Prefers bash, which not every image has. */
+/** The shell command: bash if the image has it, otherwise sh. */
 const shell = ["sh", "-c", "command -v bash >/dev/null && exec bash || exec sh"];
 
 export function PodTerminal({ namespace, pod, container }: PodTerminalProps) {

@@ -11,7 +11,7 @@ import { usePodUsage } from "../parts/use-pod-usage.ts";
 import { hrefOf } from "../routes.ts";
 import type { PodState } from "../state/fleet-state.ts";
 import { formatBytes, formatLoad } from "../state/format-values.ts";
-import { fitsNoBoard, isTroubled } from "../state/pod-health.ts";
+import { fitsNoBoard, hasPodProblem } from "../state/pod-health.ts";
 import { awayBoards, connection, podsByName } from "../store.ts";
 
 const cardHeight = 140;
@@ -27,7 +27,7 @@ export function PodsView() {
   const typed = text.value.trim().toLowerCase();
   const shown = all
     .filter((pod) => namespace.value === "" || pod.namespace === namespace.value)
-    .filter((pod) => wanted.value === "all" || isTroubled(pod))
+    .filter((pod) => wanted.value === "all" || hasPodProblem(pod))
     .filter(
       (pod) =>
         typed === "" ||
@@ -54,7 +54,7 @@ export function PodsView() {
           label="Pods to show"
           options={[
             { value: "all", words: `All ${all.length}` },
-            { value: "troubled", words: `With problems ${all.filter(isTroubled).length}` },
+            { value: "troubled", words: `With problems ${all.filter(hasPodProblem).length}` },
           ]}
           value={wanted.value}
           onChange={(value) => (wanted.value = value)}
@@ -111,7 +111,7 @@ interface PodRowProps {
 const PodRow = memo(({ pod, index, usage, isLastKnown }: PodRowProps) => {
   const { namespace, name, ready, containers, restarts, node, created } = pod;
   return (
-    // The heading is the first row.
+    // Adds 2, because ARIA counts rows from 1 and the heading is the first row.
     <tr aria-rowindex={index + 2} class={isLastKnown ? "is-stale" : ""}>
       <td class="cell-name">
         <a class="stretched" aria-label={name} href={hrefOf({ view: "pod", namespace, name, tab: "log" })}>

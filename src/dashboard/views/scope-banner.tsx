@@ -1,11 +1,11 @@
 /** Shows what the user's roles hide, and lets users who cannot list namespaces enter another one. */
 import { useSignal } from "@preact/signals";
 import { dnsLabel } from "../../api/validation/names.ts";
-import { subjectWords } from "../link/topic-filters.ts";
+import { subjectLabels } from "../link/topic-filters.ts";
 import { hidden, seenNamespaces, showNamespace } from "../store.ts";
 
 export function ScopeBanner() {
-  const left = subjectWords(hidden.value);
+  const left = subjectLabels(hidden.value);
   const seen = seenNamespaces.value;
   if (left.length === 0 && seen === undefined) return null;
   return (

@@ -1,4 +1,4 @@
-/** Signs in with a token or link, for this tab or permanently. A link needs a click, so no preview can use it up. */
+/** Signs in with a token or link, for this tab or permanently. A link needs a click, so link previews cannot spend it. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { RefusedError, unauthorized } from "../link/kube-api.ts";

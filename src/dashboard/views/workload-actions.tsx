@@ -70,7 +70,7 @@ function Delete({ workload }: { readonly workload: WorkloadState }) {
   const run = async () => {
     const undo = session.value && (await deleteWorkload(session.value.api, workload));
     location.hash = hrefOf({ view: "workloads" });
-    // A Job that is created again would run again.
+    // Offers no undo for a Job, because creating it again would run it again.
     return resource === "jobs" ? undefined : undo;
   };
   return (

@@ -10,7 +10,7 @@ import { session } from "../store.ts";
 export function WorkloadHistory({ workload }: { readonly workload: WorkloadState }) {
   const { namespace, resource, name, uid, updated, complete } = workload;
   const [revisions, setRevisions] = useState<readonly WorkloadRevision[]>([]);
-  // A rollout that begins or ends may have made a revision, or removed one.
+  // Reloads when a rollout begins or ends, which may add or remove a revision.
   useEffect(() => {
     let isCurrent = true;
     void session.value?.api.revisions({ namespace, resource, name }, uid).then(

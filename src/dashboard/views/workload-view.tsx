@@ -8,8 +8,8 @@ import { Addresses, VerdictLine } from "../parts/verdict.tsx";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
 import type { PodState, WorkloadState } from "../state/fleet-state.ts";
 import { formatCount } from "../state/format-values.ts";
-import { isTroubled } from "../state/pod-health.ts";
-import { boardSteps, podsOf, progressOf } from "../state/workload-progress.ts";
+import { hasPodProblem } from "../state/pod-health.ts";
+import { boardSteps, ownedPods, workloadProgress } from "../state/workload-progress.ts";
 import { isLoaded, podsByName, workloads } from "../store.ts";
 import { CronJobView } from "./cron-job-view.tsx";
 import { EarlierLogs } from "./earlier-logs.tsx";
@@ -34,9 +34,9 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
   if (workload.schedule !== undefined) return <CronJobView cronJob={workload} schedule={workload.schedule} />;
   const { autoscaler, owner } = workload;
   const steps = boardSteps(workload);
-  const own = podsOf(podsByName.value, workload);
-  const troubled = own.filter(isTroubled);
-  const progress = progressOf(workload);
+  const own = ownedPods(podsByName.value, workload);
+  const troubled = own.filter(hasPodProblem);
+  const progress = workloadProgress(workload);
   return (
     <Page title={name} back={back} aside={<WorkloadActions workload={workload} />}>
       <p class="badges" role="status">

@@ -16,7 +16,7 @@ export function checkEngine({ engine, kernel, requirements }: HostFacts): readon
     ...checkVersion(engine, "docker"),
     ...checkRootless(engine),
     ...checkStorageDriver(engine),
-    ...checkLimits(engine, kernel.cgroupMemory),
+    ...checkMemoryLimits(engine, kernel.cgroupMemory),
     ...checkSwarmAndLiveRestore(engine),
   ];
 }
@@ -111,7 +111,7 @@ function checkStorageDriver({ storageDriver }: EngineFacts): readonly Finding[] 
   return [];
 }
 
-function checkLimits({ limitsMemory }: EngineFacts, cgroupMemory: boolean): readonly Finding[] {
+function checkMemoryLimits({ limitsMemory }: EngineFacts, cgroupMemory: boolean): readonly Finding[] {
   // If the kernel lacks the memory cgroup, the kernel check reports that instead.
   if (limitsMemory || !cgroupMemory) return [];
   return [

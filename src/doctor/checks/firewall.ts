@@ -45,7 +45,7 @@ export function checkFirewall(facts: HostFacts): readonly Finding[] {
     ({ table, name, fix, blocked, uses }) => {
       // An optional port may be closed on purpose.
       const needed = blocked.filter(({ severity }) => severity !== "note");
-      const commands = needed.length === 0 ? undefined : adviceFor(table, needed).commands;
+      const commands = needed.length === 0 ? undefined : suggestFix(table, needed).commands;
       return {
         check: "firewall",
         severity: blocked[0]?.severity ?? "note",
@@ -58,7 +58,7 @@ export function checkFirewall(facts: HostFacts): readonly Finding[] {
   );
 }
 
-/** The faults for the health table, for the board's current needs only. `needsPorts`: other boards connect to it. */
+/** Returns the firewall faults for traffic that the board needs now. `needsPorts`: other boards connect to this one. */
 export function firewallFaults(
   firewall: readonly FilterTable[],
   board: FirewallBoard,
@@ -82,7 +82,7 @@ function blockingTables(firewall: readonly FilterTable[], needs: readonly Need[]
   return firewall.flatMap((table) => {
     const blocked = needs.flatMap((need) => droppingChains(table, need.packet).map((chain) => ({ ...need, chain })));
     const uses = distinct(blocked.map(({ use }) => use)).join("; ");
-    return blocked.length === 0 ? [] : [{ ...adviceFor(table, blocked), table, blocked, uses }];
+    return blocked.length === 0 ? [] : [{ ...suggestFix(table, blocked), table, blocked, uses }];
   });
 }
 
@@ -157,7 +157,7 @@ function lanLinks({ network: { routes } }: HostFacts): readonly string[] {
 interface Advice {
   readonly name: string;
   readonly fix: string;
-  /** Set for firewalls that persist a change themselves. */
+  /** The commands for `--fix`; set only for firewalls that save their changes themselves. */
   readonly commands?: readonly (readonly [string, ...string[]])[];
 }
 
@@ -170,7 +170,7 @@ function commandAdvice(name: string, fix: string): Advice {
   return { name, fix, commands };
 }
 
-function adviceFor(table: FilterTable, blocked: readonly Blocked[]): Advice {
+function suggestFix(table: FilterTable, blocked: readonly Blocked[]): Advice {
   const commands = (command: (each: Blocked) => string) => distinct(blocked.map(command)).join(" && ");
   const hasChain = (start: string) => table.chains.some(({ name }) => name.startsWith(start));
   if (hasChain("ufw-")) return commandAdvice("ufw", commands(ufwCommand));
@@ -213,7 +213,7 @@ function nftCommand(table: FilterTable, { opening, chain }: Blocked): string {
   const insert = (match: string) => `nft insert rule ${place} ${match} accept`;
   if (opening.kind === "port") return insert(`${opening.protocol} dport ${opening.port}`);
   if (opening.kind !== "to") return insert(`iifname ${opening.link}`);
-  // A chain that drops by default need not have a rule for replies.
+  // Also accepts replies, because a chain that drops by default may have no rule for them.
   return [`ct status dnat`, `ct state established,related`]
     .map((match) => insert(`oifname ${opening.link} ${match}`))
     .join(" && ");

@@ -2,7 +2,7 @@
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
-/** The doctor checks these parts itself, with the same thresholds, so their rows would be duplicates. */
+/** The board components that the doctor checks itself. Their health rows are skipped, as they would be duplicates. */
 const ownParts = ["hardware", "firewall", "programs"];
 
 export function checkHealth({ health }: HostFacts): readonly Finding[] {

@@ -1,4 +1,4 @@
-/** The board's name, and remains of a former fleet or another orchestrator. */
+/** Checks the board's name, and looks for leftovers of a former fleet or another orchestrator. */
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 

@@ -1,4 +1,4 @@
-/** What the board's system cannot do. */
+/** Reports the known limits of the board's OS image. */
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { imageLimitNames, imageLimits } from "../image-limits.ts";

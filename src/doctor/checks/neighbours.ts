@@ -1,14 +1,14 @@
-/** Settings of the system's network that disturb a board: NetworkManager's claim on its links, and Wi-Fi power saving. */
+/** Checks network settings that disturb a board: NetworkManager managing its interfaces, and Wi-Fi power saving. */
 import type { HostFacts } from "../facts.ts";
 import type { Finding, FixStep } from "../finding.ts";
 
-/** The package has the same text in `/usr/lib/NetworkManager/conf.d`. A pod's link is `pod` and 12 characters. */
+/** Makes NetworkManager ignore Bramble's interfaces. The package has the same in `/usr/lib/NetworkManager/conf.d`. */
 export const unmanagedLinks = {
   name: "bramble.conf",
   text: "[device-bramble]\nmatch-device=interface-name:bramble*,interface-name:pod????????????\nmanaged=0\n",
 } as const;
 
-/** Board images have the same rule. */
+/** The udev rule that turns off Wi-Fi power saving. Bramble's OS images have the same rule. */
 export const powerSavingRule =
   'ACTION=="add", SUBSYSTEM=="net", ENV{DEVTYPE}=="wlan", RUN+="/usr/sbin/iw dev $name set power_save off"\n';
 
@@ -49,7 +49,7 @@ function checkPowerSaving({ network: { wifiLinks, networkManager } }: HostFacts)
         fix: "apt-get install iw, then run the doctor again",
       }));
   }
-  // NetworkManager sets power saving at each connection, which would undo the rule.
+  // NetworkManager sets power saving at each connection, which would undo the udev rule.
   const inManager: readonly FixStep[] = [
     { kind: "write", path: `${managerSettings}/wifi-bramble.conf`, text: "[connection-bramble]\nwifi.powersave=2\n" },
     reloadManager,

@@ -110,7 +110,7 @@ function checkIngressPorts({ network: { listeners }, requirements: { uid } }: Ho
   if (uid !== 0) return [];
   return [80, 443].flatMap((port) => {
     const taker = listeners.find((listener) => listener.protocol === "tcp" && listener.port === port);
-    // Bramble's own proxy.
+    // haproxy is Bramble's own Ingress proxy, so it is no conflict.
     if (taker === undefined || taker.program === "haproxy") return [];
     return [
       {

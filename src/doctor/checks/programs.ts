@@ -3,7 +3,7 @@ import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { classifyVersion, type Program, programs } from "../programs.ts";
 
-/** Every board needs these, but starts without them. Others are reported by other checks, or on first use. */
+/** Programs that every board needs, but can start without. Other programs are checked elsewhere, or on first use. */
 const neededByAll = ["conntrack", "iptables", "sysctl", "mount"];
 
 export function checkPrograms({ installed }: HostFacts): readonly Finding[] {

@@ -1,4 +1,4 @@
-/** Whether one of the board's networks, such as a LAN, a VPN or one of Docker's, has addresses of pods or Services. */
+/** Checks whether one of the board's networks, such as a LAN, a VPN or Docker's, overlaps the pod or Service range. */
 import { overlaps, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
 import type { NetworkFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";

@@ -1,12 +1,12 @@
-/** Whether the kernel accepts the rules and links of the pod network, and how to get one that does. */
+/** Checks whether the kernel accepts the pod network's rules and interfaces, and suggests a fix if not. */
 import type { HostFacts, KernelLack, RefusedRules } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
 export function checkRules({ kernel: { refusedRules }, system: { kernelRelease } }: HostFacts): readonly Finding[] {
   return refusedRules.map((refused) => {
     const cause = describeRefusal(refused);
-    const rest = { why: refused.effect, ...remedyFor(refused.lacking, kernelRelease) };
-    // An error makes the installer stop.
+    const rest = { why: refused.effect, ...suggestKernelFix(refused.lacking, kernelRelease) };
+    // Only essential rules are errors, because an error stops the installer.
     return refused.isEssential
       ? { check: "nftables", severity: "error", what: `this kernel cannot run pods' networks: it ${cause}`, ...rest }
       : { check: "kernel-feature", severity: "warning", what: `this kernel ${cause}`, ...rest };
@@ -19,7 +19,7 @@ function describeRefusal({ lacking, error }: RefusedRules): string {
   return `lacks ${names.join(", ")}`;
 }
 
-function remedyFor(lacking: readonly KernelLack[], release: string): Pick<Finding, "fix" | "steps"> {
+function suggestKernelFix(lacking: readonly KernelLack[], release: string): Pick<Finding, "fix" | "steps"> {
   if (lacking.length === 0) return { fix: "apt-get update && apt-get full-upgrade, then reboot" };
   const has = (state: KernelLack["state"]) => lacking.some((each) => each.state === state);
   const modules = lacking.flatMap(({ module }) => module ?? []);
@@ -41,7 +41,7 @@ function remedyFor(lacking: readonly KernelLack[], release: string): Pick<Findin
   };
 }
 
-/** Ubuntu keeps some of its kernels' modules in a second package. */
+/** Returns the Ubuntu package with the extra modules of this kernel; undefined for other kernels. */
 function extraModulesPackage(release: string): string | undefined {
   if (release.endsWith("-raspi")) return `linux-modules-extra-raspi linux-modules-extra-${release}`;
   return /-(generic|lowlatency|aws|azure|gcp|oracle)$/.test(release) ? `linux-modules-extra-${release}` : undefined;

@@ -13,7 +13,7 @@ export function checkStorage({ storage, swaps }: HostFacts): readonly Finding[] 
   const [data] = storage;
   return [
     ...storage.flatMap((place) =>
-      // A file system's problem is reported once, for its most important use.
+      // If images share the data directory's file system, only their free space is checked, to avoid duplicates.
       place !== data && place.mountPoint === data?.mountPoint ? checkSpace(place) : checkFileSystem(place),
     ),
     ...checkSwap(swaps),

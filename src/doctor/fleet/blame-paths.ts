@@ -14,7 +14,7 @@ export interface Blame {
   readonly rest: readonly Path[];
 }
 
-/** `paths` connect different boards. `isSuspect` picks the boards to blame if no path works, as in a fleet of two. */
+/** Finds the boards that cause the failed paths. If no path works, as in a fleet of two, `isSuspect` picks them. */
 export function blamePaths(
   boards: readonly FleetBoard[],
   paths: readonly Path[],

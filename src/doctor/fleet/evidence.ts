@@ -4,7 +4,7 @@ export interface FleetBoard {
   readonly name: string;
   /** The board's state. Only a ready board gets test pods. */
   readonly state: "ready" | "not ready" | "offline";
-  /** The message of its condition `Ready`. */
+  /** The message of the Node's `Ready` condition. */
   readonly stateMessage: string;
   /** Notes such as `cordoned`, `tainted` or `degraded`. They do not exclude the board from the test. */
   readonly marks: readonly string[];
@@ -18,7 +18,7 @@ export interface FleetBoard {
   readonly isRelayed: boolean;
 }
 
-/** One attempt of the client pod on the board `from`. */
+/** One network test, made by the client pod on the board `from`. */
 export type Attempt = { readonly from: string } & (
   | { readonly check: "pods" | "large"; readonly to: string }
   /** `backend` is the board of the Service's only pod. */
@@ -33,7 +33,7 @@ export type Outcome = Attempt & { readonly error?: string };
 
 /** Why a pod gave no result. */
 export interface PodProblem {
-  /** The API refused the pod; its program could not be started; it did not end in time; it ended with an error. */
+  /** `refused` by the API; `noProgram`: its program did not start; `late`: it timed out; `failed`: an error. */
   readonly kind: "refused" | "noProgram" | "late" | "failed";
   readonly message: string;
 }

@@ -28,7 +28,7 @@ export function buildFailure(
       .map((report) => (boards.length === 1 ? `the board reports: ${report}` : `${name} reports: ${report}`)),
   );
   if (reports.length === 0) return { ...subject, ...inferred };
-  // A report may be about something else, such as heat. So the inferred cause stays as the second choice.
+  // A board's report may be unrelated, such as about heat. So the inferred cause is given as a fallback.
   const remedy = `follow the advice in the report. If the failure persists: ${inferred.cause}; ${inferred.remedy}`;
   return { ...subject, cause: shortList(reports, "; "), remedy };
 }

@@ -28,7 +28,7 @@ export interface PairRow {
 export interface FleetReport {
   readonly boards: readonly BoardRow[];
   readonly pairs: readonly PairRow[];
-  /** Counts ordered pairs of different boards whose pods gave results. */
+  /** How many ordered pairs of different boards were tested, and how many are possible. */
   readonly sample: { readonly pairsTried: number; readonly pairsPossible: number };
   readonly failures: readonly Failure[];
 }
@@ -43,8 +43,8 @@ export function judgeFleet(evidence: Evidence): FleetReport {
     ...evidence.boards.flatMap((board) => boardFailures(board, evidence)),
     ...withoutBridge.map((board) => bridgeFailure(board, of(board))),
     ...pathFailures(others, outcomes),
-    ...largeFailures(others, outcomes),
-    ...others.flatMap((board) => [...serviceFailures(board, of(board)), ...nameFailures(board, of(board))]),
+    ...largePacketFailures(others, outcomes),
+    ...others.flatMap((board) => [...serviceFailures(board, of(board)), ...dnsFailures(board, of(board))]),
   ]);
   const pairs = pairRows(outcomes);
   const clients = new Set(pairs.map(({ from }) => from)).size;
@@ -56,7 +56,7 @@ export function judgeFleet(evidence: Evidence): FleetReport {
   };
 }
 
-/** Omits attempts that could not succeed: their board dropped out, or their underlying path fails. */
+/** Omits tests that could not succeed, because their board was unavailable or the underlying pod connection failed. */
 function relevantOutcomes({ boards, outcomes, podProblems }: Evidence): readonly Outcome[] {
   const usable = new Set(
     boards.filter(({ name, state }) => state === "ready" && !podProblems.has(name)).map(({ name }) => name),
@@ -80,7 +80,7 @@ function relevantOutcomes({ boards, outcomes, podProblems }: Evidence): readonly
   });
 }
 
-/** The board in whose row an outcome counts. */
+/** Returns the board whose report row shows this test result. */
 function boardOfOutcome(outcome: Outcome): string {
   return outcome.check === "nodePort" ? outcome.to : outcome.from;
 }
@@ -134,7 +134,7 @@ function pathFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[
   return failuresBetween(boards, outcomes, { check: "pods", subject: "connections", isSuspect, explain });
 }
 
-function largeFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
+function largePacketFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
   const subject = "small packets pass, but large transfers";
   const within = failedOutcomes(outcomes, "large").filter(isWithinBoard);
   return [
@@ -196,7 +196,7 @@ function serviceFailures(board: FleetBoard, own: readonly Outcome[]): readonly F
   return [buildFailure([board], ["nodePort"], `${what}${errorsText(ports)}`, explanation)];
 }
 
-function nameFailures(board: FleetBoard, own: readonly Outcome[]): readonly Failure[] {
+function dnsFailures(board: FleetBoard, own: readonly Outcome[]): readonly Failure[] {
   const names = failedOutcomes(own, "name");
   const outside = failedOutcomes(own, "outsideName");
   if (names.length > 0) {
@@ -209,7 +209,7 @@ function nameFailures(board: FleetBoard, own: readonly Outcome[]): readonly Fail
   return outside.length === 0 ? [] : [buildFailure([board], ["outsideName"], what, causes.resolver)];
 }
 
-/** A cell fails only on the boards that a failure names, not on every board that tried to reach them. */
+/** Builds a board's report row. A check fails only on the boards that cause a failure, not on their peers. */
 function boardRow(
   { name, state, marks }: FleetBoard,
   own: readonly Outcome[],

@@ -1,10 +1,10 @@
-/** Chooses the attempts of each board. The work per board is bounded, whatever the size of the fleet. */
+/** Plans each board's network tests. The work per board is limited, whatever the size of the fleet. */
 import type { Attempt, FleetBoard } from "./evidence.ts";
 
-/** Up to this many boards, every board tries every other. */
+/** In fleets up to this size, every board tests every other. */
 export const allPairsBoardsMax = 12;
 const sampledPeers = 6;
-/** Several backends, so that one broken board still leaves a Service to test. */
+/** The number of test Services. There are several, so that one broken board does not prevent the Service tests. */
 const backendsMax = 3;
 
 /** The boards whose server pods get a Service. Boards that report no trouble come first. */
@@ -16,14 +16,14 @@ export function chooseBackends(boards: readonly FleetBoard[]): readonly string[]
     .map(({ name }) => name);
 }
 
-/** Plans each board's attempts. `boards` have a running server pod; `backends` also have a Service. */
+/** Plans each board's network tests. `boards` have a running server pod; `backends` also have a Service. */
 export function planAttempts(boards: readonly FleetBoard[], backends: readonly string[]): readonly Attempt[] {
   return boards.flatMap((board, index): Attempt[] => {
     const from = board.name;
     const peers = peerOffsets(boards.length).flatMap((offset) => boards[(index + offset) % boards.length]?.name ?? []);
     const neighbour = nextOnLan(boards, board);
     const portsOf = board.address === undefined ? [] : [from, ...(neighbour === undefined ? [] : [neighbour])];
-    // A Service or a NodePort is judged only where the plain path works, so that path is tried as well.
+    // Also tests the direct pod connections, because a Service or NodePort result counts only if they work.
     const plain = new Set([...peers, ...backends, ...portsOf]);
     return [
       ...Array.from(plain, (to): Attempt => ({ check: "pods", from, to })),
@@ -36,7 +36,7 @@ export function planAttempts(boards: readonly FleetBoard[], backends: readonly s
   });
 }
 
-/** Offset 0 is the board itself. A sample has the next board, and boards spread over the list to cover other sites. */
+/** Picks the peers to test, as offsets in the board list (0 is itself). Large fleets get an evenly spread sample. */
 function peerOffsets(boards: number): readonly number[] {
   if (boards <= allPairsBoardsMax) return Array.from({ length: boards }, (_, offset) => offset);
   return [

@@ -8,7 +8,7 @@ import { requireUsable } from "../mqtt/tls-credentials.ts";
  * connection, servers use `onChange`.
  */
 export class BoardCredentials {
-  /** The rekeys that this board has followed; undefined if it has the CA with which it joined. */
+  /** The chain of the fleet's CAs after rekeys; undefined if the board still has the CA with which it joined. */
   readonly succession: Succession | undefined;
   #current: BoardPki;
   readonly #superseded = new AbortController();
@@ -48,7 +48,7 @@ export class BoardCredentials {
     for (const listener of this.#listeners) listener(pki);
   }
 
-  /** Returns a function that unsubscribes. */
+  /** Calls `listener` when the credentials are replaced. Returns a function that unsubscribes. */
   onChange(listener: (pki: BoardPki) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

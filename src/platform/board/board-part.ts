@@ -1,4 +1,4 @@
-/** A part of a board. It receives the board's context, and only the services that it declares. */
+/** A part is one component of a board's process. It receives the board's context, and only the services it declares. */
 import type { BoardContext } from "../../agent/board-context.ts";
 import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardServices, Need, Offer } from "../../lib/parts/part-service.ts";
@@ -26,7 +26,7 @@ export type ContextFor<Needs> = BoardPartContext<{
   readonly [Name in keyof Needs]: Needs[Name] extends Need<infer T> ? T : never;
 }>;
 
-/** Stopping a part leaves its results in place, so that pods keep running without this process. */
+/** A started part. Stopping it leaves its effects on the system in place, so that pods keep running. */
 export interface RunningPart {
   stop(): Promise<void> | void;
 }
@@ -40,7 +40,7 @@ interface PartDefinition<Needs, Gives> {
   readonly name: string;
   readonly needs?: Needs;
   readonly gives?: Gives;
-  /** Services whose parts must start after this one, because it must not miss their first messages. */
+  /** The parts that provide these services must start after this one, so that it misses none of their messages. */
   readonly startsBefore?: readonly Offer<never>[];
   readonly start: (context: ContextFor<NoInfer<Needs>>) => Started<NoInfer<Gives>> | Promise<Started<NoInfer<Gives>>>;
 }

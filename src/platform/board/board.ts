@@ -12,7 +12,7 @@ export interface Board {
   readonly credentials: BoardCredentials;
   readonly directory: FleetDirectory;
   readonly environment: Environment;
-  /** The clock of `environment`, with its reliability. */
+  /** The same clock as in `environment`, which also reports whether its time is reliable. */
   readonly time: FleetClock;
   /** Limits of the revision history that a voter keeps as the leader; see `ReplicationTuning`. */
   readonly history: Pick<ReplicationTuning, "historyRevisions" | "historyAgeMs">;

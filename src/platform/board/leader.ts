@@ -9,7 +9,7 @@ import type { Board } from "./board.ts";
 export interface Leader extends LeaderContext {
   readonly term: number;
   readonly board: Board;
-  /** The state with its secrets encrypted. */
+  /** The replicated state, in which secrets are still encrypted. */
   readonly replicated: ReplicatedVoter;
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;

@@ -32,7 +32,7 @@ export function nodesOfSlice(objects: readonly SliceObject[]): readonly MeshNode
 }
 
 export interface SliceVoter {
-  /** The name of its board. */
+  /** The name of the voter's board. */
   readonly node: string;
   /** The address of the voter's control broker. */
   readonly address: string;

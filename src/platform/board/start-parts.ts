@@ -3,7 +3,7 @@ import { assert } from "../../lib/assert.ts";
 import type { BoardServices } from "../../lib/parts/part-service.ts";
 import type { BoardPart, SharedContext } from "./board-part.ts";
 
-/** Disposing of `stack` stops the parts in reverse order, also after a failed start. */
+/** Starts the parts in order. Disposing of `stack` stops them in reverse order, also after a failed start. */
 export async function startParts(
   parts: readonly BoardPart[],
   context: SharedContext,

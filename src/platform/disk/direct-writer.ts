@@ -1,6 +1,6 @@
 /**
- * Writes whole sectors to a file past the page cache, which would write blocks of 4 KiB. A small record of the Raft log
- * then costs the device 512 or 1,024 bytes.
+ * Writes whole sectors with O_DIRECT, because the page cache would write blocks of 4 KiB. A small record of the Raft
+ * log then needs only 512 or 1,024 bytes on the device.
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, readFile, stat } from "node:fs/promises";
@@ -16,7 +16,7 @@ declare global {
 }
 
 const sectorBytes = 512;
-/** Larger writes gain little. */
+/** The largest direct write. Larger ones would gain little from bypassing the page cache. */
 const writeBytesMax = 64 * 1024;
 
 /**
@@ -42,8 +42,8 @@ export async function getAlignedMemory(directory: string): Promise<AlignedMemory
 }
 
 async function physicalBlockBytes(dev: number): Promise<number | undefined> {
-  const device = `/sys/dev/block/${majorOf(dev)}:${minorOf(dev)}`;
-  // A partition has no queue of its own.
+  const device = `/sys/dev/block/${deviceMajor(dev)}:${deviceMinor(dev)}`;
+  // Also tries the parent device, because a partition has no `queue` directory.
   for (const place of [device, `${device}/..`]) {
     const text = await readFile(`${place}/queue/physical_block_size`, "utf8").catch(() => undefined);
     if (text !== undefined) return Number(text);
@@ -104,10 +104,10 @@ function isInvalidArgumentError(error: unknown): boolean {
 }
 
 /** Extracts the major number from a Linux device number. */
-function majorOf(device: number): number {
+function deviceMajor(device: number): number {
   return Math.floor(device / 2 ** 8) % 2 ** 12;
 }
 
-function minorOf(device: number): number {
+function deviceMinor(device: number): number {
   return (device % 2 ** 8) + Math.floor(device / 2 ** 20) * 2 ** 8;
 }

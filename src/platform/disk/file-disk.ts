@@ -39,7 +39,7 @@ export class FileDisk implements Disk {
     // Check the free space first, so that a write that must fail does not wear the flash.
     if ((await this.freeBytes()) < byteCount) throw new DiskFullError();
     try {
-      await this.#fill(name, byteCount);
+      await this.#writeZeros(name, byteCount);
     } catch (error) {
       if (!isFull(error)) throw error;
       await rm(this.#path(name), { force: true });
@@ -48,7 +48,7 @@ export class FileDisk implements Disk {
     await syncDirectory(this.#directory);
   }
 
-  async #fill(name: string, byteCount: number): Promise<void> {
+  async #writeZeros(name: string, byteCount: number): Promise<void> {
     const handle = await open(this.#path(name), "wx", 0o600);
     try {
       const zeros = new Uint8Array(Math.min(fillBytes, byteCount));
@@ -62,7 +62,7 @@ export class FileDisk implements Disk {
   }
 
   async open(name: string): Promise<DiskFile> {
-    // One flush a write and, in a preallocated file, none of metadata: O_DSYNC is what makes the log cheap.
+    // O_DSYNC makes the log cheap: one flush for each write, and no metadata flush in a preallocated file.
     const handle = await open(this.#path(name), constants.O_WRONLY | constants.O_DSYNC);
     const direct = this.#memory && (await DirectWriter.open(this.#path(name), this.#memory));
     return {
@@ -83,7 +83,7 @@ export class FileDisk implements Disk {
 
   async remove(name: string): Promise<void> {
     await unlink(this.#path(name));
-    // Else a power cut could undo an earlier removal but not a later one, which leaves a gap in the chain.
+    // Without this sync, a power cut could undo an earlier removal but not a later one, leaving a gap in the log.
     await syncDirectory(this.#directory);
   }
 

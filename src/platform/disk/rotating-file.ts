@@ -48,7 +48,7 @@ export class RotatingFile {
     }
     this.#pending.push(line);
     this.#pendingLength += line.length;
-    this.#writing ??= this.#drain().finally(() => {
+    this.#writing ??= this.#writeQueued().finally(() => {
       this.#writing = undefined;
     });
   }
@@ -59,7 +59,7 @@ export class RotatingFile {
     await this.#file.close();
   }
 
-  async #drain(): Promise<void> {
+  async #writeQueued(): Promise<void> {
     while (this.#pending.length > 0) {
       const bytes = Buffer.from(this.#pending.join(""));
       this.#pending = [];
@@ -98,7 +98,7 @@ export class RotatingFile {
   }
 }
 
-/** Readable only by its owner, since requests are confidential. */
+/** Opens the file for appending. Only its owner may read it, because the logged requests are confidential. */
 function openForAppending(path: string): Promise<FileHandle> {
   return open(path, "a", 0o600);
 }

@@ -13,7 +13,7 @@ const failure = 3;
 export class FrameReader {
   #pending: Uint8Array = new Uint8Array(0);
 
-  /** The frames that `chunk` completes. */
+  /** Adds a chunk, and returns the frames that are now complete. */
   take(chunk: Uint8Array): EngineFrame[] {
     const bytes = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

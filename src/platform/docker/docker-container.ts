@@ -62,12 +62,12 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
           CgroupPermissions: readOnly ? "r" : "rwm",
         })),
       }),
-      Sysctls: sysctlsOf(spec, abilities),
+      Sysctls: containerSysctls(spec, abilities),
       ...(spec.runtime !== undefined && { Runtime: spec.runtime }),
       ...(spec.group !== undefined && { CgroupParent: spec.group }),
       // Docker before version 24 ignores this annotation.
       ...(spec.shim !== undefined && { Annotations: { "io.containerd.runc.v2.group": spec.shim } }),
-      // The agent owns restarts: the engine would start members of a sandbox that is not there yet.
+      // The agent restarts containers itself: the engine would start them before their sandbox exists.
       RestartPolicy: { Name: "no" },
       LogConfig: {
         Type: logDriver,
@@ -86,7 +86,7 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
   };
 }
 
-export function sysctlsOf(spec: RuntimeContainerSpec, { hasIpv6 }: EngineAbilities): Record<string, string> {
+export function containerSysctls(spec: RuntimeContainerSpec, { hasIpv6 }: EngineAbilities): Record<string, string> {
   return { ...(spec.network === "own" && hasIpv6 && ipv4Only), ...spec.sysctls };
 }
 
@@ -98,10 +98,10 @@ export function oomScoreOf({ resources }: RuntimeContainerSpec, { isProtective }
 /** A mount's bind options. This dockerode type lacks the empty propagation mode, which the engine accepts. */
 type BindOptions = NonNullable<MountSettings["BindOptions"]>;
 
-/** CPU and memory, for a new container or for a running one. */
+/** Converts CPU and memory resources to the engine's limits, for a new container or a running one. */
 export function toLimits({ cpuMilli, cpuShares, memoryBytes }: RuntimeContainerSpec["resources"]) {
   return {
-    // Not `NanoCpus`, which the engine refuses above the board's own number of processors.
+    // Uses a quota, because the engine refuses a `NanoCpus` above the board's number of CPUs.
     ...(cpuMilli !== undefined && {
       CpuPeriod: cpuPeriodUs,
       CpuQuota: Math.max(cpuQuotaUsMin, (cpuMilli * cpuPeriodUs) / 1000),
@@ -122,8 +122,8 @@ function toMount({ source, target, readOnly, readOnlyBelow, propagation, image }
     return { ...mount, ...(subPath !== "" && { ImageOptions: { Subpath: subPath } }) } as unknown as MountSettings;
   }
   const options = {
-    // An empty choice is private, except where the source contains the engine's own directory, as `/` does. The engine
-    // refuses private mounts of those, because they would keep the file systems of removed containers.
+    // Empty means private, unless the source contains the engine's own directory, as `/` does. The engine refuses
+    // private mounts of those, because they would keep the file systems of removed containers.
     Propagation: propagation === undefined ? "" : propagation === "both" ? "rshared" : "rslave",
     // Docker before 25 ignores both options, and leaves mounts below `source` writable.
     ...(readOnly && readOnlyBelow === undefined && { ReadOnlyNonRecursive: true }),
@@ -182,7 +182,7 @@ const unusableProgram = /: exec: "|executable file `|open executable: |is not ex
 /** Parses the Engine API's `GET /containers/<id>/json`. Throws `ZodError` on an engine that answers something else. */
 export function parseInspected(answer: unknown): RuntimeContainer {
   const { Id, Created, Image, State, Config, LogPath } = inspected.parse(answer);
-  // The engine reports such a container as "created" forever. Treat it as exited: a new start would fail too.
+  // A container whose program cannot run stays "created" forever. It counts as exited: a new start would fail too.
   const isUnusable = State.Status === "created" && unusableProgram.test(State.Error);
   return {
     id: Id,

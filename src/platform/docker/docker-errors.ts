@@ -9,8 +9,8 @@ const absent = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE", "EACCES
 const statusPrefix = /^\(HTTP code \d+\) [a-z ]+ - (?=\S)/;
 
 /**
- * The path of a container's files on the board, and numbers of open files, which differ at each attempt. Equal failures must
- * have equal texts: each new one is written to the voters' disks as another event.
+ * Matches the parts of an error message that differ at each attempt: container paths and file descriptors. They are
+ * removed, because each distinct message is written to the voters' disks as another event.
  */
 const passingParts =
   /\/[^\s:"]*\/[0-9a-f]{64}\/merged(?=[/\s:"]|$)| \(via \/proc\/self\/fd\/\d+\)|:\d+(?=->)|, via \/proc\/self\/fd\/\d+/g;
@@ -18,7 +18,7 @@ const passingParts =
 /** A container's id, in the names of its control group and of its files; not the digest of an image. */
 const containerId = /(?<!sha256[:/]|[0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g;
 
-/** The HTTP status of an engine's refusal; undefined for anything else that was thrown. */
+/** Returns the HTTP status of an error from the engine; undefined for other errors. */
 export function httpStatusOf(thrown: unknown): number | undefined {
   const status = readProperty(thrown, "statusCode");
   return typeof status === "number" ? status : undefined;

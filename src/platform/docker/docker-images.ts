@@ -23,10 +23,10 @@ const usedImages = z.array(z.object({ ImageID: z.string().catch("") }));
 
 /** The placeholder that engines list for a missing tag or digest. */
 const noName = "<none>";
-/** The image is gone, or a container uses it. */
+/** The HTTP statuses for an image that is gone (404) or used by a container (409). */
 const goneOrUsed = [404, 409];
 
-/** Undefined if the engine does not have the image. Throws `InvalidImageNameError` if no image can have that name. */
+/** Looks up an image; undefined if the engine lacks it. Throws `InvalidImageNameError` for an invalid name. */
 export async function findImage(
   docker: Dockerode,
   reference: string,
@@ -66,7 +66,7 @@ export async function storedImages(docker: Dockerode, info: EngineInfo): Promise
       isUsed: used.has(image.Id),
       // The containerd store also gives digests to images that were loaded or built.
       isFromRegistry: digests.length > 0 && !usesContainerdStore(info),
-      // The classic store writes the year 1 for pulled images.
+      // Docker's classic image store reports year 1 for pulled images, which becomes 0 here.
       taggedAtMs: Math.max(0, Date.parse(inspected.parse(found).Metadata.LastTagTime) || 0),
       builtAtMs: image.Created * 1_000,
     };
@@ -74,7 +74,7 @@ export async function storedImages(docker: Dockerode, info: EngineInfo): Promise
   return (await Promise.all(images.map(about))).filter((image) => image !== undefined);
 }
 
-/** Removes an image name by name, since engines refuse to remove one with several names. Keeps it if it is in use. */
+/** Removes an image unless it is in use. Removes each name first: engines refuse to remove an image with several. */
 export async function removeStoredImage(docker: Dockerode, { id, names }: StoredImage): Promise<void> {
   for (const name of [...names, id]) await callIgnoringStatuses(goneOrUsed, () => docker.getImage(name).remove());
 }

@@ -7,7 +7,7 @@ import { dial } from "./dial.ts";
 import { translateError } from "./docker-errors.ts";
 import { LogLines } from "./log-lines.ts";
 
-/** Rejects with the engine's error where there is no such container. */
+/** Opens a container's log as a stream. Rejects with the engine's error if the container does not exist. */
 export async function openLogs(
   docker: Dockerode,
   id: string,

@@ -1,4 +1,4 @@
-/** The `Runtime` port on a Docker engine behind its Unix socket. */
+/** Implements the `Runtime` interface with a Docker engine, through its Unix socket. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -69,7 +69,7 @@ export async function listInspected<Container>(
   return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
 }
 
-/** The engine at `socketPath`, which need not run yet. Boards use `openRuntime`, which also supports Podman. */
+/** Creates the Docker `Runtime`; the engine need not run yet. Boards use `openRuntime`, which also supports Podman. */
 export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKills()): Runtime {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
@@ -86,7 +86,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
     return container && groupUsage(container.pid, undefined, container.id);
   };
 
-  /** Engines refuse a redundant pause or resume with different statuses, so the container's state decides. */
+  /** Pauses or resumes. Errors are ignored if the container is in that state already; engines' statuses differ. */
   const setPaused = async (id: string, isPaused: boolean) => {
     try {
       if (isPaused) await callEngine(() => starts.settled(id));
@@ -98,7 +98,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   };
 
   /** Raises a memory limit that is too low for any container to start. */
-  const startable = async (resources: RuntimeContainerSpec["resources"]) => {
+  const withUsableMemory = async (resources: RuntimeContainerSpec["resources"]) => {
     if ((resources.memoryBytes ?? Number.POSITIVE_INFINITY) >= copyingRuncBytesMin) return resources;
     const isRaised = hasCopyingRunc(await callEngine(() => traits.version()));
     return isRaised ? { ...resources, memoryBytes: copyingRuncBytesMin } : resources;
@@ -127,7 +127,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
 
     create: (spec) =>
       callEngine(async () => {
-        const options = toCreateOptions({ ...spec, resources: await startable(spec.resources) }, abilities);
+        const options = toCreateOptions({ ...spec, resources: await withUsableMemory(spec.resources) }, abilities);
         try {
           return (await docker.createContainer(options)).id;
         } catch (thrown) {
@@ -145,14 +145,14 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
       limitPodGroup(
         podUid,
         sandboxPid,
-        await startable(resources),
+        await withUsableMemory(resources),
         weightScale(await callEngine(() => traits.version())),
       ),
 
     removeGroup: removePodGroup,
 
     resize: async (id, resources) => {
-      const limits = toLimits(await startable(resources));
+      const limits = toLimits(await withUsableMemory(resources));
       const { CgroupVersion: groups, MemoryLimit: isLimited } = await callEngine(() => traits.info());
       if (groups !== "1" && isLimited) requireWithinLimit(await usage(id), limits.Memory);
       await callEngine(() => docker.getContainer(id).update(limits));
@@ -222,13 +222,13 @@ export function requireWithinLimit(usage: UsageReading | undefined, limitBytes: 
   );
 }
 
-/** A reference without tag or digest means `latest`; the engine would pull every tag of it. */
+/** Adds `:latest` to a reference without tag or digest; otherwise the engine would pull every tag. */
 function withDefaultTag(reference: string): string {
   const name = reference.slice(reference.lastIndexOf("/") + 1);
   return name.includes(":") || name.includes("@") ? reference : `${reference}:latest`;
 }
 
-async function* buffersOf(stream: NodeJS.ReadableStream): AsyncGenerator<Buffer> {
+async function* toBuffers(stream: NodeJS.ReadableStream): AsyncGenerator<Buffer> {
   for await (const chunk of stream) yield Buffer.from(chunk);
 }
 
@@ -255,5 +255,5 @@ async function* readFiles(
           container.getArchive({ path: `${directory}/.`, abortSignal: signal }),
         );
   if (archive === undefined) throw new NoSuchPathError(`the image has no directory ${directory}`);
-  yield* buffersOf(archive);
+  yield* toBuffers(archive);
 }

@@ -84,7 +84,7 @@ function requireDuplex(socket: unknown): Duplex {
 function createSessionStreams(socket: Duplex, tty: boolean): Pick<RuntimeSession, "output" | "write" | "endInput"> {
   // Writing after the process has ended fails, and the writer gets the error.
   socket.on("error", () => {});
-  const chunks = bytesOf(socket);
+  const chunks = readChunks(socket);
   return {
     output: tty ? toStdoutFrames(chunks) : demultiplex(chunks),
     write: (bytes) =>
@@ -95,7 +95,7 @@ function createSessionStreams(socket: Duplex, tty: boolean): Pick<RuntimeSession
   };
 }
 
-async function* bytesOf(socket: Duplex): AsyncGenerator<Uint8Array> {
+async function* readChunks(socket: Duplex): AsyncGenerator<Uint8Array> {
   for await (const chunk of socket) yield typeof chunk === "string" ? Buffer.from(chunk) : chunk;
 }
 

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { type EngineName, engines } from "../../lib/engines.ts";
 import { findListeners, readProcessActivity, signalProcess } from "../host/frozen-process.ts";
 
-/** How long a hung engine may sleep before it is killed. Long, because without `live-restore` its containers die too. */
+/** How long a hung engine may sleep before it is killed. Long, as its containers die too without `live-restore`. */
 const asleepMsMax = 120_000;
 /** The sockets of Docker's own containerd, and of the system's containerd service. */
 const containerdSockets = ["/run/docker/containerd/containerd.sock", "/run/containerd/containerd.sock"];
@@ -31,8 +31,8 @@ export class EnginePulse {
   }
 
   /**
-   * Resumes a process that a signal has stopped. Kills one that has slept for minutes, so that its service manager
-   * restarts it. Leaves one alone that waits for the CPU or the disk.
+   * Recovers the process that did not answer. Resumes it if a signal has stopped it. Kills it if it has slept for
+   * minutes, so that its service manager restarts it. Does nothing if it waits for the CPU or the disk.
    */
   revive(silentMs: number): void {
     if (this.#askedLast === undefined) return;

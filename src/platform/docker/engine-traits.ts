@@ -32,7 +32,7 @@ const infoSchema = z.object({
 });
 export type EngineInfo = z.infer<typeof infoSchema>;
 
-/** Caches both responses until the agent reconnects, because `/info` makes the engine scan all its containers. */
+/** Caches `/version` and `/info` until the agent reconnects, because `/info` makes the engine scan all containers. */
 export class EngineTraits {
   readonly #docker: Dockerode;
   #version: EngineVersion | undefined;
@@ -48,7 +48,7 @@ export class EngineTraits {
     this.#version = undefined;
     Object.assign(this.#docker.modem, { version: undefined });
     const version = versionSchema.parse(await this.#docker.version());
-    const chosen = apiVersionFor(version);
+    const chosen = chooseApiVersion(version);
     Object.assign(this.#docker.modem, { version: chosen && `v${chosen}` });
     this.#version = version;
     return version;
@@ -58,7 +58,7 @@ export class EngineTraits {
     return this.#version ?? this.connect();
   }
 
-  /** Pods that start together share one request. */
+  /** Returns the cached `/info`. Concurrent callers share one request. */
   info(): Promise<EngineInfo> {
     this.#info ??= this.currentInfo().catch((thrown: unknown) => {
       this.#info = undefined;
@@ -67,7 +67,7 @@ export class EngineTraits {
     return this.#info;
   }
 
-  /** Bypasses the cache, for settings that a reload of the engine changes. */
+  /** Reads `/info` without the cache, for settings that change when the engine reloads. */
   async currentInfo(): Promise<EngineInfo> {
     return infoSchema.parse(await this.#docker.info());
   }
@@ -77,7 +77,7 @@ export class EngineTraits {
  * Chooses the API version; undefined means the engine's default. For an engine newer than this code, picks the nearest
  * version that it still serves, so that the response format stays the same.
  */
-function apiVersionFor({ ApiVersion: newest, MinAPIVersion: oldest }: EngineVersion): string | undefined {
+function chooseApiVersion({ ApiVersion: newest, MinAPIVersion: oldest }: EngineVersion): string | undefined {
   if (isAtLeast(apiVersionMax, newest)) return undefined;
   return isAtLeast(apiVersionMax, oldest) ? apiVersionMax : oldest;
 }
@@ -96,8 +96,8 @@ export function versionProblem(answer: EngineVersion, expected: EngineName): str
 }
 
 /**
- * Docker 28 can mount an image, but not twice in one container. 29.0.0 to 29.1.3 make a file name that is too long for it
- * (https://github.com/moby/moby/issues/51687).
+ * Whether the engine can mount images. Docker 28 cannot mount one twice in a container, and 29.0.0 to 29.1.3 fail on a
+ * long file name (https://github.com/moby/moby/issues/51687).
  */
 export function canMountImages({ Version: version }: EngineVersion): boolean {
   return isAtLeast(version, "29.1.4");
@@ -108,8 +108,8 @@ export function unpacksZstd({ Version: version }: EngineVersion): boolean {
 }
 
 /**
- * runc 1.1.15, which Debian 13 has, starts with a copy of its program in the container's memory, and so fails below this
- * limit (https://github.com/opencontainers/runc/issues/4427).
+ * The lowest memory limit that works with runc 1.1.15 (Debian 13), which copies itself into the container's memory
+ * (https://github.com/opencontainers/runc/issues/4427).
  */
 export const copyingRuncBytesMin = 16 * 1024 * 1024;
 
@@ -138,7 +138,7 @@ export function usesContainerdStore({ DriverStatus: status }: EngineInfo): boole
   );
 }
 
-/** Compares the leading numbers: `26.1.5+dfsg1`, `1.3.3-0ubuntu1`. */
+/** Compares versions by their leading numbers, ignoring suffixes as in `26.1.5+dfsg1` or `1.3.3-0ubuntu1`. */
 function isAtLeast(version: string, minimum: string): boolean {
   const numbers = (/\d+(\.\d+)*/.exec(version)?.[0] ?? "").split(".").map(Number);
   const differences = minimum.split(".").map((part, index) => (numbers[index] ?? 0) - Number(part));

@@ -8,7 +8,7 @@ import type { Exec, ExecCreateOptions } from "dockerode";
 import { httpStatusOf } from "./docker-errors.ts";
 
 const askEveryMs = 20;
-/** An exec never starts if its client disconnects between creating and starting it. */
+/** How long to wait for an exec to start. It never starts if its client disconnects after creating it. */
 const unstartedMsMax = 2_000;
 
 export class ExecStarts {

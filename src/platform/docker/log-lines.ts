@@ -98,7 +98,7 @@ function newChannelState(): Place {
 
 /** Records a line, or marks it as a duplicate if its timestamp is not new and was seen before. */
 function recordLine(place: Place, entry: Uint8Array): void {
-  const stamp = stampOf(entry);
+  const stamp = readTimestamp(entry);
   const isBack =
     stamp < place.stamp || (stamp === place.stamp && (place.isRepeated || hasSameBytes(entry, place.entry)));
   place.isRepeated = isBack && place.known.has(stamp);
@@ -112,6 +112,6 @@ function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.compare(one, other) === 0;
 }
 
-function stampOf(bytes: Uint8Array): string {
+function readTimestamp(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, stampBytes)).toString("latin1");
 }

@@ -11,14 +11,14 @@ import { forgetOldest } from "../../lib/forget-oldest.ts";
 const killedExitCode = 137;
 /** How many OOM kills are remembered. Exceeds the number of exited containers that a board keeps. */
 export const killsKeptMax = 1_024;
-/** Each read returns one whole record, and fails if the buffer is too small. */
+/** The buffer size for `/dev/kmsg`. Each read returns one whole record, and fails if the buffer is too small. */
 const recordBytesMax = 8_192;
 
 export class OomKills {
   readonly #kernelLogPath: string;
   /** Container ids, ordered by their last use. */
   readonly #ids = new Set<string>();
-  /** Opened for the first killed container and kept open, so that no record is read twice. */
+  /** The file descriptor of `/dev/kmsg`. Opened on first use and kept open, so that no record is read twice. */
   #kernelLog: number | undefined;
 
   constructor(kernelLogPath = "/dev/kmsg") {
@@ -60,7 +60,7 @@ export class OomKills {
   }
 }
 
-/** Each engine names a container's cgroup after its id. `cpuset` and `oom_memcg` may be those of another container. */
+/** Extracts container ids from an OOM record's `task_memcg`. Its other cgroup fields may name another container. */
 function oomKilledIds(record: string): readonly string[] {
   const [, group = ""] = /;oom-kill:.*?,task_memcg=([^,]*)/.exec(record) ?? [];
   return group.match(/[0-9a-f]{64}/g) ?? [];

@@ -3,7 +3,7 @@ import type { Runtime } from "../../agent/ports/runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { detectEngine } from "./engine-socket.ts";
 
-/** The engine at `socketPath`, which need not run yet. */
+/** Opens the `Runtime` for the engine at `socketPath`, which need not run yet. */
 export async function openRuntime(socketPath: string): Promise<Runtime> {
   if (detectEngine(socketPath) === "docker") return dockerRuntime(socketPath);
   return (await import("../podman/podman-runtime.ts")).podmanRuntime(socketPath);

@@ -1,6 +1,6 @@
 /**
- * The control group of a pod: the kernel limits its containers together. It lies beside the pod's sandbox, so that it also
- * counts towards the limits that the engine itself may have.
+ * Manages a pod's cgroup, which limits its containers together. The cgroup is a sibling of the sandbox's, so that the
+ * engine's own limits, if any, also apply to it.
  */
 import { existsSync } from "node:fs";
 import { chmod, mkdir, readdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
@@ -40,7 +40,7 @@ export async function limitPodGroup(
   }
   for (const [controller, files] of Object.entries(groupFiles(resources, sandbox.version, scale))) {
     const hierarchy = join(root, cgroups, controller);
-    // Raspberry Pi OS starts without the controller for memory. Engines then ignore limits of memory.
+    // Raspberry Pi OS boots without the memory controller. Engines then ignore memory limits, too.
     if (sandbox.version === 1 && !existsSync(hierarchy)) continue;
     const directory = join(hierarchy, name);
     await mkdir(directory, { recursive: true });
@@ -56,14 +56,14 @@ export async function limitPodGroup(
 /** Removes a pod's cgroup, unless processes still run in it. */
 export async function removePodGroup(name: string, { root, run } = thisBoard): Promise<void> {
   if (name.endsWith(".slice")) {
-    // Stopping a slice ends all that runs in it.
+    // Checks for processes first, because stopping a systemd slice kills them.
     const state = await run(["systemctl", "show", "--property=ControlGroup", "--value", name]);
     if (state.trim() !== "" && (await isInUse(state.trim(), root))) return;
     await run(["systemctl", "stop", name]);
     await rm(join(root, "run/systemd/system.control", `${name}.d`), { recursive: true, force: true });
     return;
   }
-  // The kernel keeps groups that are in use.
+  // Errors are ignored, because the kernel refuses to remove a cgroup that is in use.
   for (const controller of ["", ...controllersOfVersion1])
     await rmdir(join(root, cgroups, controller, name)).catch(() => {});
 }
@@ -71,7 +71,7 @@ export async function removePodGroup(name: string, { root, run } = thisBoard): P
 async function isInUse(group: string, root: string): Promise<boolean> {
   const events = await readFile(join(root, cgroups, group, "cgroup.events"), "utf8").catch(() => undefined);
   if (events !== undefined) return !/^populated 0$/m.test(events);
-  // In version 1, each running container has a directory there.
+  // With cgroup v1, each running container has a subdirectory in the pod's cgroup.
   const entries = await readdir(join(root, cgroups, "systemd", group), { withFileTypes: true }).catch(() => []);
   return entries.some((entry) => entry.isDirectory());
 }
@@ -87,7 +87,7 @@ interface SandboxGroup {
   readonly version: 1 | 2;
 }
 
-/** Reads `/proc/<pid>/cgroup`: `0::/docker/<id>`, or a line for each controller in version 1. */
+/** Parses `/proc/<pid>/cgroup`: `0::/docker/<id>` with cgroup v2, or one line for each controller with v1. */
 export function parseSandboxGroup(text: string): SandboxGroup {
   const lines = text.split("\n").map((line) => /^\d+:([^:]*):(.*)$/.exec(line) ?? []);
   const ofCpu = lines.find(([, controllers = ""]) => controllers.split(",").includes("cpu"));

@@ -36,12 +36,12 @@ const identitySchema = z.object({
   podCidr: z.cidrv4(),
   /** Present if the fleet was founded with `--service-cidr`. */
   serviceCidr: z.cidrv4().optional(),
-  /** Labels given when the board joined, for its Node if that is created again. */
+  /** The labels given when the board joined. They are used again if its Node is recreated. */
   labels: z.record(z.string(), z.string()).optional(),
   sharedBroker: sharedBrokerSchema.optional(),
-  /** Control brokers to try first, `10.99.0.1:8883`. */
+  /** The control broker addresses to try first, such as `10.99.0.1:8883`. */
   voters: z.array(z.string()),
-  /** The voters as they were when this board became one; empty on other boards. */
+  /** The fleet's voters at the time when this board became a voter; empty on other boards. */
   members: z.array(memberSchema),
   /** True on the founding voter, whose empty log begins the fleet. Other voters get their log from the members. */
   bootstrap: z.boolean(),

@@ -6,7 +6,7 @@ import { parseZoneFile } from "../../api/rules/cron-job/zone-file.ts";
 
 const zoneName = /^[\w+-]+(\/[\w+-]+)*$/;
 
-/** Reads the files at each call, so that an update needs no restart. Without a readable file, Node's tables apply. */
+/** Returns a time zone lookup. It reads tzdata at each call, so updates need no restart, and falls back to Node's. */
 export function boardTimeZones(
   directory = "/usr/share/zoneinfo",
   runtimeRelease = process.versions["tz"] ?? "",

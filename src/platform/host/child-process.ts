@@ -3,7 +3,7 @@ import { type ChildProcess, type ChildProcessWithoutNullStreams, type SpawnOptio
 
 export type Command = readonly [string, ...string[]];
 
-/** `detached` gives the program a process group, so that its own children are killed with it. */
+/** Options for starting a program. `detached` gives it a process group, so that its children are killed with it. */
 export interface ProcessOptions extends Pick<SpawnOptions, "cwd" | "env" | "uid" | "gid" | "detached"> {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -37,7 +37,7 @@ export interface StartedProcess<Child extends ChildProcess = ChildProcessWithout
 
 const graceMs = 5_000;
 
-/** Without `stdio`, all three streams are pipes. Errors of standard input are ignored: the exit status has the reason. */
+/** Starts a program; its streams are pipes by default. Errors of stdin are ignored: the exit status has the reason. */
 export function startProcess(command: Command, options: ProcessOptions): StartedProcess;
 export function startProcess(command: Command, options: ProcessOptions & SpawnOptions): StartedProcess<ChildProcess>;
 export function startProcess([program, ...args]: Command, options: ProcessOptions): StartedProcess<ChildProcess> {

@@ -1,6 +1,6 @@
 /**
- * Runs short commands one after another in one small shell. A process copies its own page tables when it starts a program.
- * This stops a voter for 6 ms, and the shell for less than 1 ms.
+ * Runs short commands one after another in one small shell. Starting a program copies the parent's page tables, which
+ * pauses a voter for 6 ms, but the shell for less than 1 ms.
  */
 import { assert } from "../../lib/assert.ts";
 import { OperationalError } from "../../lib/errors.ts";
@@ -25,8 +25,8 @@ interface Waiting {
 type Shell = StartedProcess["child"];
 
 /**
- * Like `runCommand`, for short commands: each waits for those before it. The output includes what a command writes to
- * standard error, and lacks line breaks at its end.
+ * Runs a short command in a shared shell, after the commands before it. The output includes standard error, and has no
+ * line breaks at its end.
  */
 export const runInShell = openShell();
 
@@ -52,7 +52,7 @@ function openShell(): RunCommand {
     assert(answered !== undefined, "the shell answers once for each command");
     const { command, input, resolve, reject } = answered;
     if (status === 0) resolve(output);
-    // `runCommand` fails with a message that names the package to install.
+    // Repeats with `runCommand`, whose error names the package to install.
     else if (status === notFound) runCommand(command, input).then(resolve, reject);
     else reject(new CommandError(command, status, output));
   };

@@ -34,7 +34,7 @@ export interface FleetFiles {
   readonly adminKubeconfig?: string;
   /** The keys of the fleet's Secrets; only on voters. */
   readonly encryptionKeys?: string | undefined;
-  /** Only on a founding voter whose card a laptop has prepared. */
+  /** The laptop's first sign-in. Only on a first voter whose SD card was prepared on a laptop. */
   readonly firstSignIn?: FirstSignIn | undefined;
 }
 
@@ -104,7 +104,7 @@ export class FleetDirectory {
     }
   }
 
-  /** Replaces certificate and identity, the identity last: after a power cut, the board retries with its old one. */
+  /** Replaces the certificate, then the identity. After a power cut between the two, the board retries with its old id. */
   async replace(identity: BoardIdentity, certificatePem: string, encryptionKeys?: string): Promise<void> {
     if (encryptionKeys !== undefined) await this.writeEncryptionKeys(encryptionKeys);
     await writeDurably(this.#pkiPath("board.crt"), certificatePem);
@@ -157,7 +157,7 @@ export class FleetDirectory {
     await syncDirectory(this.path);
   }
 
-  /** Undefined if the board is not a voter. */
+  /** Reads the administrator's kubeconfig; undefined if the board is not a voter. */
   readAdminKubeconfig(): Promise<string | undefined> {
     return readIfThere(this.adminKubeconfigPath);
   }
@@ -215,7 +215,7 @@ export class FleetDirectory {
     return readIfThere(this.#pkiPath("ca.key"));
   }
 
-  /** Called once the store has the key: it must not lie unencrypted on a voter, which may be stolen. */
+  /** Deletes the CA's key once the store has it. It must not stay unencrypted on a voter, which may be stolen. */
   async removeCaKey(): Promise<void> {
     await rm(this.#pkiPath("ca.key"), { force: true });
     await syncDirectory(join(this.path, "pki"));
@@ -225,7 +225,7 @@ export class FleetDirectory {
     return join(this.path, "pki", name);
   }
 
-  /** Returns the topmost directory that it created. */
+  /** Creates the data directory and `pki`. Returns the topmost directory that was created, if any. */
   async #makeDirectories(): Promise<string | undefined> {
     try {
       const madeFirst = await makeDirectories(join(this.path, "pki"), 0o700);
@@ -241,7 +241,7 @@ export class FleetDirectory {
 
 const clockFloorSchema = z.object({ floor: z.iso.datetime().transform((text) => Date.parse(text)) });
 
-/** Undefined if the text is invalid: the board then starts as if it had no such file. */
+/** Parses the saved time in `clock.json`. Undefined if invalid: the board then starts as if the file were missing. */
 export function parseClockFloor(text: string): number | undefined {
   return jsonAs(clockFloorSchema, text)?.floor;
 }

@@ -26,7 +26,7 @@ export function isFrozen(pids: readonly number[], silentMs: number): boolean {
   return activities.includes("stopped") || silentMs >= (activities.includes("starved") ? starvedMsMax : silentMsMin);
 }
 
-/** A single timeout may only mean that this process was stalled. */
+/** The number of timeouts in a row before silence counts. One alone may only mean that this process was stalled. */
 const missesMin = 3;
 
 /** Counts a server's consecutive unanswered requests. */
@@ -66,7 +66,7 @@ export function findOwnProcesses(matches: (directory: string) => boolean): reado
   return findProcesses((directory) => matches(directory) && isOwn(directory));
 }
 
-/** The processes of `program` that have the Unix socket at `path` open. */
+/** Finds the processes of `program` that have the Unix socket at `path` open. */
 export function findListeners(program: string, path: string): readonly number[] {
   // The last two fields are the inode and the path as it was bound, perhaps through a link such as /var/run.
   const sockets = readKernelFile("/proc/self/net/unix")
@@ -102,7 +102,7 @@ export function childrenOf(pid: number): readonly number[] {
   return findProcesses((directory) => readKernelFile(`${directory}/status`).includes(`\nPPid:\t${pid}\n`));
 }
 
-/** Does nothing if the process has ended. */
+/** Sends a signal to a process. Does nothing if the process has ended. */
 export function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);

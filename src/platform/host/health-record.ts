@@ -12,7 +12,7 @@ export function writeHealthRecord(node: string, rows: readonly HealthRow[]): Pro
   return writeRunRecord(recordPath, { node, pid: process.pid, rows });
 }
 
-/** Undefined if no bramble runs here as `node`. */
+/** Reads the running bramble's health table; undefined if none runs here as `node`. */
 export async function readHealthRecord(
   root: Pick<HostRoot, "text" | "exists">,
   node: string,

@@ -17,8 +17,8 @@ export interface Heap {
   /** Lets the heap grow before it is collected. */
   loosen(): void;
   /**
-   * Collects early from now on, and returns free memory to the system at once. `dropsCode`: the code of all functions, too.
-   * V8 compiles a function again when it is next called.
+   * Makes V8 collect garbage early from now on, and returns free memory to the system at once. With `dropsCode`, also
+   * frees all compiled code; V8 compiles a function again when it is next called.
    */
   tighten(options: { readonly dropsCode: boolean }): void;
 }
@@ -26,25 +26,22 @@ export interface Heap {
 /** With this many full collections within `busyWindowMs`, the small heap slows the process down. */
 const majorsMin = 3;
 /**
- * With this many collections of young objects within `busyWindowMs`, an idle process has done some work that leaves
- * garbage, such as a checkpoint. Nothing would collect it until the next work.
+ * This many minor collections within `busyWindowMs` show that an idle process has done some work, such as a checkpoint.
+ * Its garbage would otherwise stay until the next work.
  */
 const minorsMin = 3;
 const busyWindowMs = 10_000;
-/**
- * The interval at which a large heap is checked. With no more collections than this since the last check, it becomes
- * small.
- */
+/** The interval at which a large heap is checked. It shrinks after at most `quietCollectionsMax` collections in one. */
 const quietWindowMs = 10_000;
 const quietCollectionsMax = 3;
-/** Fewer collections per interval mean light work: V8 also collects several times when a process becomes idle. */
+/** This many collections per interval count as busy. V8 also collects a few times when a process becomes idle. */
 const busyCollectionsMin = 8;
 /** The busy intervals after which work counts as long. A start or an idle checkpoint takes at most two. */
 const busyWindowsMin = 3;
 /** This many collections per interval mean heavy work, more than any start causes. */
 const heavyCollectionsMin = 100;
 
-/** `long`: the process has been busy for longer than a start. */
+/** The kind of load. `long`: busy for longer than startup takes. `heavy`: very many garbage collections. */
 export type Work = "long" | "heavy";
 
 export class HeapTuner {
@@ -122,7 +119,7 @@ const largeHeapBoardBytesMin = 1e9;
 /** How far a large heap may grow beyond its live objects before it is collected. */
 const largeHeapGrowthPercent = 40;
 
-/** Without the second flag, V8 keeps a voter's baseline-compiled functions and their bytecode. */
+/** The V8 flags that free compiled code. Without the second, V8 keeps baseline-compiled functions and their bytecode. */
 const codeFlags = ["stress-flush-code", "flush-baseline-code"];
 
 /** The heap of this process. */
@@ -142,7 +139,7 @@ export const v8Heap: Heap = {
   },
 };
 
-/** Smaller than Node's 64 KiB, because one long-lived buffer, such as a log entry, keeps its whole pool in memory. */
+/** The buffer pool size. Below Node's 64 KiB, because one long-lived buffer keeps its whole pool in memory. */
 const bufferPoolBytes = 8 * 1024;
 
 /**
@@ -182,10 +179,10 @@ function isForcedCollection(entry: object): boolean {
   return (Number(readEntryDetail(entry, "flags")) & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0;
 }
 
-/** Sockets make a new buffer for each read. V8 collects them only when there are 32 MB and more. */
+/** Garbage is collected after this many bytes. Each socket read makes a new buffer, and V8 would wait for 32 MB. */
 const unfreedBytesMax = 2 * 2 ** 20;
 
-/** Returns a function to call with the bytes that pass through the process. It frees their buffers early, within 1 ms. */
+/** Returns a function that counts streamed bytes, and frees their buffers early with a minor collection (under 1 ms). */
 export function bufferCollector(): (bytes: number) => void {
   // Created late: it changes a V8 flag, after which V8 rejects the code cache of modules that are not loaded yet.
   let collect: ReturnType<typeof exposeGarbageCollector> | undefined;

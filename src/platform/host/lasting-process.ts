@@ -12,7 +12,7 @@ export interface LastingProcess {
   readonly startedAt: string;
 }
 
-/** The process with this number; undefined if it has ended, even if its status was not collected yet. */
+/** Returns the pid with its start time; undefined if the process has ended or is a zombie. */
 export function identifyProcess(pid: number): LastingProcess | undefined {
   const stat = readKernelFile(`/proc/${pid}/stat`);
   // The process name in parentheses may contain spaces. The start time is the 20th field after it.

@@ -15,7 +15,7 @@ const commandBytesMax = 100;
 /** The command handlers, by name. A handler's error message is shown to the user. */
 export type LocalCommands = Readonly<Record<string, () => Promise<void>>>;
 
-/** Resolves when `signal` aborts; rejects if the socket cannot be made. */
+/** Serves commands on the Unix socket until `signal` aborts. Rejects if the socket cannot be created. */
 export async function serveLocalCommands(
   commands: LocalCommands,
   signal: AbortSignal,
@@ -38,7 +38,7 @@ export async function serveLocalCommands(
   server.close();
 }
 
-/** Returns the reason why the command failed; empty if it succeeded. */
+/** Runs the command named on the socket. Returns its error message, or an empty string on success. */
 async function runRequestedCommand(commands: LocalCommands, socket: Socket): Promise<string> {
   let name = "";
   for await (const chunk of socket) if (name.length < commandBytesMax) name += String(chunk);
@@ -52,7 +52,7 @@ async function runRequestedCommand(commands: LocalCommands, socket: Socket): Pro
   }
 }
 
-/** Resolves with false if no bramble runs here. Rejects with the reason if the command fails. */
+/** Sends a command to the local bramble. Returns false if none runs, and rejects if the command fails. */
 export async function sendLocalCommand(name: string, path = socketPath): Promise<boolean> {
   const socket = connect({ path, allowHalfOpen: true });
   try {
@@ -68,7 +68,7 @@ export async function sendLocalCommand(name: string, path = socketPath): Promise
   return true;
 }
 
-/** Sends an unknown command: every release refuses it, which proves that the process runs. */
+/** Whether bramble runs here. Sends an unknown command, which every running release answers with an error. */
 export function isBrambleRunning(): Promise<boolean> {
   return sendLocalCommand("ping").catch(() => true);
 }

@@ -41,7 +41,7 @@ export async function findReleaseSource(text: string): Promise<ReleaseSource> {
   };
 }
 
-/** Reads a list or a signature; undefined if it is missing. Throws `UsageError` beyond `bytesMax`. */
+/** Reads a release's file list or signature; undefined if it is missing. Throws `UsageError` beyond `bytesMax`. */
 export async function readSmallFile(
   source: ReleaseSource,
   name: string,
@@ -62,7 +62,7 @@ export async function readSmallFile(
   return Buffer.concat(parts);
 }
 
-/** Compares a file with its entry in the list, and downloads it to `path` if it is remote. Throws `UsageError`. */
+/** Verifies a release file's size and SHA-256, and downloads it to `path` if it is remote. Throws `UsageError`. */
 export async function checkReleaseFile(
   source: ReleaseSource,
   file: { readonly name: string; readonly size: number; readonly sha256: string },

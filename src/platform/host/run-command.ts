@@ -38,7 +38,7 @@ const outputBytesMax = 8 * 1024 * 1024;
 /** Runs commands on this board. */
 export const runCommand: RunCommand = (command, input = "") => runWithPrefix([], command, input);
 
-/** For commands that write much: they may take an hour instead of 30 seconds. */
+/** Runs a command with a time limit of one hour instead of 30 seconds, for commands that write much data. */
 export const runLongCommand: RunCommand = (command, input = "") => runWithPrefix([], command, input, longTimeoutMs);
 
 /** Runs each command with a `prefix` such as `nsenter --target 42 --net`, to act as another board. */
@@ -91,7 +91,7 @@ export function missingProgramError(program: string): UsageError {
   return new UsageError(`The program ${program} is missing; ${remedy}`);
 }
 
-/** False if the program fails or is missing. */
+/** Runs a command, and returns false if it fails or is not installed. */
 export async function commandSucceeds(run: RunCommand, command: Command): Promise<boolean> {
   try {
     await run(command);

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import type { z } from "zod";
 import { jsonAs } from "../../lib/json-of.ts";
 
-/** Undefined if there is no valid record. */
+/** Reads a JSON record; undefined if it is missing or invalid. */
 export async function readRunRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
   const text = await readFile(path, "utf8").catch(() => "null");
   return jsonAs(schema, text);

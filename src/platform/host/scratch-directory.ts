@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 
-/** Not /tmp, which is memory on many boards. */
+/** The parent of temporary directories. Avoids /tmp, which is in memory on many boards. */
 export const scratchParent = (): string =>
   process.env["TMPDIR"] || (process.platform === "linux" ? "/var/tmp" : tmpdir());
 

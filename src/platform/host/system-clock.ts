@@ -4,7 +4,7 @@ import type { Random } from "../../lib/random.ts";
 /** The longest delay that `setTimeout` supports. With a longer one, it fires immediately. */
 const timeoutMsMax = 2 ** 31 - 1;
 
-/** Longer waits end a millisecond later rather than wake the process twice. */
+/** Waits longer than this get an extra millisecond, so that an early timer does not wake the process twice. */
 const exactWaitMsMax = 50;
 
 /** The machine's own time. */

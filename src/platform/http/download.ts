@@ -17,7 +17,7 @@ export interface Download {
 
 const redirectsMax = 20;
 
-/** The login in `url` is sent until a redirect leaves its origin. This function and the body throw errors for `downloadFailure`. */
+/** Starts a download. Credentials in `url` are not sent to other origins. `downloadFailure` describes its errors. */
 export async function download(
   url: URL,
   limits: Pick<Exchange, "stallMs" | "signal">,

@@ -1,6 +1,6 @@
 /**
- * Reads a stream in large chunks. TLS delivers 16 kB at a time, and a write, a hash and a round of promises for each would cost
- * several times the download itself. The stream is read on while the caller works on a chunk.
+ * Reads a stream in large chunks. TLS delivers 16 kB at a time, and writing and hashing each piece would cost several
+ * times the download itself. Reading continues while the caller processes a chunk.
  */
 import { finished, type Readable } from "node:stream";
 
@@ -39,7 +39,7 @@ export class Gatherer {
     });
   }
 
-  /** Overwrites the previous chunk. Undefined at the end; rejects with the stream's error after its last byte. */
+  /** Returns the next chunk, reusing the previous buffer. Undefined at the end; a stream error comes after all bytes. */
   async next(): Promise<Buffer | undefined> {
     if (this.#end === undefined && this.#bytes < chunkBytes) {
       await new Promise<void>((resolve) => {

@@ -20,7 +20,7 @@ const causes: Readonly<Record<string, string>> = {
   ETIMEDOUT: "timed out",
 };
 
-/** Uses the same text for the same cause, because each new text is written to the fleet's state. */
+/** Converts an error to `FetchError`. Equal causes get equal texts, as each new text is written to the fleet's state. */
 export function toFetchError(who: string, thrown: unknown): FetchError {
   if (thrown instanceof FetchError) return thrown;
   const first = mostSpecificError(thrown);
@@ -29,7 +29,7 @@ export function toFetchError(who: string, thrown: unknown): FetchError {
   return new FetchError(failure, `${who}: ${cause ?? messageOf(thrown)}`, { cause: thrown });
 }
 
-export const timedOut = (who: string) => new FetchError("unreachable", `${who}: timed out`);
+export const timeoutError = (who: string) => new FetchError("unreachable", `${who}: timed out`);
 
 export interface Exchange extends RequestOptions {
   /** The server's name in messages. */
@@ -39,7 +39,7 @@ export interface Exchange extends RequestOptions {
   readonly signal: AbortSignal;
 }
 
-/** The caller must read or destroy the response. Throws `FetchError`, or the reason of the signal. */
+/** Sends a request. The caller must read or destroy the response. Throws `FetchError`, or the signal's reason. */
 export function sendHttpRequest(url: URL, { who, stallMs, ...options }: Exchange): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const sent: ClientRequest = (url.protocol === "https:" ? secureRequest : plainRequest)(url, options);
@@ -48,17 +48,17 @@ export function sendHttpRequest(url: URL, { who, stallMs, ...options }: Exchange
       reject(options.signal.aborted ? options.signal.reason : toFetchError(who, thrown));
       sent.destroy();
     };
-    const cancel = deadline(systemClock, stallMs, () => fail(timedOut(who)));
+    const cancel = deadline(systemClock, stallMs, () => fail(timeoutError(who)));
     sent.on("error", fail).once("response", (response) => {
       cancel();
-      // The reader of the response receives the error.
+      // Errors are ignored here, because the reader of the response receives them too.
       resolve(response.on("error", () => {}));
     });
     sent.end();
   });
 }
 
-/** Follows the redirects that begin with the answer of `start`. `ask` sends each further request. Throws `FetchError`. */
+/** Follows redirects, beginning with `first`, the response from `start`. `ask` sends each request. Throws `FetchError`. */
 export async function followRedirects(
   first: IncomingMessage,
   start: URL,
@@ -106,7 +106,7 @@ export async function* streamBody(
   const watch = setInterval(() => {
     if (gatherer.totalBytes - seenBytes >= trickleBytes) [waitedMs, seenBytes] = [0, gatherer.totalBytes];
     else if (!response.isPaused()) waitedMs += stallMs / 10;
-    if (waitedMs >= stallMs) response.destroy(timedOut(who));
+    if (waitedMs >= stallMs) response.destroy(timeoutError(who));
   }, stallMs / 10);
   try {
     for (let chunk = await gatherer.next(); chunk !== undefined; chunk = await gatherer.next()) {
@@ -133,7 +133,7 @@ export async function readLimitedBody(response: IncomingMessage, options: Exchan
   return Buffer.concat(parts).subarray(0, bytesMax);
 }
 
-/** Resolves when the kernel has the bytes, so that their buffer can be used again. */
+/** Writes a chunk. Resolves once the kernel has the bytes, so that the buffer can be reused. */
 export function writeChunk(to: Writable, chunk: Uint8Array, signal: AbortSignal): Promise<void> {
   const writing = new Promise<void>((resolve, reject) =>
     to.write(chunk, (error) => (error ? reject(error) : resolve())),
@@ -141,7 +141,7 @@ export function writeChunk(to: Writable, chunk: Uint8Array, signal: AbortSignal)
   return untilAborted(writing, signal);
 }
 
-/** The start of the body, whatever the status is. Undefined after any failure. */
+/** Fetches the first `bytesMax` bytes of a body, whatever the HTTP status. Undefined after any failure. */
 export function fetchShortBody(
   url: string,
   options: Omit<Exchange, "who">,

@@ -6,7 +6,7 @@ import { connect, type TcpNetConnectOpts } from "node:net";
 import { trickleBytes } from "../../agent/ports/images.ts";
 import { deadline, delay } from "../../lib/clock.ts";
 import { systemClock } from "../host/system-clock.ts";
-import { type Exchange, timedOut, toFetchError } from "./http-exchange.ts";
+import { type Exchange, timeoutError, toFetchError } from "./http-exchange.ts";
 
 const bufferBytes = 256 * 1024;
 /** After a read shorter than this, the next read waits for more data. */
@@ -38,7 +38,7 @@ export async function* readSocket(
   try {
     for (;;) {
       const startMs = performance.now();
-      const cancel = deadline(systemClock, Math.max(0, stallMs - waitedMs), () => finish(timedOut(who)));
+      const cancel = deadline(systemClock, Math.max(0, stallMs - waitedMs), () => finish(timeoutError(who)));
       const bytes = end === undefined ? await read.promise : 0;
       cancel();
       if (bytes === 0) break;

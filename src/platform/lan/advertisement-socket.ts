@@ -12,7 +12,7 @@ const termMax = 2 ** 31;
 
 const messageSchema = z.object({ holds: z.record(z.ipv4(), z.int().positive().max(termMax)) });
 
-/** `hear` gets the sender's address. Rejects if another program has the port. */
+/** Opens the UDP socket, and passes each announcement with its sender to `hear`. Rejects if the port is in use. */
 export async function openAdvertisements(
   hear: (from: string, advertisement: Advertisement) => void,
 ): Promise<Advertisements> {

@@ -22,7 +22,7 @@ export interface AnsweringOptions {
   readonly log: Logger;
 }
 
-/** Resolves when the signal aborts; never rejects. */
+/** Answers mDNS queries for this voter until the signal aborts. Never rejects. */
 export async function answerBoards(options: AnsweringOptions, signal: AbortSignal): Promise<void> {
   const { open, service, voter, clock, random, log } = options;
   const answer = encodeAnswer(service, voter);

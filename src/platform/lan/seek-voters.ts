@@ -27,7 +27,7 @@ export interface SeekingOptions {
   readonly open: OpenLan;
   /** The fleet's mDNS service name; see `mdnsServiceName`. */
   readonly service: string;
-  /** Whether no voter can be reached, or, from a voter, no leader. */
+  /** Whether this board can reach no voter or, if it is a voter itself, no leader. */
   readonly isLost: () => boolean;
   /** Receives the unverified broker addresses of voters, such as `192.168.1.11:8883`, newest first. */
   readonly onFound: (voters: readonly string[]) => void;
@@ -106,7 +106,7 @@ class Search {
   #handlePacket(packet: Buffer, sender: string): void {
     const { service, onFound, clock, log } = this.#options;
     const heard = readPacket(service, packet, sender);
-    // Every board receives the answer.
+    // Another board's query postpones this board's, because every board receives the answer.
     if (heard?.kind === "question" && clock.monotonicMs() - this.#askedMs >= togetherMs) this.#scheduleNextQuery();
     if (heard?.kind !== "answer" || heard.voters.every((voter) => this.#found.includes(voter))) return;
     this.#found = Array.from(new Set([...heard.voters, ...this.#found])).slice(0, foundMax);

@@ -1,16 +1,15 @@
 /**
- * Messages with which boards and voters of a fleet find one another on a LAN after address changes: multicast DNS
- * (RFC 6762) with a service type of their own (RFC 6763). The fleet is named by a digest, and its voters by nothing but
- * their addresses.
+ * Encodes the messages with which boards find voters on a LAN after address changes: multicast DNS (RFC 6762) with
+ * Bramble's own service type (RFC 6763). They reveal only a hash of the fleet's identity, and the voters' addresses.
  */
 import { createHash, X509Certificate } from "node:crypto";
 import { type Answer, AUTHORITATIVE_ANSWER, type DecodedPacket, decode, encode } from "dns-packet";
 import { isPrivate, parseAddress } from "../../lib/ipv4.ts";
 
 const serviceType = "_bramble._tcp.local";
-/** As RFC 6762 §10 recommends for records with an address in them. */
+/** The TTL in seconds that RFC 6762 §10 recommends for address records. */
 const ttl = 120;
-/** Far above the number of a fleet's voters. */
+/** The most voters that are read from one packet; more than a fleet has. */
 const answersMax = 8;
 
 /** Identifies a fleet. Both fields are needed: two fleets may share a name, and a copied fleet has the same CA. */
@@ -32,7 +31,7 @@ export function encodeQuestion(service: string): Buffer {
 /** Encodes an mDNS answer. `voter` is the address of the voter's control broker, such as `192.168.1.11:8883`. */
 export function encodeAnswer(service: string, voter: string): Buffer {
   const [address = "", port = ""] = voter.split(":");
-  // As unique on the LAN as the address, so the name needs no check for conflicts.
+  // The name is made from the address, so it is unique on the LAN and needs no check for conflicts.
   const name = `${address.replaceAll(".", "-")}-${port}`;
   const instance = `${name}.${serviceType}`;
   const target = `${name}.local`;
@@ -50,7 +49,7 @@ export function encodeAnswer(service: string, voter: string): Buffer {
 
 export type Heard =
   | { readonly kind: "question" }
-  /** Control brokers, `192.168.1.11:8883`. */
+  /** An mDNS answer, with control broker addresses such as `192.168.1.11:8883`. */
   | { readonly kind: "answer"; readonly voters: readonly string[] };
 
 /** Parses an mDNS packet. Returns undefined for packets of other programs and other fleets. */

@@ -9,7 +9,7 @@ const algorithm = "aes-256-gcm";
 const nonceBytes = 12;
 const tagBytes = 16;
 
-/** `boardKeyPem` is the private key of the board's certificate, which stays the same while the board is in its fleet. */
+/** Creates the cipher from the board's private key, which stays the same while the board is in its fleet. */
 export function boardCipher(boardKeyPem: string): SecretCipher {
   const derived = (what: string) => Buffer.from(hkdfSync("sha256", boardKeyPem.trim(), "", `bramble ${what}`, 32));
   const encryptionKey = derived("slice encryption");

@@ -9,8 +9,8 @@ import { compactRange, isDamaged, leastOpenFiles, openLevel } from "./open-level
 const pastLastKey = "\uffff";
 
 /**
- * LevelDB may hold two write buffers and one cache. A buffer that holds a usual checkpoint keeps the first level's
- * files from getting small and many; values compress well, and the operating system caches files on its own.
+ * LevelDB's settings; it may hold two write buffers and one cache. A typical checkpoint fits in one buffer, which
+ * avoids many small level-0 files. Values compress well, and the operating system caches the files anyway.
  */
 const settings = { compression: true, writeBufferSize: 1 << 20, cacheSize: 1 << 20, maxOpenFiles: leastOpenFiles };
 
@@ -35,7 +35,7 @@ export class LevelStateBackend implements StateBackend {
     return value;
   }
 
-  /** LevelDB takes its snapshot in the call itself. */
+  /** Reads the keys from one snapshot, which LevelDB takes at the moment of the call. */
   getMany(keys: readonly string[]): Promise<readonly (string | undefined)[]> {
     return this.#level.getMany(Array.from(keys));
   }

@@ -16,7 +16,7 @@ export const nativePart: Record<string, unknown> = {};
 let isLoaded = false;
 
 /** Loads the addon; call this before using LevelDB. Throws `UsageError` if the file cannot be written or loaded. */
-export function ensureNativePart(dataDir: string): void {
+export function loadNativeAddon(dataDir: string): void {
   if (!isSingleExecutable || isLoaded) return;
   const bytes = embeddedFile(fileName);
   if (bytes === undefined) throw new Error(`this executable lacks ${fileName}`);
@@ -39,7 +39,7 @@ export function ensureExecutableFile(directory: string, name: string, bytes: Uin
   if (uid !== process.getuid?.()) throw new Error(`${directory} belongs to another user`);
   if ((mode & 0o077) !== 0) chmodSync(directory, 0o700);
   const path = join(directory, name);
-  if (hashOfFile(path) === hashOf(bytes)) return path;
+  if (hashOfFile(path) === sha256Hex(bytes)) return path;
   const aside = `${path}.new`;
   rmSync(aside, { force: true });
   // Create the file exclusively: if it exists now, another process has put it there.
@@ -51,9 +51,9 @@ export function ensureExecutableFile(directory: string, name: string, bytes: Uin
 function hashOfFile(path: string): string | undefined {
   // Reject a symlink, because its target could be changed later.
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return undefined;
-  return hashOf(readFileSync(path));
+  return sha256Hex(readFileSync(path));
 }
 
-function hashOf(bytes: Uint8Array): string {
+function sha256Hex(bytes: Uint8Array): string {
   return createHash("sha256").update(bytes).digest("hex");
 }

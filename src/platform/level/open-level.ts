@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { Level } from "level";
 import { assert } from "../../lib/assert.ts";
 import { messageOf, TerminalError } from "../../lib/errors.ts";
-import { ensureNativePart } from "./native-part.ts";
+import { loadNativeAddon } from "./native-part.ts";
 
 /** The smallest `maxOpenFiles` that LevelDB accepts. */
 export const leastOpenFiles = 74;
@@ -15,9 +15,9 @@ export interface LevelSettings {
   readonly compression: boolean;
 }
 
-/** Throws `TerminalError` when another process holds the database, else an error with LevelDB's own reason. */
+/** Opens a database. Throws `TerminalError` if another process has locked it, or else an error with LevelDB's reason. */
 export async function openLevel(directory: string, settings: LevelSettings): Promise<Level> {
-  ensureNativePart(dirname(directory));
+  loadNativeAddon(dirname(directory));
   const level = new Level(directory, settings);
   try {
     await level.open();
@@ -49,9 +49,9 @@ function hasCode(reason: unknown, code: string): boolean {
   return reason instanceof Error && "code" in reason && reason.code === code;
 }
 
-/** Rebuilds the list of files of a LevelDB that does not open; what cannot be read is left out. */
+/** Repairs a LevelDB database that does not open. Unreadable data is dropped. */
 export function repairLevel(directory: string): Promise<void> {
-  ensureNativePart(dirname(directory));
+  loadNativeAddon(dirname(directory));
   return callUntyped(Level, "repair", [directory]);
 }
 

@@ -9,7 +9,7 @@ export function recordRange(part: SlicePart): { readonly gte: string; readonly l
   return { gte: `${part}/`, lt: `${part}0` };
 }
 
-/** `key` is a `sliceKey`. */
+/** Returns the database key of an object. `key` comes from `sliceKey`. */
 export function recordKey(part: SlicePart, key: string): string {
   return `${part}/${key}`;
 }

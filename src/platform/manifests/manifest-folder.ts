@@ -10,7 +10,7 @@ const bytesMax = 1024 * 1024;
 const temporary = /^[.#]|~$|^4913$|\.(swp|swo|swx|tmp|temp|bak|orig|old|part|partial|crdownload|dpkg-\w+)$/i;
 
 interface Read {
-  /** Changes with every change of the file. */
+  /** The file's inode, size and times, which change whenever the file does. */
   readonly version: string;
   readonly manifest: Manifest;
 }
@@ -46,7 +46,7 @@ async function listManifestNames(folder: string, isOptional: boolean): Promise<s
   }
 }
 
-/** Undefined for a folder, and for a file that has been removed meanwhile. */
+/** Reads a manifest unless it is unchanged. Undefined for a folder, or a file that was removed meanwhile. */
 async function readFileIfChanged(path: string, name: string, known: Read | undefined): Promise<Read | undefined> {
   const stats = await stat(path, { bigint: true }).catch(() => undefined);
   if (stats === undefined || stats.isDirectory()) return undefined;

@@ -76,7 +76,7 @@ function isSameWill(one: LastWill, other: LastWill): boolean {
   return one.topic === other.topic && one.payload === other.payload && one.retain === other.retain;
 }
 
-/** The topic that `peer` may publish to, or the reason why it may not. */
+/** Returns the parsed topic if `peer` may publish to it, or else the reason for the refusal. */
 export function authorizePublish(
   scope: BrokerScope,
   peer: Peer,

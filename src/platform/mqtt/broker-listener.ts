@@ -51,7 +51,7 @@ export class BrokerListener {
     this.#tls.on("tlsClientError", (error) => logger.debug("handshake refused", { reason: messageOf(error) }));
   }
 
-  /** Throws `UsageError` with the port's number if the port is taken, and `AbsentAddressError`. */
+  /** Starts listening. Throws `UsageError` if the port is in use, and `AbsentAddressError` if the address is missing. */
   listen(): Promise<void> {
     return startListening(this.#server, this.#options, this.#options.setting);
   }

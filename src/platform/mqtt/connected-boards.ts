@@ -26,7 +26,7 @@ export class ConnectedBoards {
     return this.#names;
   }
 
-  /** See `BoardLinks`. */
+  /** For each board that was disconnected for not answering, the time since which it was silent. */
   get silentSinceMs(): ReadonlyMap<string, number> {
     return this.#silentSinceMs;
   }
@@ -73,7 +73,7 @@ export class ConnectedBoards {
       client.conn.destroy();
       return;
     }
-    // Streams need full speed, because one may carry a 1 GB image. Few boards ever get one.
+    // Turns off the pacing of writes for streams, which may carry a 1 GB image. Few boards ever get one.
     if (kind === streamKind) writeAtOnce(client.conn);
     // Bypasses Aedes, whose writer keeps 8 KiB for each distinct packet length.
     const packet = encodePublishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);

@@ -31,7 +31,7 @@ import { takeMessages } from "./publish-packet.ts";
 import type { TlsCredentials } from "./tls-credentials.ts";
 import { parseTopic, voterTopic } from "./topics.ts";
 
-/** Aedes disconnects a client from which it reads no packet for a while (MQTT 3.1.1 §3.1.2.10). */
+/** Packets are passed to the Aedes broker this often, as it disconnects silent clients (MQTT 3.1.1 §3.1.2.10). */
 const readByAedesEveryMs = 1_000;
 
 export interface ControlBrokerOptions {
@@ -81,7 +81,7 @@ export class ControlBroker {
   #servesBoards = false;
   readonly #voterConnectedHandlers: ((id: VoterId) => void)[] = [];
 
-  /** Throws `UsageError` with the port's number if the port is taken, and `AbsentAddressError`. */
+  /** Starts the broker. Throws `UsageError` if the port is in use, and `AbsentAddressError` if the address is missing. */
   static async start(options: ControlBrokerOptions): Promise<ControlBroker> {
     const broker = new ControlBroker(options);
     await broker.#aedes.listen();
@@ -99,7 +99,7 @@ export class ControlBroker {
     this.#logger = options.logger;
     this.boards = new ConnectedBoards(options.fleet, options.logger);
     this.#aedes = new Aedes(this.#brokerOptions());
-    // Not "clientReady": that comes after the close event of a connection that this one replaces.
+    // Uses "client", because "clientReady" comes only after the close event of a replaced connection.
     this.#aedes.on("client", (client) => this.#onRegistered(client));
     this.#aedes.on("ping", (_, client) => this.#onPing(client));
     this.#aedes.on("clientError", (client, error) => this.#onRefused(client, error));
@@ -120,7 +120,7 @@ export class ControlBroker {
     return this.#listener.port;
   }
 
-  /** `from` is the voter in the sender's certificate. */
+  /** Registers a handler for messages of voters. `from` is taken from the sender's certificate. */
   onVoterMessage(handler: VoterMessageHandler): void {
     this.#voterMessageHandlers.push(handler);
   }
@@ -130,7 +130,7 @@ export class ControlBroker {
     this.#voterConnectedHandlers.push(handler);
   }
 
-  /** `node` is the board in the sender's certificate. Messages of an older connection are dropped. */
+  /** Registers a handler for messages of boards; `node` is from the certificate. Replaced connections are ignored. */
   onBoardMessage(handler: BoardMessageHandler): void {
     this.#boardMessageHandlers.push(handler);
   }
@@ -153,7 +153,7 @@ export class ControlBroker {
     this.#servesBoards = true;
   }
 
-  /** See `BrokerListener.reload`. */
+  /** Uses renewed credentials for new connections. */
   reload(credentials: TlsCredentials): void {
     this.#listener.reload(credentials);
   }
@@ -214,7 +214,7 @@ export class ControlBroker {
         done(null, granted ? subscription : null);
       },
       published: (packet, client: Client | null, done) => {
-        if (client !== null) this.#deliver(client, packet.topic, packet.payload);
+        if (client !== null) this.#dispatchMessage(client, packet.topic, packet.payload);
         done(null);
       },
     };
@@ -289,7 +289,7 @@ export class ControlBroker {
   }
 
   /** Passes a message on to this process. The sender is the one in the certificate, not the one in the topic. */
-  #deliver(client: Client, topicName: string, payload: string | Buffer): void {
+  #dispatchMessage(client: Client, topicName: string, payload: string | Buffer): void {
     const peer = this.#sessions.get(client)?.peer;
     const topic = parseTopic(this.#options.fleet, topicName);
     if (peer === undefined || topic === undefined) return;

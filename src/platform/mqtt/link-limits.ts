@@ -6,23 +6,23 @@ import type { BackoffLimits } from "../../lib/backoff.ts";
  */
 export const keepAliveSeconds = 4;
 
-/** The longest interval that a board with a metered link may choose. Its loss is noticed that much later. */
+/** The longest keep-alive interval, for a board with a metered link. A lost board is noticed that much later. */
 export const keepAliveSecondsMax = 600;
 
-/** From the first SYN to CONNACK. Then the next target is tried. */
+/** The connect timeout, from the first SYN to CONNACK. After it, the next address is tried. */
 export const connectTimeoutMs = 2_000;
 /** The connect timeout for each address of a broker except the last. The default would leave no time for the next. */
 export const connectAttempts = { autoSelectFamilyAttemptTimeout: connectTimeoutMs / 2 };
 /**
- * The timeout doubles with every round in which all voters have failed, up to this maximum. Without that, a voter to
- * which a thousand boards return at once would lose each of them just before it answers.
+ * The longest connect timeout; it doubles after each round in which all voters failed. Otherwise, if a thousand boards
+ * reconnect at once, each would give up just before the busy voter answers.
  */
 export const connectTimeoutMsMax = 8_000;
 
 /** How long a closed connection may take to send its last messages and DISCONNECT. */
 export const disconnectMsMax = 4_000;
 
-/** How long a client may leave the broker's answers unread, and the time from its connection to its CONNECT packet. */
+/** How long a client may leave the broker's packets unread, and how long it may take to send CONNECT. */
 export const drainTimeoutMs = 4_000;
 export const helloTimeoutMs = 10_000;
 
@@ -46,16 +46,13 @@ export const connectionsMax = 4_096;
 /** After a connection that lasted this long, the back-off starts from its minimum. */
 export const stableAfterMs = 10_000;
 
-/**
- * On a shared broker: how long a board collects announcements of voters, and how long the chosen one may take to
- * answer.
- */
+/** With a shared broker: how long a board collects voters' announcements, and how long it waits for the chosen voter. */
 export const homeGatherMs = 100;
 export const homeAnswerMsMax = 20_000;
 
 /**
- * Twice the longest back-off of a board. After a shared broker has returned, boards that do not connect in this time
- * are gone.
+ * How long boards have to reconnect after a shared broker returns, before they count as gone: twice their longest
+ * back-off.
  */
 export const boardsReturnMs = 10_000;
 

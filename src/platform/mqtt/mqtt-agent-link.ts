@@ -14,7 +14,7 @@ export interface MqttAgentLinkOptions extends LinkContext {
   readonly node: string;
   /** The address of this board's own broker if the board is a voter. It is tried first. */
   readonly ownVoter?: string;
-  /** Longer than usual for a metered link. */
+  /** The MQTT keep-alive interval; set to a longer one for a metered link. */
   readonly keepAliveSeconds?: number;
 }
 
@@ -25,7 +25,7 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
   readonly #streamHandlers: ((message: Uint8Array) => void)[] = [];
   readonly #connectionHandlers: ((connected: boolean) => void)[] = [];
 
-  /** Connects when `setVoters` is called. */
+  /** Creates the link. It connects only after `setVoters` is called. */
   constructor(options: MqttAgentLinkOptions) {
     const { fleet, node, clock, random, credentials, onUnknownCa } = options;
     this.#options = options;
@@ -40,7 +40,7 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
       filters: [downFilter(fleet, node)],
       will: boardWill(fleet, node),
       ...(options.keepAliveSeconds !== undefined && { keepAliveSeconds: options.keepAliveSeconds }),
-      onMessage: (topic, payload) => this.#deliver(topic, payload),
+      onMessage: (topic, payload) => this.#dispatchMessage(topic, payload),
       onConnection: (connected) => {
         for (const handler of this.#connectionHandlers) handler(connected);
       },
@@ -91,7 +91,7 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
     this.#link.close();
   }
 
-  #deliver(name: string, payload: Uint8Array): void {
+  #dispatchMessage(name: string, payload: Uint8Array): void {
     const topic = parseTopic(this.#options.fleet, name);
     if (topic?.plane !== "node") return;
     if (topic.kind === streamKind) for (const handler of this.#streamHandlers) handler(payload);

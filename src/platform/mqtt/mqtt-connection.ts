@@ -49,7 +49,7 @@ export interface MqttConnectionOptions {
   /** Timeout until the connection is up, if the machine answers at all; `connectTimeoutMs` by default. */
   readonly timeoutMs?: number;
   onUp(): void;
-  /** `isRetained`: the broker kept the message from before this connection subscribed. */
+  /** Called for each message. `isRetained` means that it was published before this connection subscribed. */
   onMessage(topic: string, payload: Uint8Array, isRetained: boolean): void;
   /**
    * Called once when the connection ends or cannot be made, but not after `close`. `code` is that of the socket's error,
@@ -70,7 +70,7 @@ export class MqttConnection {
 
   constructor(options: MqttConnectionOptions) {
     this.#options = options;
-    this.#client = new MqttClient(() => this.#dial(), {
+    this.#client = new MqttClient(() => this.#openSocket(), {
       clientId: options.clientId,
       // Protocol level 4 is MQTT 3.1.1, the version that Aedes supports.
       protocolVersion: 4,
@@ -143,7 +143,7 @@ export class MqttConnection {
     setTimeout(() => this.#socket?.destroy(), disconnectMsMax).unref();
   }
 
-  #dial(): TLSSocket {
+  #openSocket(): TLSSocket {
     const { target, credentials } = this.#options;
     const { accepts } = target;
     const socket = connectTls({
@@ -214,7 +214,7 @@ function asBuffer(payload: Uint8Array): Buffer {
   return Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
 }
 
-/** Leaves space for the topic, which precedes the payload in a packet. */
+/** Returns the largest payload that fits in a packet, leaving space for the topic. */
 function largestPayload(bodyBytesMax: number): number {
   return bodyBytesMax - 1_024;
 }

@@ -42,7 +42,7 @@ export class MqttVoterTransport implements VoterTransport {
     return this.#links.get(id)?.link.socket;
   }
 
-  /** `from` may be a voter that was removed from the fleet, because its certificate is still valid. */
+  /** Registers a message handler. `from` may be a removed voter, because its certificate is still valid. */
   onMessage(handler: (from: VoterId, channel: VoterChannel, payload: Uint8Array) => void): void {
     this.#options.broker.onVoterMessage(handler);
   }
@@ -73,7 +73,7 @@ export class MqttVoterTransport implements VoterTransport {
     }
   }
 
-  /** Further addresses, `10.99.0.1:8883`, to try for a voter that does not answer at its own. */
+  /** Sets additional addresses, such as `10.99.0.1:8883`, to try for a voter that does not answer at its known one. */
   setFound(addresses: readonly string[]): void {
     this.#found = addresses;
     for (const [id, link] of this.#links) this.#updateTargets(id, link);

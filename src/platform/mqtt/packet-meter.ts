@@ -18,7 +18,7 @@ export class PacketMeter {
     return this.#state === "type";
   }
 
-  /** Takes the next bytes of the stream. Returns false from the first packet on that is too long. */
+  /** Reads the next bytes of the stream. Returns false once a packet is too long. */
   accept(chunk: Uint8Array): boolean {
     let position = 0;
     while (position < chunk.length) {

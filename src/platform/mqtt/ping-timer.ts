@@ -5,7 +5,7 @@
 import { type Clock, untilNext } from "../../lib/clock.ts";
 
 export interface PingTimer {
-  /** Replaces the former action, which mqtt.js has cleared. */
+  /** Calls `action` every `everyMs`. mqtt.js clears the previous action first. */
   set(action: () => void, everyMs: number): number;
   clear(): void;
 }

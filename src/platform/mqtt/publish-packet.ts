@@ -1,9 +1,9 @@
 /**
- * Writes and reads PUBLISH packets of quality of service 0 (MQTT 3.1.1 §3.3). Each commit waits for two of them, and
- * mqtt.js and Aedes take a tenth of a millisecond for each on a board that has little to do.
+ * Writes and reads QoS 0 PUBLISH packets (MQTT 3.1.1 §3.3) directly, for speed. Each commit waits for two of them, and
+ * mqtt.js and Aedes take 0.1 ms for each on a mostly idle board.
  */
 
-/** PUBLISH, quality of service 0, neither retained nor sent before. */
+/** The first byte of a PUBLISH packet with QoS 0 that is neither retained nor a duplicate. */
 const publishType = 0x30;
 
 /** Longer messages are not copied into one packet. */
@@ -28,8 +28,8 @@ export function encodePublishPacket(topic: string, payload: Uint8Array): Buffer 
 }
 
 /**
- * Passes the messages to `topic` in `chunk` on to `take`, and returns everything else; undefined if that is nothing.
- * `chunk` begins with a packet, and its last packet may be incomplete.
+ * Passes each message for `topic` in `chunk` to `take`, and returns the remaining bytes, if any. `chunk` must begin
+ * with a packet; its last packet may be incomplete.
  */
 export function takeMessages(chunk: Buffer, topic: Buffer, take: (payload: Buffer) => void): Buffer | undefined {
   const others: Buffer[] = [];
@@ -56,7 +56,7 @@ export function takeMessages(chunk: Buffer, topic: Buffer, take: (payload: Buffe
   return others.length > 1 ? Buffer.concat(others) : others[0];
 }
 
-/** Undefined if the packet is incomplete. */
+/** Finds the start of a packet's body and the packet's end; undefined if the packet is incomplete. */
 function findPacketBounds(chunk: Buffer, at: number): { readonly bodyAt: number; readonly end: number } | undefined {
   let bodyBytes = 0;
   for (let place = 0; place < 4; place += 1) {

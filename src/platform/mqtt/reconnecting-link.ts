@@ -14,7 +14,7 @@ export interface LinkContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Called for every attempt, so that the next one uses a renewed certificate. Returns the same object until then. */
+  /** Returns the current credentials: the same object until they are renewed. Called for every connection attempt. */
   readonly credentials: () => TlsCredentials;
   /** Called if the server at `host` shows a certificate of a CA that this board does not trust. */
   readonly onUnknownCa?: ((host: string) => void) | undefined;
@@ -24,7 +24,7 @@ export interface ReconnectingLinkOptions extends LinkContext {
   readonly clientId: string;
   readonly backoff: BackoffLimits;
   readonly filters?: readonly string[];
-  /** See `MqttConnectionOptions`. */
+  /** The topic whose retained message the broker deletes if the connection breaks. */
   readonly retainedWill?: string;
   readonly will?: { readonly topic: string; readonly payload: string };
   readonly keepAliveSeconds?: number;
@@ -60,10 +60,10 @@ export class ReconnectingLink {
 
   /** Replaces the targets, the preferred one first. The connection stays if its address is still among them. */
   setTargets(targets: readonly ConnectionTarget[]): void {
-    if (isDeepStrictEqual(targets.map(addressOf), this.#targets.map(addressOf))) return;
+    if (isDeepStrictEqual(targets.map(targetAddress), this.#targets.map(targetAddress))) return;
     const current = this.#connection === undefined ? undefined : this.#targets[this.#position];
     this.#targets = targets;
-    const kept = current === undefined ? -1 : targets.map(addressOf).indexOf(addressOf(current));
+    const kept = current === undefined ? -1 : targets.map(targetAddress).indexOf(targetAddress(current));
     if (kept >= 0) {
       this.#position = kept;
       return;
@@ -114,7 +114,7 @@ export class ReconnectingLink {
       ...(keepAliveSeconds === undefined ? {} : { keepAliveSeconds }),
       onMessage,
       onUp: () => {
-        this.#options.logger.info("connected to a voter", { voter: addressOf(target) });
+        this.#options.logger.info("connected to a voter", { voter: targetAddress(target) });
         this.#upSinceMs = this.#options.clock.monotonicMs();
         this.#options.onConnection(true);
       },
@@ -130,12 +130,12 @@ export class ReconnectingLink {
     const { clock, logger } = this.#options;
     const wasUp = this.#upSinceMs !== undefined;
     const upForMs = this.#upSinceMs === undefined ? 0 : clock.monotonicMs() - this.#upSinceMs;
-    logger[wasUp ? "warn" : "debug"](wasUp ? "link lost" : "no link", { voter: addressOf(target), reason });
+    logger[wasUp ? "warn" : "debug"](wasUp ? "link lost" : "no link", { voter: targetAddress(target), reason });
     this.#connection = undefined;
     this.#upSinceMs = undefined;
     if (wasUp) {
       this.#position = 0;
-      // Two boards with one name disconnect each other: their links must not reconnect without a pause.
+      // A short connection counts as a failure, or two boards with one name would disconnect each other nonstop.
       this.#roundsFailed = upForMs >= stableAfterMs ? 0 : this.#roundsFailed + 1;
       this.#retryLater();
       this.#options.onConnection(false);
@@ -166,6 +166,6 @@ export class ReconnectingLink {
   }
 }
 
-function addressOf({ endpoint }: ConnectionTarget): string {
+function targetAddress({ endpoint }: ConnectionTarget): string {
   return formatEndpoint(endpoint);
 }

@@ -21,7 +21,7 @@ export function requireUsable({ caPem, certificatePem, keyPem }: TlsCredentials)
 
 const contexts = new WeakMap<TlsCredentials, SecureContext>();
 
-/** The same context for all connections with the same credentials, so that they share one parsed copy. */
+/** Returns a cached TLS context, so that connections with the same credentials share one parsed copy. */
 export function secureContextOf(credentials: TlsCredentials): SecureContext {
   const known = contexts.get(credentials);
   if (known !== undefined) return known;

@@ -16,11 +16,11 @@ const voterChannels = {
   telemetry: true,
 } satisfies Record<VoterChannel, true>;
 
-/** The kind of messages, in both directions, that are frames of streams. */
+/** The message kind for stream frames (logs, exec and the like), in both directions. */
 export const streamKind = "stream";
 /** The kind of messages with a board's measurements. */
 export const telemetryKind = "telemetry";
-/** The kind of empty messages whose TCP acknowledgement shows that the board's machine is there. */
+/** The message kind of empty probes. Their TCP acknowledgement shows that the board's machine is alive. */
 export const probeKind = "probe";
 
 export const voterChannelNames: readonly string[] = Object.keys(voterChannels);

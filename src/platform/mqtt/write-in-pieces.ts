@@ -4,7 +4,7 @@
  */
 import type { Writable } from "node:stream";
 
-/** A piece and its TLS record header fit into the 16 KiB buffer that the handshake has allocated. */
+/** The largest single write. With its TLS record header, it fits the 16 KiB buffer that the handshake allocated. */
 export const pieceBytesMax = 15 * 1_024;
 
 type Done = (error?: Error | null) => void;
@@ -17,8 +17,8 @@ export function writeInPieces(stream: Writable): void {
     const next: Done = rest.length === 0 ? done : (error) => (error ? done(error) : write(rest, done));
     writeWhole(bytes.subarray(0, pieceBytesMax), "buffer" as BufferEncoding, next);
   };
-  stream._write = (chunk, encoding, done) => write(bytesOf({ chunk, encoding }), done);
-  stream._writev = (chunks, done) => write(Buffer.concat(chunks.map(bytesOf)), done);
+  stream._write = (chunk, encoding, done) => write(toBuffer({ chunk, encoding }), done);
+  stream._writev = (chunks, done) => write(Buffer.concat(chunks.map(toBuffer)), done);
 }
 
 /** Undoes `writeInPieces`, which writes at most one piece per turn of the event loop. */
@@ -27,6 +27,6 @@ export function writeAtOnce(stream: Writable): void {
   Reflect.deleteProperty(stream, "_writev");
 }
 
-function bytesOf({ chunk, encoding }: { readonly chunk: Buffer | string; readonly encoding: BufferEncoding }): Buffer {
+function toBuffer({ chunk, encoding }: { readonly chunk: Buffer | string; readonly encoding: BufferEncoding }): Buffer {
   return typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk;
 }

@@ -1,7 +1,7 @@
 import type { CheckRules } from "../../network/kernel-support/ports.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 
-/** With `--check`, nft sends the whole transaction to the kernel and does not commit it. */
+/** Returns a function that tests rules with `nft --check`: the kernel validates them, but does not apply them. */
 export function createCheckRules(run: RunCommand): CheckRules {
   let version: string | undefined;
   return async (ruleset) => {

@@ -7,12 +7,12 @@ import { CommandError, type RunCommand } from "../host/run-command.ts";
 
 const ofServices = ["--mark", `${serviceMark.value}/${serviceMark.mask}`];
 
-/** If `conntrack` is not installed, flows just expire, which takes half a minute of silence for UDP. */
+/** Deletes conntrack entries. Without the `conntrack` program they just expire, for UDP after 30 s of silence. */
 export function createConnections(run: RunCommand): Connections {
   const command = conntrackCommand(run);
   const conntrack = (...args: readonly string[]) =>
     command(...args).catch((error: unknown) => {
-      // The board's health table shows a missing program.
+      // A missing `conntrack` is ignored here, because the board's health table reports it.
       if (error instanceof UsageError) return "";
       throw error;
     });
@@ -60,8 +60,8 @@ function parseEndpointAddresses(listed: string, prefix: string): ReadonlySet<str
 /** Runs `conntrack`. Throws `UsageError` without the program. */
 export function conntrackCommand(run: RunCommand): (...args: readonly string[]) => Promise<string> {
   let isWorking = false;
-  /** A deletion exits with 1 if it finds no flow or cannot reach the kernel. A listing fails only for the latter. */
-  const foundNone = async (error: unknown, [action, ...filter]: readonly string[]) => {
+  /** Whether a failed deletion merely found no flow. Status 1 may also mean no kernel access; a listing rules that out. */
+  const foundNoFlow = async (error: unknown, [action, ...filter]: readonly string[]) => {
     if (!(error instanceof CommandError && error.status === 1 && action === "--delete")) return false;
     if (!isWorking) await run(["conntrack", "--dump", ...filter]);
     isWorking = true;
@@ -71,7 +71,7 @@ export function conntrackCommand(run: RunCommand): (...args: readonly string[]) 
     try {
       return await run(["conntrack", ...args]);
     } catch (error) {
-      if (!(await foundNone(error, args))) throw error;
+      if (!(await foundNoFlow(error, args))) throw error;
       return "";
     }
   };

@@ -6,7 +6,7 @@ import { parseElements } from "./parse-elements.ts";
 import { runIfTableExists } from "./unless-absent.ts";
 
 /**
- * `name` is the table's family and name: `ip bramble-services`. `read` skips entries that it cannot parse, and calls
+ * Manages the elements of a table, such as `ip bramble-services`. `read` skips entries that it cannot parse, and calls
  * `onUnreadable` with the name of the map or set.
  */
 export function createElementTable(run: RunCommand, name: string, onUnreadable?: (map: string) => void): ElementTable {

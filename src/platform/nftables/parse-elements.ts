@@ -4,7 +4,7 @@ import type { Elements } from "../../network/element-table/ports.ts";
 import { listedObjects } from "./listed-objects.ts";
 
 const nameSchema = z.object({ name: z.string() });
-/** Concatenated types are a list. For the data of a map, nft before 1.0.6.1 prints them as one text instead. */
+/** A concatenated type is a list, but nft before 1.0.6.1 prints that of a map's values as one text. */
 const typesSchema = z.union([z.string().transform((types) => types.split(" . ")), z.array(z.string())]);
 const setSchema = z.object({
   type: typesSchema,
@@ -21,7 +21,7 @@ const protocols: Readonly<Record<string, string>> = { "6": "tcp", "17": "udp", "
 const verbs = ["accept", "drop", "continue", "return", "goto", "jump"];
 
 /**
- * Skips unknown fields. Also skips sets and elements in an unknown format, and calls `onUnreadable` with the set's
+ * Parses the elements of all maps and sets. Skips those in an unknown format, and calls `onUnreadable` with the set's
  * name. Throws if the text is not an nft listing.
  */
 export function parseElements(text: string, onUnreadable: (set: string) => void = () => {}): Elements {
@@ -48,7 +48,7 @@ export function parseElements(text: string, onUnreadable: (set: string) => void 
 }
 
 function formatValue(listed: unknown, types: readonly string[]): string | undefined {
-  // An element with a time to live, a counter or a comment is wrapped.
+  // nft wraps an element in `elem` if it has a timeout, a counter or a comment.
   const value = wrappedSchema.safeParse(listed).data?.elem.val ?? listed;
   const parts = (concatSchema.safeParse(value).data?.concat ?? [value]).map((part, at) =>
     formatValuePart(part, types[at]),

@@ -18,7 +18,7 @@ export async function fetchServerCa(server: string, caSha256: string): Promise<s
   );
 }
 
-/** The self-signed CAs that a server presents, which anybody can make. Throws `UsageError` if it is unreachable. */
+/** Fetches a server's self-signed CA certificates, without verifying them. Throws `UsageError` if it is unreachable. */
 export async function fetchUnverifiedCas(server: string): Promise<readonly X509Certificate[]> {
   const chain = await fetchCertificateChain(server);
   return chain.filter((certificate) => certificate.ca && certificate.verify(certificate.publicKey));

@@ -42,8 +42,8 @@ export interface KeyPair {
 export interface FleetAuthority {
   readonly caPem: string;
   /**
-   * Certifies the request's key for the given board; the names the request asks for are ignored.
-   * Throws `TerminalError` when it is not a request, not signed by its own key, or its key not on P-256.
+   * Signs a board certificate for the request's key, ignoring the requested names. Throws `TerminalError` if the
+   * request is malformed, is not signed by its own key, or the key is not P-256.
    */
   signBoard(request: SignBoardRequest): Promise<string>;
   /** Certifies a key that the caller has identified as the board's. */
@@ -55,7 +55,7 @@ export interface FleetAuthority {
   signClient(request: SignClientRequest): Promise<string>;
   /** A key and certificate that may do everything (`system:masters`). */
   signAdmin(): Promise<KeyPair>;
-  /** The same certificate for the key of a request, whatever names that asks for. Throws as `signBoard` does. */
+  /** Signs an administrator certificate for a request's key, ignoring the requested names. Throws like `signBoard`. */
   signAdminRequest(csrPem: string): Promise<string>;
   /** A key and certificate by which extensions recognize the API server. */
   signFrontProxy(): Promise<KeyPair>;
@@ -82,8 +82,8 @@ export async function createFleetAuthority(fleet: string, nowMs = Date.now()): P
 }
 
 /**
- * Throws `TerminalError` if the key does not match the certificate. `lifeDays` is the lifetime of board certificates.
- * `apiAddress` is the API's address for pods, which voter certificates include.
+ * Opens the CA for signing; throws `TerminalError` if its key does not match. `lifeDays` is the lifetime of board
+ * certificates. `apiAddress` is the API's address for pods, which voter certificates include.
  */
 export function openFleetAuthority(
   { caPem, caKeyPem }: AuthorityPems,
@@ -103,7 +103,7 @@ export function openFleetAuthority(
     names: readonly AlternativeName[],
     { usages, days } = boardCertificateOptions(x509, lifeDays),
   ) => {
-    const ca = await issuerOf(caPem, x509);
+    const ca = await readIssuerFields(caPem, x509);
     const certificate = await x509.X509CertificateGenerator.create({
       subject: [{ CN: [subject.commonName] }, ...subject.organizations.map((group) => ({ O: [group] }))],
       issuer: ca.subjectName,
@@ -154,7 +154,7 @@ export function openFleetAuthority(
 }
 
 /** The issuer fields from the CA certificate. They are cached, because parsing takes a third of the signing time. */
-const issuerOf = remembered(
+const readIssuerFields = remembered(
   async (caPem, x509: X509) => {
     const ca = new x509.X509Certificate(caPem);
     const keyIdentifier = await x509.AuthorityKeyIdentifierExtension.create(ca);
@@ -173,7 +173,7 @@ async function createSignedKeyPair(
   return { keyPem, certificatePem: await sign(x509, keys.publicKey) };
 }
 
-/** One certificate serves a board as client and as server. */
+/** Returns the usages and lifetime of a board's certificate, which serves as both client and server certificate. */
 function boardCertificateOptions({ ExtendedKeyUsage }: X509, days: number) {
   return { usages: [ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth], days };
 }
@@ -194,7 +194,7 @@ function limitToCaValidity(validity: Validity, caNotAfter: Date): Validity {
   return caNotAfter < validity.notAfter ? { ...validity, notAfter: caNotAfter } : validity;
 }
 
-/** 127 random bits with the top bit clear, so that DER needs no padding byte (RFC 5280 §4.1.2.2: positive, unique). */
+/** Creates a random 16-byte serial number. The top bit is clear, so it is positive without padding (RFC 5280 §4.1.2.2). */
 function newSerial(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;

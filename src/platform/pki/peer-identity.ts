@@ -31,12 +31,12 @@ export function identityOf(certificate: PeerCertificateNames): PeerIdentity | un
   const node = nodeOfUser(user);
   if (node === undefined || !nodePattern.test(node)) return undefined;
   if (!groups.includes(votersGroup)) return { node, groups };
-  const voterId = voterIdOf(certificate.subjectaltname ?? "", node);
+  const voterId = parseVoterId(certificate.subjectaltname ?? "", node);
   return voterId === undefined ? undefined : { node, voterId, groups };
 }
 
 /** Reads the voter id. Requires exactly one URI, which must name this node, so that the identity is unambiguous. */
-function voterIdOf(alternativeNames: string, node: string): VoterId | undefined {
+function parseVoterId(alternativeNames: string, node: string): VoterId | undefined {
   const uris = alternativeNames.split(", ").filter((name) => name.startsWith("URI:"));
   const [uri] = uris;
   if (uri === undefined || uris.length !== 1) return undefined;
@@ -44,7 +44,7 @@ function voterIdOf(alternativeNames: string, node: string): VoterId | undefined 
   return voterNode === node && suffix !== undefined ? (`${node}.${suffix}` as VoterId) : undefined;
 }
 
-/** Node gives a subject's attribute as a string, or as an array where it occurs several times. */
+/** Reads a subject attribute as a list. Node gives a string, or an array if the attribute occurs several times. */
 function readSubjectAttribute(subject: unknown, name: string): readonly string[] {
   if (typeof subject !== "object" || subject === null || !Object.hasOwn(subject, name)) return [];
   const value: unknown = Object.getOwnPropertyDescriptor(subject, name)?.value;

@@ -13,7 +13,7 @@ export interface RequestedClient {
 
 /** Validates a user's certificate request. Allows RSA, since users have their own tools. Throws `TerminalError`. */
 export async function parseClientRequest(x509: X509, csrPem: string): Promise<RequestedClient> {
-  const { publicKey, commonNames, organizations } = await readRequest(x509, csrPem);
+  const { publicKey, commonNames, organizations } = await readVerifiedCsr(x509, csrPem);
   const [commonName] = commonNames;
   if (commonName === undefined || commonName === "" || commonNames.length !== 1) {
     throw new TerminalError("the certificate request must name one user, as its common name (CN)");
@@ -27,7 +27,7 @@ export async function parseClientRequest(x509: X509, csrPem: string): Promise<Re
   return { publicKey, subject };
 }
 
-async function readRequest(x509: X509, csrPem: string) {
+async function readVerifiedCsr(x509: X509, csrPem: string) {
   let request: InstanceType<X509["Pkcs10CertificateRequest"]>;
   let publicKey: webcrypto.CryptoKey;
   let isOwn: boolean;

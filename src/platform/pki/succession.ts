@@ -14,8 +14,8 @@ export function extendSuccession(succession: Succession | undefined, former: Aut
 }
 
 /**
- * Returns the latest rekey if an unbroken chain of signatures leads to it from `caPem`. Otherwise that CA is the latest
- * one already, or the succession is outdated, forged or another fleet's.
+ * Returns the latest rekey if an unbroken chain of signatures leads to it from `caPem`. Undefined if that CA is the
+ * latest already, or if the chain is outdated, forged or another fleet's.
  */
 export function verifiedRekey({ rekeys }: Succession, caPem: string): Rekey | undefined {
   let reached: Rekey | undefined;
@@ -36,7 +36,7 @@ export function isSignedBy(certificatePem: string, caPem: string): boolean {
   return new X509Certificate(certificatePem).verify(new X509Certificate(caPem).publicKey);
 }
 
-/** The prefix keeps this signature apart from the CA's signatures on certificates. */
+/** Returns the bytes to sign for a rekey. The prefix keeps the signature from being valid for a certificate. */
 function signedBytes(text: string): Buffer {
   return Buffer.from(`bramble rekey\n${text}`);
 }

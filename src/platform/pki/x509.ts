@@ -5,7 +5,7 @@
 export async function loadX509() {
   // The package's dependency injection reads decorator metadata through this polyfill, which must be there first.
   await import("reflect-metadata");
-  // CommonJS: a bundle has its exports under `default` only.
+  // The package is CommonJS, so in a bundle its exports are only under `default`.
   return (await import("@peculiar/x509")).default;
 }
 

@@ -7,11 +7,11 @@ import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../../agent/ports/runtime.ts";
 import {
+  containerSysctls,
   type EngineAbilities,
   logFileBytesMax,
   oomScoreOf,
   parseInspected,
-  sysctlsOf,
   toLimits,
 } from "../docker/docker-container.ts";
 import { keepsInputAnnotation } from "./podman-files.ts";
@@ -33,14 +33,14 @@ export interface CreateContext extends EngineAbilities {
   readonly boardHostname: string;
   /** A file with the profile of `security.seccomp`. */
   readonly seccompFile: string | undefined;
-  /** Explicit limits, for a board that forbids raising them as Podman does by default. */
+  /** Explicit rlimits, for a board on which Podman may not raise them as it does by default. */
   readonly processLimits: readonly { readonly type: string; readonly soft: number; readonly hard: number }[];
 }
 
 /** The first process of each joined container, by its id, as JSON. */
 export const joinsLabel = "bramble.io/joins";
 
-/** Docker sets these in each network namespace that it makes. */
+/** The sysctls that Docker sets in each network namespace that it creates. */
 const dockerSysctls = { "net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647" };
 
 /** Disables the health check. Without a timeout (in nanoseconds), Podman 5 cannot update the container's limits. */
@@ -51,10 +51,9 @@ export function joinedIds({ network, ipc, pid }: RuntimeContainerSpec): readonly
 }
 
 /**
- * The body of `POST /libpod/containers/create`. Throws for features that Podman lacks.
- *
- * Namespaces are joined by their paths. Podman would start a container that is joined by its id, without its network,
- * and refuse to remove it before all that have ever joined it.
+ * Builds the body of `POST /libpod/containers/create`. Throws for features that Podman lacks. Namespaces are joined by
+ * path. If they were joined by container id, Podman would start that container without its network, and refuse to
+ * remove it before every container that has ever joined it.
  */
 export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateContext): object {
   const { security } = spec;
@@ -88,14 +87,14 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     pidns: namespace(spec.pid, "pid", "private"),
     use_image_hosts: !isOnBoard,
     use_image_resolve_conf: !isOnBoard,
-    sysctl: { ...(spec.network === "own" && dockerSysctls), ...sysctlsOf(spec, context) },
+    sysctl: { ...(spec.network === "own" && dockerSysctls), ...containerSysctls(spec, context) },
     mounts: withSharedMemory(spec.mounts, joined(spec.ipc)).map(toMount),
     devices: spec.devices?.map(toDevice),
     oci_runtime: spec.runtime,
     cgroup_parent: spec.group,
     // conmon stays in the service's group, so that it does not count towards the limits of a pod.
     cgroups_mode: "no-conmon",
-    // conmon keeps one file where Docker keeps two.
+    // Twice the size, because conmon keeps one log file where Docker keeps two.
     log_configuration: { driver: "k8s-file", size: 2 * (spec.logFileBytesMax ?? logFileBytesMax) },
     resource_limits: toResources(spec.resources),
     r_limits: context.processLimits,
@@ -116,7 +115,7 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
   };
 }
 
-/** CPU and memory, for a new container or for a running one, as in the OCI Runtime Specification. */
+/** Converts CPU and memory resources to OCI runtime limits, for a new container or a running one. */
 export function toResources(resources: RuntimeContainerSpec["resources"]): object {
   const {
     CpuPeriod: period,
@@ -128,7 +127,7 @@ export function toResources(resources: RuntimeContainerSpec["resources"]): objec
   return { cpu: { period, quota, shares }, ...(limit !== undefined && { memory: { limit, swap } }) };
 }
 
-/** Podman refuses a capability that is both added and dropped. Docker adds it. */
+/** Converts capabilities. One that is both added and dropped is added, as in Docker; Podman would refuse it. */
 function toCapabilities({ capabilitiesAdd, capabilitiesDrop }: RuntimeContainerSpec["security"]) {
   const plain = (name: string) => name.toUpperCase().replace(/^CAP_/, "");
   const added = capabilitiesAdd.map(plain);
@@ -165,7 +164,7 @@ function toDevice({ source, target, readOnly }: RuntimeDevice): object {
 /** The signal numbers that the C library uses. */
 const realTimeSignals = { SIGRTMIN: 34, SIGRTMAX: 64 };
 
-/** Converts a name such as `SIGINT` or `SIGRTMIN+3`. */
+/** Converts a signal name such as `SIGINT` or `SIGRTMIN+3` to its number. */
 function signalNumber(name: string): number {
   const [, base = "", offset = "0"] = /^([A-Z0-9]+)([+-]\d+)?$/.exec(name) ?? [];
   const numbers: Readonly<Record<string, number>> = { ...constants.signals, ...realTimeSignals, SIGCLD: 17 };
@@ -217,14 +216,14 @@ export function parsePodmanContainer(
   };
 }
 
-/** After a power cut, Podman 4 shows a container that was running as new, and Podman 5 as successful. */
+/** Corrects the state after a power cut: Podman 4 shows an interrupted container as new, Podman 5 as successful. */
 function correctExitState(container: RuntimeContainer, bootMs: number): Partial<RuntimeContainer> {
   const { state, startedAtMs, finishedAtMs, error } = container;
   if (state === "running") return {};
-  // The exit codes of a shell, as Docker reports them.
+  // A container that could not start gets the exit code 126 or 127, as in a shell and in Docker.
   if (startedAtMs === undefined)
     return state === "exited" ? { exitCode: /permission denied/i.test(error) ? 126 : 127 } : {};
-  // The finish time is a file's timestamp, which comes from a coarser clock.
+  // The finish time comes from a coarser clock (a file's timestamp), so it may lie before the start.
   if (finishedAtMs !== undefined) return { state: "exited", finishedAtMs: Math.max(startedAtMs, finishedAtMs) };
   return { state: "exited", exitCode: interruptedExitCode, finishedAtMs: Math.max(startedAtMs, bootMs) };
 }

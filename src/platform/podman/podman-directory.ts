@@ -49,7 +49,7 @@ export async function* readPodmanDirectory(
   }
 }
 
-/** Follows links as the container would, so none leads out of `root`. */
+/** Resolves a directory inside `root`. Symlinks are followed as in the container, so none leads out of `root`. */
 async function resolveDirectoryInRoot(root: string, directory: string): Promise<string> {
   const missing = new NoSuchPathError(`the image has no directory ${directory}`);
   const left = directory.split("/");

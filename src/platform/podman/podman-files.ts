@@ -4,7 +4,7 @@ import { engines, podmanSettingsPath } from "../../lib/engines.ts";
 /** Marks a container whose standard input stays open when a client disconnects. */
 export const keepsInputAnnotation = "bramble.io/keeps-input";
 
-/** `[engine]` comes last, so that lines can be added to it. */
+/** Podman's containers.conf. `[engine]` comes last, so that lines can be appended to that section. */
 export const podmanSettings = `# The settings of Podman for Bramble's pods, instead of /etc/containers/containers.conf: see containers.conf(5).
 # After a change: systemctl restart ${engines.podman.service}. The pods run on.
 
@@ -23,7 +23,7 @@ events_logger = "file"
 exit_command_delay = 30
 `;
 
-/** Podman starts this instead of conmon. */
+/** A wrapper script for conmon, Podman's container monitor. Podman starts it instead of conmon. */
 export const conmonScript = `#!/bin/sh
 # Starts conmon for Bramble's Podman.
 previous='' has_input=''
@@ -42,10 +42,10 @@ if [ -n "$has_input" ] && grep -qsF '"${keepsInputAnnotation}"' config.json; the
 exec conmon "$@"
 `;
 
-/** Go collects garbage when the heap has grown by this percentage, and not before it has 4 MB times that. */
+/** Makes Podman's Go runtime collect garbage once the heap has grown by 50%, from a heap of 2 MB on. */
 export const podmanEnvironment = "GOGC=50";
 
-/** Podman returns each error to the caller anyway, and would log one for each inspection of an ended container. */
+/** Turns off Podman's error log: callers get each error anyway, and inspecting an ended container would log one. */
 export const podmanFlags = "--log-level=fatal";
 
 const { service, socket } = engines.podman;

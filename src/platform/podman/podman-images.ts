@@ -17,11 +17,11 @@ export function podmanNames(reference: string): readonly string[] {
 }
 
 /** The names that pods may use for an image that Podman shows as `name`. */
-export function podNames(name: string): readonly string[] {
+export function imageNamesForPods(name: string): readonly string[] {
   return name.startsWith(local) ? [name.slice(local.length), name] : [shortImageName(name)];
 }
 
-/** Undefined if Podman does not have the image. */
+/** Finds the name under which Podman has an image; undefined if it lacks the image. */
 export async function findPodmanName(docker: Dockerode, reference: string): Promise<string | undefined> {
   for (const name of podmanNames(reference))
     if ((await callIgnoringStatuses([404], () => docker.getImage(name).inspect())) !== undefined) return name;

@@ -11,7 +11,7 @@ import { ignoreMissing } from "../../lib/errors.ts";
 const pollMs = 100;
 const chunkBytes = 64 * 1024;
 
-/** `hasEnded` returns true once nothing more will be written to the log. */
+/** Streams a container's log file. `hasEnded` returns true once nothing more will be written to it. */
 export async function* readPodmanLog(
   path: string,
   options: RuntimeLogOptions,

@@ -27,7 +27,7 @@ import {
   toSpecGenerator,
 } from "./podman-container.ts";
 import { readPodmanDirectory } from "./podman-directory.ts";
-import { findPodmanName, podmanNames, podNames } from "./podman-images.ts";
+import { findPodmanName, imageNamesForPods, podmanNames } from "./podman-images.ts";
 import { readPodmanLog } from "./podman-logs.ts";
 
 const createdSchema = z.object({ Id: z.string() });
@@ -49,7 +49,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     );
   const inspect = (id: string) => retryOnRemoval(() => inspectOnce(id));
 
-  /** Reports the cause with Docker's message, familiar from Kubernetes. Podman only returns a generic error status. */
+  /** Replaces Podman's generic error with Docker's familiar message if the container is not running. */
   const whileRunning = async <Result>(id: string, attempt: Promise<Result>): Promise<Result> => {
     try {
       return await attempt;
@@ -61,7 +61,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     }
   };
 
-  const joinable = async (id: string, pid?: number): Promise<PodmanContainer> => {
+  const requireRunning = async (id: string, pid?: number): Promise<PodmanContainer> => {
     const container = await inspect(id);
     if (container?.state === "running" && container.pid === (pid ?? container.pid)) return container;
     throw new Error("cannot join the namespaces of a container that is not running");
@@ -70,7 +70,9 @@ export function podmanRuntime(socketPath: string): Runtime {
   const create = async (spec: RuntimeContainerSpec, seccompFile: string | undefined) => {
     const image = await findPodmanName(docker, spec.image);
     if (image === undefined) throw new Error(`No such image: ${spec.image}`);
-    const joined = new Map(await Promise.all(joinedIds(spec).map(async (id) => [id, await joinable(id)] as const)));
+    const joined = new Map(
+      await Promise.all(joinedIds(spec).map(async (id) => [id, await requireRunning(id)] as const)),
+    );
     const context = { ...abilities, image, joined, seccompFile, processLimits, boardHostname: hostname() };
     try {
       return createdSchema.parse(
@@ -103,7 +105,7 @@ export function podmanRuntime(socketPath: string): Runtime {
       if (container?.state === "running") return;
       // The container joins namespaces by process id, and those ids may have been reused.
       const joins = joinsSchema.parse(JSON.parse(container?.labels[joinsLabel] ?? "{}"));
-      for (const [joined, pid] of Object.entries(joins)) await joinable(joined, pid);
+      for (const [joined, pid] of Object.entries(joins)) await requireRunning(joined, pid);
       try {
         await runtime.start(id);
       } catch (thrown) {
@@ -157,7 +159,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     images: async () =>
       (await runtime.images()).map((image) => ({
         ...image,
-        names: image.names.flatMap(podNames),
+        names: image.names.flatMap(imageNamesForPods),
         isFromRegistry: false,
       })),
 
@@ -168,7 +170,7 @@ export function podmanRuntime(socketPath: string): Runtime {
         await runtime.removeImage({ ...image, names: names.map(fullImageName) });
       } catch (thrown) {
         // An image that has gained another name is not removed. Podman 5 reports this as an internal error.
-        const left = (await runtime.images()).find(({ id }) => id === image.id)?.names.flatMap(podNames) ?? [];
+        const left = (await runtime.images()).find(({ id }) => id === image.id)?.names.flatMap(imageNamesForPods) ?? [];
         if (left.every((name) => image.names.includes(name))) throw thrown;
       }
     },
@@ -182,10 +184,10 @@ export function podmanRuntime(socketPath: string): Runtime {
 
     async diskUse(ids) {
       const containers = await listInspected(docker, ids === undefined ? {} : { id: [...ids] }, inspect);
-      return new Map(await Promise.all(containers.map(async (each) => [each.id, await diskUseOf(each)] as const)));
+      return new Map(await Promise.all(containers.map(async (each) => [each.id, await measureDiskUse(each)] as const)));
     },
 
-    // Podman 4.3 matches a label only together with its value.
+    // Filters by label here, because Podman 4.3 can match a label only together with its value.
     events: (label, onOpen, onChange, signal) =>
       callEngine(() =>
         followEvents(
@@ -205,7 +207,7 @@ function callLibpodApi(docker: Dockerode, method: "POST" | "DELETE", path: strin
   return dial(docker, { path: `/v4.3.0/libpod/${path}`, method, statusCodes, options });
 }
 
-/** Podman 4.3 does not record why a start has failed. The file is removed with the container. */
+/** The file that records why a start failed, which Podman 4.3 does not. It is removed with the container. */
 const startErrorFile = "bramble-start-error";
 
 function recordStartError(directory: string, error: string): Promise<void> {
@@ -230,7 +232,7 @@ async function withSeccompFile<T>(profile: string | undefined, work: (file?: str
   }
 }
 
-async function diskUseOf({ layer, logFile }: PodmanContainer): Promise<DiskUse> {
+async function measureDiskUse({ layer, logFile }: PodmanContainer): Promise<DiskUse> {
   const own = layer === undefined ? { bytes: 0, inodes: 0 } : await directoryUse(layer);
   const log = logFile === undefined ? undefined : await stat(logFile).catch(() => undefined);
   return { bytes: own.bytes + (log?.size ?? 0), inodes: own.inodes + (log === undefined ? 0 : 1) };
@@ -244,7 +246,7 @@ function ownProcessLimits(): CreateContext["processLimits"] {
   return Object.entries({ nofile: own("open files"), nproc }).map(([type, hard]) => ({ type, soft: hard, hard }));
 }
 
-/** Retries: Podman returns status 500 if a container is removed during the read. The next response omits it. */
+/** Retries a read after status 500, which Podman returns if a container is removed during the read. */
 async function retryOnRemoval<Answer>(read: () => Promise<Answer>): Promise<Answer> {
   for (let reads = 1; ; reads += 1) {
     try {

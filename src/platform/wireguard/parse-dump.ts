@@ -1,8 +1,8 @@
 import type { TunnelPeer, TunnelTraffic } from "../../network/ports.ts";
 
 /**
- * Reads `wg show <interface> dump`: one line of the interface, then one a peer with tab-separated public key, preshared
- * key, endpoint, allowed IPs, latest handshake, bytes received, bytes sent, keepalive (wg(8), "show").
+ * Parses the peers in `wg show <interface> dump` (wg(8)). Each line after the first has, separated by tabs: public key,
+ * preshared key, endpoint, allowed IPs, latest handshake, bytes received, bytes sent, keepalive.
  */
 export function parseDump(text: string): TunnelPeer[] {
   return peerLines(text).map((line) => {
@@ -34,7 +34,7 @@ export function parseTraffic(text: string): TunnelTraffic[] {
   });
 }
 
-/** Skips lines without columns, such as warnings. */
+/** Returns the peers' lines of a dump, without the interface's line and without warnings. */
 function peerLines(text: string): string[] {
   return text
     .split("\n")

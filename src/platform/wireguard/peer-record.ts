@@ -1,4 +1,4 @@
-/** A record of which board each WireGuard peer is, for `bramble mesh status`, which needs no voter. */
+/** Records the board name of each WireGuard peer in a file, so that `bramble mesh status` needs no voter. */
 import { rm } from "node:fs/promises";
 import { z } from "zod";
 import type { PeerRecord } from "../../network/ports.ts";
@@ -28,7 +28,7 @@ export function createPeerRecord(path: string): PeerRecord {
   };
 }
 
-/** Empty if there is no record. */
+/** Reads the recorded WireGuard peers; empty if the file is missing. */
 export async function readPeerRecord(path: string): Promise<readonly RecordedPeer[]> {
   return (await readRunRecord(path, peersSchema)) ?? [];
 }

@@ -30,7 +30,7 @@ export async function readPrivateKey(path: string, run: RunCommand): Promise<Key
   return isKey(kept) ? deriveKeyPair(kept, run) : undefined;
 }
 
-/** Replaces the key in `path` by the one in `next`, which is then gone. Survives a power cut. */
+/** Durably moves the key file `next` to `path`, replacing the old key. */
 export async function replacePrivateKey(path: string, next: string): Promise<void> {
   await rename(next, path);
   await syncDirectory(dirname(path));

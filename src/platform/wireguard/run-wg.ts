@@ -10,7 +10,7 @@ export const answerSeconds = 10;
 export const timeoutStatus = 124;
 const notFoundStatus = 127;
 
-/** `$0` is the program whose output `wg` reads. */
+/** The shell script that runs `wg` with a timeout. `$0` is the program whose output is piped into `wg`. */
 const script = `if said=$($0 | timeout ${answerSeconds} wg "$@" 2>&1); then printf '%s\\n' "$said"; else
   status=$?
   printf '%s\\n' "$said" >&2

@@ -9,7 +9,7 @@ const socketPath = `/run/wireguard/${tunnelName}.sock`;
 const answerMsMax = 2_000;
 const silence = new FreezeDetector();
 
-/** Returns false at once if the kernel has WireGuard. */
+/** Whether wireguard-go is frozen. Returns false at once if the kernel has WireGuard. */
 export async function isUserspaceTunnelFrozen(): Promise<boolean> {
   const askedMs = performance.now();
   if (existsSync(socketPath) && !(await isTunnelResponsive()))
@@ -31,7 +31,7 @@ function tunnelProcesses(): readonly number[] {
   );
 }
 
-/** A live wireguard-go closes a connection that ends without a request. An error means that it exited, not froze. */
+/** Whether wireguard-go still closes an empty connection. An error means that it exited, which is not a freeze. */
 function isTunnelResponsive(): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(socketPath).setTimeout(answerMsMax, () => {

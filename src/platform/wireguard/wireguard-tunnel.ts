@@ -30,7 +30,7 @@ const pollMs = 20;
 const notFoundStatus = 127;
 
 export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: WireguardTunnelOptions): Tunnel {
-  const dump = async (): Promise<string | undefined> => {
+  const readDump = async (): Promise<string | undefined> => {
     try {
       return await runWg(run, ["show", tunnelName, "dump"]);
     } catch (error) {
@@ -50,16 +50,16 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
     }
   };
 
-  const make = async (): Promise<void> => {
+  const createInterface = async (): Promise<void> => {
     try {
       await run(["ip", "link", "add", tunnelName, "type", "wireguard"]);
       return;
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       if (await hasLink(run, tunnelName)) {
-        // A link of that name that does not answer as WireGuard: left by a wireguard-go that died.
+        // The interface exists but is not WireGuard's: a dead wireguard-go has left it behind.
         await run(["ip", "link", "del", tunnelName]);
-        return make();
+        return createInterface();
       }
       if (error.stderr.includes("not permitted")) throw new UsageError("WireGuard needs root: run bramble as root");
       log.info("the kernel has no WireGuard, using wireguard-go", { cause: error.stderr.trim() });
@@ -71,7 +71,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
         ? new UsageError("This kernel has no WireGuard; install the userspace one with: apt-get install wireguard-go")
         : error;
     });
-    await waitUntil(async () => (await dump()) !== undefined, "wireguard-go did not come up");
+    await waitUntil(async () => (await readDump()) !== undefined, "wireguard-go did not come up");
   };
 
   const nextKeyPath = `${keyPath}.next`;
@@ -93,7 +93,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
 
     async open() {
       const { privateKey } = await ensurePrivateKey(keyPath, run);
-      if ((await dump()) === undefined) await make();
+      if ((await readDump()) === undefined) await createInterface();
       try {
         const settings = ["private-key", inputPath, "listen-port", String(listenPort)];
         await runWg(run, ["set", tunnelName, ...settings], privateKey);
@@ -106,14 +106,14 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
     },
 
     async peers() {
-      const text = await dump();
+      const text = await readDump();
       // The first line has the interface's private key, public key and port.
       const [privateKey, , port] = text?.split("\t", 3) ?? [];
       return text === undefined || privateKey === "(none)" || Number(port) !== listenPort ? undefined : parseDump(text);
     },
 
     async traffic() {
-      return parseTraffic((await dump()) ?? "");
+      return parseTraffic((await readDump()) ?? "");
     },
 
     async set(args) {
@@ -121,7 +121,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
     },
 
     async setFromNewAddress(args) {
-      // wireguard-go keeps to the former address until its socket is opened again. The kernel does not need this.
+      // Sets the port again, because wireguard-go uses the old address until it reopens its socket.
       await runWg(run, ["set", tunnelName, "listen-port", String(listenPort), ...args]);
     },
 
@@ -132,7 +132,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
         if (!(error instanceof CommandError) || (await hasLink(run, tunnelName))) throw error;
       }
       // wireguard-go exits when its interface is deleted, and removes its control socket.
-      await waitUntil(async () => (await dump()) === undefined, `${tunnelName} did not go away`);
+      await waitUntil(async () => (await readDump()) === undefined, `${tunnelName} did not go away`);
     },
   };
 }

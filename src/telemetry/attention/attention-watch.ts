@@ -56,7 +56,7 @@ export class AttentionWatch {
     onCheck(view, before);
   }
 
-  /** Stops checking until the next call of `touch` or `look`. */
+  /** Stops checking for problems until `touch` or `look` is called again. */
   stop(): void {
     this.#cancelTimers();
     this.#isCurrent = false;

@@ -43,7 +43,7 @@ export function boardTroubles(view: BoardUnderView): BoardFindings {
   const troubles = [...away.troubles];
   // Reports from before the board went offline are outdated.
   if (view.presence.state === "online") {
-    troubles.push(...faultsOf(view).map((fault) => faultTrouble(view, fault)));
+    troubles.push(...listBoardFaults(view).map((fault) => faultTrouble(view, fault)));
     if (view.metrics !== undefined) troubles.push(...clockTroubles(view.node.metadata.name, view.metrics));
   }
   return { troubles, recheckMs: away.recheckMs };
@@ -84,7 +84,7 @@ function findAvailabilityTrouble({ node, presence, isVoter, nowMs }: BoardUnderV
   return { troubles: [["not-ready", trouble]], recheckMs: undefined };
 }
 
-/** The kinds that had topics before boards had a health table, with their titles. */
+/** The topic ids and titles of hardware faults, by reason. The ids date from before boards had a health table. */
 const hardwareKinds: Readonly<
   Record<string, readonly [kind: string, title: (node: string, metrics?: NodeMetrics) => string]>
 > = {
@@ -111,7 +111,7 @@ const hardwareKinds: Readonly<
 type BoardFault = Fault & { readonly part?: string };
 
 /** The rows of the board's health table. Earlier releases have none, so their faults are derived from metrics. */
-function faultsOf({ node, metrics, lasts }: BoardUnderView): readonly BoardFault[] {
+function listBoardFaults({ node, metrics, lasts }: BoardUnderView): readonly BoardFault[] {
   if (findCondition(node.status.conditions, "Degraded") !== undefined)
     return healthOf(node).filter(({ condition }) => condition !== "Ready");
   return hardwareFaults(metrics?.metrics ?? {}, (reason) => lasts(ownValue(hardwareKinds, reason)?.[0] ?? ""));

@@ -9,12 +9,12 @@ import type { Trouble } from "./trouble.ts";
 
 type Labels = Application["podLabels"];
 
-/** A manifest may create its Service before its workload. */
+/** How long a new Service may have no pods, because a manifest may create it before its workload. */
 const graceMs = 10_000;
 
 /**
- * A matching workload counts even without pods: it is stopped, or its own verdict reports the problem. `fromMs` is the
- * time from which the problem counts.
+ * Finds Services that select no pod and no workload. A workload without pods is stopped, or reports its own problem.
+ * `fromMs` is the time from which the problem counts.
  */
 export function emptyServices(
   services: readonly Service[],

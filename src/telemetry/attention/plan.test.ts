@@ -7,7 +7,7 @@ import { makeCronJob, makeJob, makePod, makeService } from "../../client/testing
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { ago, application, now, nowMs, summary } from "../testing/sample-troubles.ts";
-import { failedRun } from "../verdicts/failed-run.ts";
+import { findFailedRun } from "../verdicts/failed-run.ts";
 import { planAttention, type TroubleView } from "./plan.ts";
 
 function node(ready: "True" | "False" | "Unknown" = "True", sinceMinutes = 60): Node {
@@ -118,7 +118,7 @@ function backup(minutes: number, status: object = {}, spec: object = {}): Partia
   });
   const metadata = { namespace: "shop", uid: "c" };
   const cronJob = makeCronJob("backup", { metadata, status: { ...status }, spec: { ...spec } });
-  const own = { resource: "cronjobs", kind: "CronJob", name: "backup", failedRun: failedRun(cronJob, [failed]) };
+  const own = { resource: "cronjobs", kind: "CronJob", name: "backup", failedRun: findFailedRun(cronJob, [failed]) };
   return { applications: [application(own)] };
 }
 

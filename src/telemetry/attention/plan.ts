@@ -61,8 +61,8 @@ export interface AttentionPlan {
 const impactsMax = 5;
 
 /**
- * A lasting problem keeps its date. Between two thresholds it remains, so that a fluctuating value does not alarm
- * repeatedly.
+ * Finds all current problems. A lasting problem keeps its date, and ends only at a lower threshold, so that a
+ * fluctuating value does not alarm repeatedly.
  */
 export function planAttention(
   view: TroubleView,
@@ -91,7 +91,10 @@ export function planAttention(
       : [application ?? []].flat();
     // Keep the earlier date: pods and runs are replaced while their problem lasts. A lost board has its own date.
     const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
-    return [id, { ...rest, ...(application && applicationField(application)), ...impactOf(concerned), since: began }];
+    return [
+      id,
+      { ...rest, ...(application && applicationField(application)), ...describeImpact(concerned), since: began },
+    ];
   });
   return { attentions: new Map(attentions), recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined };
 }
@@ -151,7 +154,7 @@ function applicationField({ resource, name, verdict }: Application): Pick<Attent
   return { application: { resource, name, verdict } };
 }
 
-function impactOf(applications: readonly Application[]): Pick<Attention, "impact"> {
+function describeImpact(applications: readonly Application[]): Pick<Attention, "impact"> {
   const lines = applications
     .filter(({ verdict }) => isFailingVerdict(verdict))
     .sort((one, other) => byVerdict(one.verdict, other.verdict))

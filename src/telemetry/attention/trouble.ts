@@ -2,9 +2,9 @@
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 
-/** A problem that has been found. The plan adds the verdicts of the applications concerned. */
+/** A problem that a check has found. `planAttention` adds the status of the affected applications. */
 export interface Trouble extends Omit<Attention, "since" | "application" | "impact"> {
-  /** Set only if an object records when the problem began; otherwise the plan sets the date. */
+  /** When the problem began, if an object records that; otherwise `planAttention` sets the date. */
   readonly since?: string | undefined;
   /** The workload in `namespace` that has the problem. */
   readonly workload?: PodOwner | undefined;

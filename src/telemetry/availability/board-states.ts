@@ -44,7 +44,7 @@ export interface BoardStatesOptions {
 
 export interface HeardTelemetry extends BoardTelemetry {
   readonly history?: NodeHistory;
-  /** By this voter's clock, in milliseconds since 1970. */
+  /** When the measurements were received, by this voter's clock, in milliseconds since 1970. */
   readonly heardMs: number;
 }
 
@@ -66,7 +66,7 @@ export class BoardStates {
   #cancelChange = () => {};
   #isGathering = false;
 
-  /** Receives and sends until the signal aborts. Nothing is written to disk. */
+  /** Exchanges board states with the other voters until the signal aborts. Nothing is written to disk. */
   constructor(options: BoardStatesOptions, signal: AbortSignal) {
     this.#options = options;
     this.#signal = signal;
@@ -103,7 +103,7 @@ export class BoardStates {
     this.#setOwnBoards(new Set(boards.connected));
   }
 
-  /** `ready` is the Ready condition of the board's Node, as it is now. */
+  /** Records the current Ready condition of a board's Node. */
   setReady(board: string, ready: ConditionStatus | undefined): void {
     const known = this.#known.get(board);
     if (known !== undefined && known.written.ready === ready) return;
@@ -127,7 +127,7 @@ export class BoardStates {
     return this.#telemetry.get(board);
   }
 
-  /** The ages of the copies that the board keeps. They keep growing while the board sends no reports. */
+  /** Returns the ages of the volume copies on a board, including the time since its last report. */
   copyAges(board: string): readonly CopyAge[] {
     const { ages = [], heardMs = 0 } = this.#copies.get(board) ?? {};
     const sinceMs = this.#options.clock.monotonicMs() - heardMs;
@@ -189,7 +189,7 @@ export class BoardStates {
     this.#view = withVoter(this.#view, voter, { boards, heardMs: this.#options.clock.monotonicMs() });
     const touched = before === undefined ? boards : before.symmetricDifference(boards);
     for (const board of touched) this.#updatePresence(board);
-    // A repeated report may overrule the Ready condition.
+    // Even an unchanged report can bring back online a board whose Ready condition marks it as lost.
     for (const board of boards) if (this.presence(board).state === "offline") this.#updatePresence(board);
     this.#scheduleExpiryCheck();
   }

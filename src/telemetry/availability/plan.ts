@@ -5,11 +5,11 @@
 import type { ConditionStatus } from "../../api/meta/condition.ts";
 import type { Availability } from "../../protocol/telemetry/node-telemetry.ts";
 
-/** How often a voter repeats which boards it has: messages may be lost. */
+/** How often a voter repeats the list of its connected boards, because messages may be lost. */
 export const repeatEveryMs = 10_000;
 /** A voter's report is valid for this long. */
 export const reportValidMs = 25_000;
-/** A board that has left a voter counts as offline for this long; by then the leader has written its condition. */
+/** How long a board counts as offline after leaving a voter. By then the leader has updated its Ready condition. */
 const goneMs = 30_000;
 
 export interface VoterBoards {

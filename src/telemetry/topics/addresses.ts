@@ -19,12 +19,12 @@ export interface AddressContext {
 
 const addressesMax = 8;
 
-/** Returns the best address for a browser first. */
+/** Lists an application's URLs, with the best one for a browser first. */
 export function applicationAddresses({ services, ingresses, pods, boards }: AddressContext): string[] {
   const names = new Set(services.map(({ metadata }) => metadata.name));
   const [hostOfPod] = pods.flatMap(({ status }) => status.hostIP ?? []).sort();
   // Prefer a board with a pod: it answers even if the Service's traffic policy is `Local`.
-  const board = hostOfPod ?? boards.flatMap((node) => addressOf(node) ?? [])[0];
+  const board = hostOfPod ?? boards.flatMap((node) => internalIp(node) ?? [])[0];
   const all = new Set([
     ...ingresses.flatMap((ingress) => ingressUrls(ingress, (name) => names.has(name), proxyPorts(ingress, boards))),
     ...services.flatMap((service) => serviceUrls(service, board)),
@@ -34,14 +34,14 @@ export function applicationAddresses({ services, ingresses, pods, boards }: Addr
   return [...all].sort((one, other) => isWeb(other) - isWeb(one)).slice(0, addressesMax);
 }
 
-function addressOf({ status }: Node): string | undefined {
+function internalIp({ status }: Node): string | undefined {
   return status.addresses?.find(({ type }) => type === "InternalIP")?.address;
 }
 
-/** A board may serve Ingresses at other ports than the usual ones. */
+/** Returns the ports on which the Ingress's board serves HTTP and HTTPS, if its Node names them. */
 function proxyPorts({ status }: Ingress, boards: readonly Node[]): { http: number; https: number } | undefined {
   const address = status.loadBalancer.ingress?.[0]?.ip;
-  const board = boards.find((node) => addressOf(node) === address);
+  const board = boards.find((node) => internalIp(node) === address);
   const [http, https] = board?.metadata.annotations?.[ingressPortsAnnotation]?.split(",").map(Number) ?? [];
   if (!http || http === 443) return undefined;
   return { http, https: https ?? 443 };

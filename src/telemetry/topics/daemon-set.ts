@@ -54,12 +54,12 @@ function boardProgress({ set, nodes, pods, isAway }: DaemonSetView, targets: Tar
   const isAwaited = rolloutWaitMessage(set.status.conditions) !== undefined;
   return targets.map((step) => ({
     ...step,
-    state: progressOf(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),
+    state: rolloutState(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),
   }));
 }
 
 /** Returns a board's rollout state. A board that went offline mid-update is `failed` while the rollout waits for it. */
-function progressOf(pods: readonly Pod[], hash: string, away: boolean, isAwaited: boolean): BoardProgress["state"] {
+function rolloutState(pods: readonly Pod[], hash: string, away: boolean, isAwaited: boolean): BoardProgress["state"] {
   const isEnding = (pod: Pod) => pod.metadata.deletionTimestamp !== undefined || isPodFinished(pod);
   const current = pods.find((pod) => !isEnding(pod) && pod.metadata.labels?.[hashLabel] === hash);
   if (current !== undefined) {

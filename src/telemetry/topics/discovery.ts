@@ -9,7 +9,7 @@ type WorkloadTopic = TelemetryTopic & { readonly about: "workload" };
 /** Matches the discovery topics of all devices, also those of other programs. */
 export const discoveryFilter = `${discoveryRoot}/device/+/config`;
 
-/** `subject` is a board's name or a workload; the fleet itself without one. */
+/** Returns the Home Assistant discovery topic of a board (by name), a workload or, without `subject`, the fleet. */
 export function discoveryTopic(fleet: string, subject?: string | WorkloadTopic): string {
   return `${discoveryRoot}/device/${deviceId(fleet, subject)}/config`;
 }
@@ -157,7 +157,7 @@ function usedPercentTemplate(field: "memory" | "disk"): string {
   return `{{ value_json.${field}.usedBytes / value_json.${field}.totalBytes * 100 }}`;
 }
 
-/** Home Assistant allows no dots. Names have no underscores, so different subjects have different ids. */
+/** Builds a Home Assistant device id, which allows no dots. Names have no underscores, so the ids stay unique. */
 function deviceId(fleet: string, subject?: string | WorkloadTopic): string {
   const names =
     typeof subject === "object" ? [subject.namespace, subject.resource, subject.name] : [subject ?? []].flat();

@@ -5,13 +5,13 @@ import type { Availability } from "../../protocol/telemetry/node-telemetry.ts";
 export interface FleetVoter {
   readonly id?: string;
   readonly node: string;
-  /** Where its control broker listens, `10.99.0.1:8883`. */
+  /** The address of the voter's control broker, such as `10.99.0.1:8883`. */
   readonly address: string;
   readonly role: "voter" | "learner";
 }
 
 export interface FleetLeadership {
-  /** Absent while no leader is known. */
+  /** The leader's node name; absent while no leader is known. */
   readonly node?: string;
   readonly term: number;
 }

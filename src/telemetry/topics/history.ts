@@ -27,16 +27,16 @@ export function withMeasurement(
   return { samples: [...downsampleHistory(history?.samples ?? [], sample[0]), sample] };
 }
 
-/** A period is averaged once, when all of it is older than `recentSeconds`. */
+/** Drops expired samples, and averages each period once all of it is older than `recentSeconds`. */
 function downsampleHistory(samples: readonly Sample[], nowSeconds: number): Sample[] {
   const kept = samples.filter(([seconds]) => seconds > nowSeconds - keptSeconds && seconds < nowSeconds);
   const periods = Map.groupBy(kept, ([seconds]) => Math.floor(seconds / periodSeconds));
   return Array.from(periods).flatMap(([period, all]) =>
-    all.length > 1 && (period + 1) * periodSeconds <= nowSeconds - recentSeconds ? [averageOf(all)] : all,
+    all.length > 1 && (period + 1) * periodSeconds <= nowSeconds - recentSeconds ? [averageSamples(all)] : all,
   );
 }
 
-function averageOf(samples: readonly Sample[]): Sample {
+function averageSamples(samples: readonly Sample[]): Sample {
   const mean = (column: number) => {
     const values = samples.flatMap((sample) => sample[column] ?? []);
     return values.length === 0 ? null : Math.round(values.reduce((sum, value) => sum + value) / values.length);

@@ -10,7 +10,7 @@ export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): 
   const { metadata, spec, status } = pod;
   const message = findErrorMessage(pod);
   const owner = podOwner(pod);
-  const download = downloadOf(pod, downloads);
+  const download = findDownload(pod, downloads);
   return {
     uid: metadata.uid ?? "",
     phase: status.phase ?? "Unknown",
@@ -27,8 +27,8 @@ export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): 
   };
 }
 
-/** The final message of a download may be lost, so ignore the downloads of a pod that no longer waits. */
-function downloadOf({ metadata, status }: Pod, downloads: readonly PodDownload[]): PodTelemetry["download"] {
+/** Finds a pod's image download. Ignores it once the pod no longer waits, because its last message may be lost. */
+function findDownload({ metadata, status }: Pod, downloads: readonly PodDownload[]): PodTelemetry["download"] {
   const found = downloads.find(({ namespace, pod }) => namespace === metadata.namespace && pod === metadata.name);
   const isWaiting = status.phase === "Pending" || status.containerStatuses?.some(({ state }) => !state.running);
   if (found === undefined || !isWaiting) return undefined;

@@ -78,7 +78,7 @@ export function jobTelemetry(job: Job): RolloutTelemetry {
   };
 }
 
-/** The figures count running Jobs: a CronJob has no pods of its own. */
+/** Builds a CronJob's payload. Its counts are of running Jobs, because a CronJob has no pods of its own. */
 export function cronJobTelemetry(
   { metadata, spec, status }: CronJob,
   nowMs: number,

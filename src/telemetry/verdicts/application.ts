@@ -20,7 +20,7 @@ export interface Application extends Judgement {
   readonly podLabels: Readonly<Record<string, string>>;
   /** Whether there is an earlier revision to return to. */
   readonly canUndo: boolean;
-  /** A Deployment's conditions show when its rollout makes no progress. */
+  /** The workload's conditions. Those of a Deployment show when its rollout makes no progress. */
   readonly conditions: readonly {
     readonly type: string;
     readonly status: string;
@@ -29,12 +29,12 @@ export interface Application extends Judgement {
   readonly failedRun?: FailedRun | undefined;
 }
 
-/** A CronJob's Job is one run of an application, not an application itself. */
+/** Whether the workload counts as an application. A CronJob's Job does not: it is only one run of the CronJob. */
 export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boolean {
   return rollout.owner === undefined;
 }
 
-/** A Service without a selector selects nothing. */
+/** Whether a Service's selector matches the labels. A Service without a selector matches nothing. */
 export function serviceSelectsLabels({ spec }: Service, labels: Readonly<Record<string, string>>): boolean {
   const { selector: matchLabels = {} } = spec;
   return Object.keys(matchLabels).length > 0 && matchesLabelSelector({ matchLabels }, labels);

@@ -12,7 +12,7 @@ export interface ContainerFailure {
   readonly untilMs?: number;
 }
 
-/** One failure is normal while a container's dependencies start. */
+/** The restarts from which a container counts as crashing. One failure is normal while its dependencies start. */
 export const restartsMin = 2;
 /** A restarted container counts as recovered after running for this long. */
 const steadyMs = 45_000;

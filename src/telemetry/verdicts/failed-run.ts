@@ -10,8 +10,8 @@ export interface FailedRun {
   readonly state: "failed" | "failing";
 }
 
-/** `jobs` are the CronJob's Jobs. Only a few failed ones are kept, so the CronJob's status shows a later success. */
-export function failedRun({ spec, status }: CronJob, jobs: readonly Job[]): FailedRun | undefined {
+/** Finds a failed or failing Job that was created after the CronJob's last success, according to its status. */
+export function findFailedRun({ spec, status }: CronJob, jobs: readonly Job[]): FailedRun | undefined {
   if (spec.suspend) return undefined;
   const createdMs = (job: Job) => parseTime(job.metadata.creationTimestamp ?? "") ?? 0;
   const succeededMs = parseTime(status.lastSuccessfulTime ?? "") ?? 0;

@@ -1,4 +1,4 @@
-/** Why a pod does not serve, as the reason of its application's verdict. Pure. */
+/** Explains why a pod does not serve. The text becomes the reason in its application's status. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition } from "../../api/meta/condition.ts";
@@ -7,7 +7,7 @@ import { ownValue } from "../../lib/own-value.ts";
 import { containerFailure } from "./container-failure.ts";
 
 export interface Obstacle {
-  /** Ordered from worst to best. A `starting` pod only needs time. */
+  /** The kind of obstacle; `obstacleKinds` lists the worst first. A `starting` pod only needs time. */
   readonly kind: (typeof obstacleKinds)[number];
   readonly words: string;
   /** When the obstacle changes if nothing else happens, in milliseconds since 1970. */
@@ -33,7 +33,7 @@ const warmUpMs = 2 * 60_000;
 /** How long a pod may take to start, allowing for a large image over a slow link. */
 const startingMs = 10 * 60_000;
 
-/** Returns undefined for a pod that serves, and for one that has ended or is ending normally. */
+/** Returns why a pod does not serve; undefined if it does, or if it has ended or is ending normally. */
 export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowMs: number): Obstacle | undefined {
   const { nodeName } = pod.spec;
   if (isPodFinished(pod)) return undefined;
@@ -63,7 +63,7 @@ function pendingObstacleOf({ metadata, spec, status }: Pod): { readonly obstacle
   const startedMs = Math.max(...containers.map(({ state }) => parseTimeOrZero(state.running?.startedAt)));
   const probeMs =
     Math.max(...spec.containers.map(({ readinessProbe }) => readinessProbe?.initialDelaySeconds ?? 0)) * 1000;
-  // Times are in whole seconds.
+  // Allows one second of tolerance, because these times are in whole seconds.
   const wasReady = unreadyMs > startedMs + 1_000;
   return {
     obstacle: { kind: "unready", words: "it is not ready" },

@@ -6,7 +6,7 @@ import { LongName } from "../../../dashboard/parts/long-name.tsx";
 import { applySortOrder, type Column, OrderedHeads } from "../../../dashboard/parts/ordered-table.tsx";
 import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
-import { isCurrent } from "../../../dashboard/state/board-status.ts";
+import { hasCurrentData } from "../../../dashboard/state/board-status.ts";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import type { BoardState, ClaimState } from "../../../dashboard/state/fleet-state.ts";
 import { formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
@@ -148,7 +148,7 @@ function Disks({ boards }: { readonly boards: readonly BoardState[] }) {
   return (
     <ul class="disks">
       {boards.map((board) => (
-        <li key={board.node} class={isCurrent(board, at) ? "disk" : "disk is-stale"}>
+        <li key={board.node} class={hasCurrentData(board, at) ? "disk" : "disk is-stale"}>
           <a href={hrefOf({ view: "board", node: board.node })}>{board.node}</a>
           <Meter what={`Disk of ${board.node}`} share={board.metrics && usedFraction(board.metrics.disk)} />
           <span class="quiet">

@@ -46,7 +46,7 @@ export function certificatesPart(options: CertificateOptions): Part {
   return {
     name: "certificates",
     failure: notRenewed,
-    // Each new connection also triggers an attempt.
+    // The longest pause between retries. Each new connection also triggers a retry.
     retryMsMax: 15 * 60_000,
     async reconcile(_, signal) {
       try {

@@ -5,7 +5,7 @@ import type { HostRoot } from "../../../doctor/ports.ts";
 import type { FleetClock } from "../../../lib/fleet-clock.ts";
 import type { Part, PartContext } from "../../../lib/parts/part-loop.ts";
 import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { isClockKept } from "../../../platform/host/doctor/clock-keeper.ts";
+import { isClockReliable } from "../../../platform/host/doctor/clock-keeper.ts";
 import { directoryRoot } from "../../../platform/host/doctor/directory-root.ts";
 import type { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { boardDays, clockFloorMs } from "../../../platform/pki/validity.ts";
@@ -13,14 +13,14 @@ import type { VoterMembership } from "../../voter/voter-membership.ts";
 import { membershipService } from "../board-services.ts";
 
 const dayMs = 24 * 60 * 60 * 1000;
-/** A time server may become reachable at any moment. */
+/** The clock is checked this often, because a time server may become reachable at any moment. */
 const checkEveryMs = 5 * 60_000;
 /** While the time is unknown, other voters are asked only at every twelfth check. */
 const checksPerQuestion = 12;
 /** The time is saved at most once a day, to limit flash wear; restarts cause no extra writes. */
 const writeEveryMs = dayMs;
 
-/** Returns the earliest possible time: the latest of the built-in floor, the certificate's start and the saved time. */
+/** Returns a lower bound for the time: the latest of a built-in date, the certificate's start and the saved time. */
 export async function clockFloor(certificatePem: string, directory: FleetDirectory): Promise<number> {
   const signedMs = Date.parse(new X509Certificate(certificatePem).validTo) - boardDays * dayMs;
   return Math.max(clockFloorMs, signedMs, (await directory.readClockFloor()) ?? 0);
@@ -63,7 +63,7 @@ export function clockPart({ clock, root, directory, ask }: TimeOptions): Part {
     reconcileMsMax: Number.POSITIVE_INFINITY,
     async reconcile() {
       written ??= (await directory.readClockFloor().catch(() => undefined)) ?? 0;
-      if (clock.trustedNowMs === undefined && (await isClockKept(root))) clock.trustMachineClock();
+      if (clock.trustedNowMs === undefined && (await isClockReliable(root))) clock.trustMachineClock();
       const toldMs = clock.certainMs === undefined && checks % checksPerQuestion === 0 ? await ask() : undefined;
       checks += 1;
       if (toldMs !== undefined) clock.learn(toldMs);

@@ -13,7 +13,7 @@ import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 
 const checkMs = 15 * pulseMs;
-/** A firewall reload finishes within this time. */
+/** The delay before a new fault is checked again, long enough for a firewall reload to finish. */
 const confirmMs = 3_000;
 
 const needs = { rulesChanged: rulesChangedFeed, unreachable: unreachableFeed };

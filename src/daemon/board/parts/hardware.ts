@@ -19,7 +19,7 @@ interface HardwareContext extends PartContext {
   readonly board: Pick<BoardPartContext["board"], "directory">;
 }
 
-/** `root` is `/` except in tests. */
+/** Starts the periodic hardware checks. `root` is `/` except in tests. */
 export function startHardware(context: HardwareContext, root = "/"): PartLoop {
   const { board, clock } = context;
   const gauge = boardGauge(board.directory.path, root);
@@ -45,7 +45,7 @@ export function startHardware(context: HardwareContext, root = "/"): PartLoop {
         isCritical: true,
       },
       async reconcile() {
-        // The voltage driver keeps its alarm for only two seconds, so it is read at each pulse.
+        // The voltage driver keeps its alarm for only two seconds, so the alarm is read more often than the rest.
         const alarm = await gauge.readVoltageAlarm();
         if (alarm !== false || clock.monotonicMs() >= dueAtMs) await measure();
         return { faults, againMs: untilNext(clock, alarm === undefined ? checkMs : pulseMs) };

@@ -9,7 +9,7 @@ import { searchLanForVoters } from "../lan-discovery.ts";
 const needs = { membership: membershipService, voters: votersFeed, votersOnLan: votersOnLanFeed };
 type Context = ContextFor<typeof needs>;
 
-/** Connects the link. Messages may arrive at once, so it starts after the pods, the last part that reads them. */
+/** Connects the board to its voter. Starts after the pods part, so that every reader of messages is ready. */
 export const homePart = definePart({ name: "home", needs: { ...needs, pods: podsService }, start: startHome });
 
 export const lanSearchPart = definePart({ name: "lan-search", needs, start: startLanSearch });

@@ -16,7 +16,7 @@ import { createLanAnswers } from "../../../platform/host/network/lan-answers.ts"
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
 import { openAdvertisements } from "../../../platform/lan/advertisement-socket.ts";
 
-/** This check also notices a changed interface. */
+/** The interval between checks of the addresses. Each check also notices a changed network interface. */
 const checkEveryMs = 10_000;
 /** Kubernetes' label for nodes that do not serve load balancers. */
 const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";

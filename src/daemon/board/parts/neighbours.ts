@@ -1,6 +1,6 @@
 /**
- * Watches the paths to other boards: Services skip the endpoints of those that are unreachable, a tunnel that carries nothing
- * is reported, and a path that loses large packets gets smaller ones.
+ * Monitors the network paths to other boards. Services skip endpoints on unreachable boards, a tunnel without traffic
+ * is reported, and the MTU is lowered on a path that loses large packets.
  */
 
 import { hostOf } from "../../../lib/endpoint.ts";
@@ -29,17 +29,17 @@ import { carriesPacket } from "../../../platform/host/network/network-probes.ts"
 import { packetsSent } from "../../../platform/host/network/packets-sent.ts";
 
 const checkMs = 10_000;
-/** Longer than a metered board needs to notice that its connection to the fleet is lost, too. */
+/** The check interval on a metered link: longer than the board needs to notice a lost connection to its voter. */
 const meteredCheckMs = 120_000;
 /** The number of non-voter boards that are probed to check whether the tunnel works at all. */
 const sampleSize = 3;
 
 type Context = BoardPartContext<{ readonly unreachable: Latest<ReadonlySet<string>> }>;
 
-/** The tunnel's counters as they were read last, by node. */
+/** The latest traffic counters of the WireGuard tunnel, by node name. */
 type Counters = Map<string, NodeTraffic>;
 
-/** `keepaliveSeconds` is the interval at which the tunnel's keep-alive tries to reach an offline board. */
+/** Starts monitoring other boards. `keepaliveSeconds` is the interval of WireGuard's keep-alive packets. */
 export function startNeighbours(context: Context, network: BoardNetwork, keepaliveSeconds: number): RunningPart {
   const { services, isConnected, clock, log } = context;
   const counters: Counters = new Map();

@@ -27,7 +27,7 @@ import type { SliceObject } from "../../../protocol/board-link.ts";
 import { votersFeed } from "../board-services.ts";
 import { startNeighbours } from "./neighbours.ts";
 
-/** Longer than the timeout of many NATs: a metered board may have to send the first packet. */
+/** The WireGuard keep-alive on a metered link. Many NATs time out sooner, so this board may have to send first. */
 const meteredKeepaliveSeconds = 600;
 const usualKeepaliveSeconds = 25;
 
@@ -62,7 +62,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
     keptPorts: reservedBoardPorts(ports),
     probes: networkProbes,
     onAnnotations: (annotations) => reporter.node.annotate(annotations),
-    onRefusal: refusalEvents(context),
+    onRefusal: refusalRecorder(context),
   });
   reporter.node.annotate({
     [publicKeyAnnotation]: network.publicKey,
@@ -106,7 +106,7 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
     selector.setVoters(addresses.map((address) => ({ address, port: identity.ports.api })));
   };
   context.desired.followSlice(({ objects }) => {
-    // The stored slice may be from before the rekey; a board that joined after it has followed none.
+    // Checks both, because the stored slice may predate a rekey, and a board that joined later has no succession.
     if (credentials.succession === undefined && !isSliceOfRekeyedFleet(objects)) return;
     inMesh = votersInMesh(objects);
     setVoters();
@@ -117,7 +117,7 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
   return selector;
 }
 
-/** The voters' addresses in the mesh, by their control brokers. Voter-only machines have none. */
+/** Maps each voter's broker address to its address in the mesh. Voter-only machines are left out. */
 function votersInMesh(objects: readonly SliceObject[]): ReadonlyMap<string, string> {
   const ranges = new Map(nodesOfSlice(objects).map(({ metadata, spec }) => [metadata.name, spec?.podCIDR]));
   return new Map(
@@ -128,8 +128,8 @@ function votersInMesh(objects: readonly SliceObject[]): ReadonlyMap<string, stri
   );
 }
 
-/** Events for a pod outside the slice, such as a static pod, are recorded on the Node. */
-function refusalEvents({ node, desired, reporter }: Context): ReportRefusal {
+/** Returns a function that records refused rules as events; on the Node for pods outside the slice (static pods). */
+function refusalRecorder({ node, desired, reporter }: Context): ReportRefusal {
   return (subject, cause) => {
     const message = `board ${node}: ${cause}`;
     const pod = subject.kind === "Pod" ? desired.slice.value.view.pods.get(subject.uid) : undefined;

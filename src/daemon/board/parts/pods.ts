@@ -79,7 +79,7 @@ async function startPods(context: Context) {
   const { board, services, health, isConnected, clock, log } = context;
   const dataDir = board.directory.path;
   const gauge = boardGauge(dataDir);
-  const metrics = boardMetrics(gauge, { pods: () => podCount(context), isConnected: () => isConnected.value, health });
+  const metrics = boardMetrics(gauge, { pods: () => countPods(context), isConnected: () => isConnected.value, health });
   removeInterruptedClones().catch((thrown: unknown) =>
     log.warn("cannot remove interrupted Git clones from /var/tmp", { error: messageOf(thrown) }),
   );
@@ -181,7 +181,7 @@ function manifestSources({ path, url }: Board["staticPods"]): readonly ManifestS
 }
 
 /** Counts the unfinished pods in the slice. */
-function podCount({ desired }: Context): number {
+function countPods({ desired }: Context): number {
   const { pods, mirrorPods } = desired.slice.value.view;
   return [...pods.values(), ...mirrorPods].filter((pod) => !isPodFinished(pod)).length;
 }
@@ -200,7 +200,7 @@ function startMeasuring(context: Context, carrier: Carrier, gauge: BoardGauge, s
       mesh,
       volumes: services.volumeUse,
       uplink: services.uplinkUse,
-      podCount: () => podCount(context),
+      podCount: () => countPods(context),
       intervalMs,
     },
     signal,

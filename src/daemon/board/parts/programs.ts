@@ -7,7 +7,7 @@ import { type BoardPartContext, definePart, type RunningPart, startLoop } from "
 import { isInstalled } from "../../../platform/host/run-command.ts";
 
 const checkMs = 9 * pulseMs;
-/** The name server and the proxy are reported by their own parts. */
+/** The required programs. The name server and the proxy are checked by their own parts. */
 const needed = ["ip", "nft", "wg", "nsenter", "sysctl", "conntrack", "mount"];
 
 export const programsPart = definePart({ name: "programs", start: startPrograms });
@@ -22,14 +22,14 @@ function startPrograms(context: BoardPartContext): RunningPart {
   const reconcile = async () => {
     const missing = needed.filter((program) => !isInstalled(program));
     return {
-      faults: missing.length === 0 ? [] : [programsMissing(missing)],
+      faults: missing.length === 0 ? [] : [missingProgramsFault(missing)],
       againMs: untilNext(context.clock, checkMs),
     };
   };
   return startLoop({ name: "programs", failure, reconcile }, context);
 }
 
-function programsMissing(missing: readonly string[]): Fault {
+function missingProgramsFault(missing: readonly string[]): Fault {
   return {
     reason: "ProgramMissing",
     message: `the board lacks ${missing.join(", ")}, so changes of its pods and their network may not take effect`,

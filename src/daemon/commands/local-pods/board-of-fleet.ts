@@ -14,7 +14,7 @@ export function boardDataDir(dataDir: string): string | undefined {
   return [dataDir, join(dataDir, "alone")].find((directory) => existsSync(join(directory, "identity.json")));
 }
 
-/** Returns undefined also if the kubeconfig is for another fleet, whose pods may have the same names as the local ones. */
+/** Returns this board if it is in the kubeconfig's fleet. Pods of another fleet may have the same names as local ones. */
 export async function findBoardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined> {
   const isRoot = process.geteuid?.() === 0;
   const directory = boardDataDir(files.dataDir);
@@ -30,12 +30,12 @@ export async function findBoardOfFleet(files: AdministratorFiles): Promise<Board
       .parse(JSON.parse(await readFile(join(directory, "identity.json"), "utf8")));
     return { isRoot, namespace, name: node };
   } catch {
-    // The command reports its own error. Only voters have their own kubeconfig.
+    // The error is dropped, because the command reports its own. Only voters have a kubeconfig of their own.
     return isNamed ? undefined : { isRoot, namespace: "default" };
   }
 }
 
-/** Only root can read a board's data directory. */
+/** Whether root owns the data directory, which no other user can then read. */
 function isRootOnly(dataDir: string): boolean {
   return existsSync(dataDir) && statSync(dataDir).uid === 0;
 }

@@ -76,7 +76,7 @@ function summarizePod(board: BoardPod, nowMs: number): LocalPod {
   };
 }
 
-/** Uses kubectl's status names, plus `Stopped`: a container is due to restart, but has not. */
+/** Returns the pod's status as kubectl names it, or `Stopped` if a container's restart is overdue. */
 export function localPodStatus({ pod, observed }: BoardPod, nowMs: number): string {
   if (isTerminating(pod)) return "Terminating";
   if (pod.spec.containers.length === 0) return "Pending";

@@ -53,7 +53,7 @@ async function sendInput(session: RuntimeSession, { stdin }: Terminal): Promise<
 function shareTerminal(session: RuntimeSession, { stdin, stdout }: Terminal, isTyped: boolean): () => void {
   // Without input, Ctrl-C must stay a signal: nothing else could end the command.
   stdin.setRawMode?.(isTyped);
-  // If the engine is gone, the end of the output reports it.
+  // Errors are ignored: a lost engine is noticed when the output ends.
   const resize = () => void session.resize(stdout.columns || 80, stdout.rows || 24).catch(() => {});
   stdout.on("resize", resize);
   resize();

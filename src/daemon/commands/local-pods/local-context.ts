@@ -21,7 +21,7 @@ export interface LocalContext {
   kill(pid: number): void;
 }
 
-/** Enough for a slow board to inspect all of its containers. */
+/** The timeout for engine requests, long enough for a slow board to inspect all of its containers. */
 export const engineTimeoutMs = 15_000;
 
 /** Throws `UsageError` with `problem` if `answer` takes longer than `timeoutMs`. */

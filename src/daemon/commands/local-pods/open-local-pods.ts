@@ -20,10 +20,10 @@ import { withEngineTimeout } from "./local-context.ts";
 import { readSlicePods, readStaticPods } from "./stored-pods.ts";
 
 const pingTimeoutMs = 5_000;
-/** This directory is in memory, so it is writable even if the SD card is full or read-only. */
+/** The directory for temporary files. It is in memory, so it is writable even if the SD card is full or read-only. */
 const scratchDir = "/run";
 
-/** Throws `UsageError`. Damaged files only cause a warning, because most commands need only the engine. */
+/** Opens this board's pods, or throws `UsageError`. Damaged files only warn: most commands need only the engine. */
 export async function openLocalPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods> {
   if (process.geteuid?.() !== 0) throw new UsageError("only root may use the pods of this board: run this with sudo");
   const directory = boardDataDir(dataDir);

@@ -18,10 +18,10 @@ export interface ContainerRestart {
   readonly backoffMs: number;
 }
 
-/** A longer outage than this needs --force. */
+/** A restart whose back-off is longer than this needs --force. */
 const backoffMsMax = 60_000;
 
-/** Throws `UsageError`. */
+/** Plans how to end each container of the pod. Throws `UsageError` if the pod might not start again. */
 export function planRestart(board: BoardPod, options: RestartOptions, nowMs: number): readonly ContainerRestart[] {
   const { pod, isStored, observed } = board;
   const { name } = pod.metadata;

@@ -28,7 +28,7 @@ const runMsMin = 1_000;
 /** The time between SIGTERM and SIGKILL, if the hook has used up the grace period. */
 const stopSecondsMin = 2;
 
-/** Throws `UsageError`. */
+/** Ends the pod's containers and waits for new ones. Throws `UsageError` on failure. */
 export async function restartPod(
   context: LocalContext,
   uid: string,

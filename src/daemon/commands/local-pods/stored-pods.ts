@@ -10,7 +10,7 @@ import { parseStaticPods } from "../../../agent/static-pods/manifest-pods.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { LevelSliceStore } from "../../../platform/level/level-slice-store.ts";
-import { ensureNativePart } from "../../../platform/level/native-part.ts";
+import { loadNativeAddon } from "../../../platform/level/native-part.ts";
 import type { SecretCipher } from "../../../platform/level/slice-record.ts";
 import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
 
@@ -23,7 +23,7 @@ const keylessCipher: SecretCipher = { encrypt: () => "", decrypt: () => undefine
  * opening it writes to it.
  */
 export async function readSlicePods(dataDir: string, node: string, scratchDir: string): Promise<readonly Pod[]> {
-  ensureNativePart(dataDir);
+  loadNativeAddon(dataDir);
   const scratch = await mkdtemp(join(scratchDir, "bramble-slice-"));
   try {
     const objects = await loadSlice(await copyDatabase(join(dataDir, "slice"), scratch));

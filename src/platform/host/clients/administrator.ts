@@ -13,7 +13,7 @@ import { executeInPod } from "./exec-client.ts";
 import { HttpsTransport } from "./https-transport.ts";
 import { type KubeconfigFile, type KubeconfigUser, readKubeconfigs } from "./read-kubeconfig.ts";
 
-/** Defaults to a voter's own kubeconfig, or to kubectl's on non-Linux systems. Throws `UsageError` if there is none. */
+/** Reads the given kubeconfig, or a voter's own (on Linux) or kubectl's (elsewhere). Throws `UsageError` if missing. */
 export async function administratorKubeconfig({ dataDir, kubeconfig }: AdministratorFiles): Promise<KubeconfigFile> {
   const [usual, remedy] =
     process.platform === "linux"
@@ -33,7 +33,7 @@ export async function administratorKubeconfig({ dataDir, kubeconfig }: Administr
 
 /** Creates an HTTPS transport to the fleet with the administrator's credentials. Throws `UsageError`. */
 export async function administratorTransport(files: AdministratorFiles) {
-  const { server, at, user } = await reachFleet(files);
+  const { server, at, user } = await chooseVoter(files);
   return { transport: at(server), at, server, user };
 }
 
@@ -46,8 +46,8 @@ export async function connectAsAdministrator(files: AdministratorFiles): Promise
 
 /** Runs a program in a pod, joined to this process's terminal. Throws `ApiError` and `UsageError`. */
 export async function executeAsAdministrator(files: AdministratorFiles, request: ExecRequest): Promise<number> {
-  // Checks reachability first: after a failed session the program may have run, so that must not count as unreachable.
-  const { server, user } = await reachFleet(files, { mustAnswer: true });
+  // Checks reachability first, because a failed session may have run the program and must not count as unreachable.
+  const { server, user } = await chooseVoter(files, { mustAnswer: true });
   const namespace = request.namespace ?? user.namespace ?? "default";
   return executeInPod({ ...user, server: `https://${server}` }, { ...request, namespace }, process);
 }
@@ -58,7 +58,7 @@ export async function kubeconfigUser(files: AdministratorFiles): Promise<Kubecon
 }
 
 /** Chooses a voter: the one in the kubeconfig, or another of the same fleet if that one does not answer. */
-async function reachFleet(files: AdministratorFiles, { mustAnswer = false } = {}) {
+async function chooseVoter(files: AdministratorFiles, { mustAnswer = false } = {}) {
   const user = await kubeconfigUser(files);
   const transports = new Map<string, HttpsTransport>();
   const at = (server: string) => {

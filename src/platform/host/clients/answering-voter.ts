@@ -8,8 +8,8 @@ const answerMsMax = 10_000;
 const timeoutMs = 2_000;
 
 /**
- * Returns the first of `servers`, or another that answers if the first is silent. `ask` resolves with any answer.
- * Throws `FleetUnreachableError` that names all of them, or one that has an unknown CA.
+ * Returns the first of `servers`, or another one if the first does not answer. `ask` resolves on any response. Throws
+ * `FleetUnreachableError` if none answers; it names all servers, or the one with an unknown CA.
  */
 export async function findRespondingVoter(
   servers: readonly [string, ...string[]],

@@ -27,9 +27,7 @@ const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 25
 const protocol = "v5.channel.k8s.io";
 const bufferedBytesMax = 1024 * 1024;
 
-/**
- * Resolves with the program's exit code. Throws `ApiError` for a refusal, `UsageError` if the server does not answer.
- */
+/** Runs a command in a pod and returns its exit code. Throws `ApiError` if refused, `UsageError` without an answer. */
 export async function executeInPod(user: KubeconfigUser, command: PodCommand, terminal: Terminal): Promise<number> {
   const { stdin, stdout, stderr } = terminal;
   requireTerminal(command.tty, terminal);

@@ -1,4 +1,4 @@
-/** Opens HTTPS connections to extensions, over the pod network or to other servers, and keeps them for later requests. */
+/** Opens and reuses HTTPS connections to API extensions (webhooks and aggregated APIs), in pods or on other servers. */
 import { lookup as lookupName } from "node:dns";
 import type { ClientRequest } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
@@ -44,7 +44,7 @@ export class HttpsExtensionTransport implements ExtensionTransport {
       ...rest,
       host,
       port,
-      // Kept connections to such addresses must not serve other requests for the same name.
+      // A request that may use any address gets its own connection, so that no restricted request can reuse it.
       ...(isAnywhere === true
         ? { agent: false, lookup: this.#lookupAny }
         : { agent: this.#agent, lookup: this.#lookup }),

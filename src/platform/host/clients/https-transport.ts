@@ -51,7 +51,7 @@ export class HttpsTransport implements ApiTransport {
     const warnings = parseWarnings(response);
     return {
       status: response.statusCode ?? 0,
-      body: await this.#body(response),
+      body: await this.#readBody(response),
       ...(warnings.length > 0 && { warnings }),
     };
   }
@@ -60,7 +60,7 @@ export class HttpsTransport implements ApiTransport {
     const response = await this.#send(request, signal);
     const status = response.statusCode ?? 0;
     if (status >= 400) {
-      yield { type: "ERROR", object: await this.#body(response) };
+      yield { type: "ERROR", object: await this.#readBody(response) };
       return;
     }
     try {
@@ -77,7 +77,7 @@ export class HttpsTransport implements ApiTransport {
   async download(path: string): Promise<{ readonly byteCount: number; readonly chunks: AsyncIterable<Buffer> }> {
     const response = await this.#send({ method: "GET", path }, undefined, answerTimeoutMs);
     const status = response.statusCode ?? 0;
-    if (status >= 400) throw ApiError.fromReply(status, await this.#body(response));
+    if (status >= 400) throw ApiError.fromReply(status, await this.#readBody(response));
     return { byteCount: Number(response.headers["content-length"] ?? 0), chunks: response };
   }
 
@@ -85,7 +85,7 @@ export class HttpsTransport implements ApiTransport {
   async *stream(path: string, query: Readonly<Record<string, string>>, signal: AbortSignal): AsyncGenerator<Buffer> {
     const response = await this.#send({ method: "GET", path, query, accept: "*/*" }, signal);
     const status = response.statusCode ?? 0;
-    if (status >= 400) throw ApiError.fromReply(status, await this.#body(response));
+    if (status >= 400) throw ApiError.fromReply(status, await this.#readBody(response));
     try {
       yield* response;
     } catch (error) {
@@ -135,7 +135,7 @@ export class HttpsTransport implements ApiTransport {
     }
   }
 
-  async #body(response: IncomingMessage): Promise<unknown> {
+  async #readBody(response: IncomingMessage): Promise<unknown> {
     const chunks: Buffer[] = [];
     let bytes = 0;
     for await (const chunk of response) {

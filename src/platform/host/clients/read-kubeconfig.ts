@@ -34,7 +34,7 @@ const listOf = <Entry extends z.ZodType>(entry: Entry) =>
     .nullish()
     .transform((entries) => entries ?? []);
 
-/** Lenient, because entries may belong to other clusters. Required fields are checked when a context is used. */
+/** The kubeconfig schema. Lenient, as entries may be for other clusters; required fields are checked on use. */
 const kubeconfigSchema = z.object({
   clusters: listOf(
     z.object({
@@ -61,14 +61,14 @@ const kubeconfigSchema = z.object({
   "current-context": text,
 });
 
-/** The user of the current context. Throws `UsageError` naming `path` where something is missing. */
+/** Returns the server and credentials of the current context. Throws `UsageError` if something is missing. */
 export function readKubeconfig(source: string, path: string): KubeconfigUser {
   return readKubeconfigs([{ path, text: source }]);
 }
 
 /**
- * The user of `context`, or of the current one. Of entries with the same name the first file's counts. Throws `UsageError`
- * that names the files where something is missing.
+ * Returns the server and credentials of the context `wanted`, or of the current one. If entries share a name, the first
+ * file wins. Throws `UsageError` if something is missing.
  */
 export function readKubeconfigs(files: readonly KubeconfigFile[], wanted?: string): KubeconfigUser {
   const configs = files.map(({ path, text: source }) => ({ path, config: parseConfig(source, path) }));
@@ -101,7 +101,7 @@ export function readKubeconfigs(files: readonly KubeconfigFile[], wanted?: strin
     fleet: fleetNameFromCa(caPem) ?? cluster.name,
     server,
     caPem,
-    ...credentialsOf(user),
+    ...readCredentials(user),
     ...(context.namespace !== undefined && { namespace: context.namespace }),
     otherServers: otherServers(clusters, server, caPem),
   };
@@ -120,7 +120,7 @@ type Config = z.infer<typeof kubeconfigSchema>;
 type Cluster = Config["clusters"][number] & { readonly path: string };
 type User = Config["users"][number] & { readonly path: string };
 
-function credentialsOf({ name, path, user }: User) {
+function readCredentials({ name, path, user }: User) {
   const certificatePem = readInlineOrFile(path, user?.["client-certificate-data"], user?.["client-certificate"]);
   const keyPem = readInlineOrFile(path, user?.["client-key-data"], user?.["client-key"]);
   const token = user?.token ?? (user?.tokenFile && readReferencedFile(path, user.tokenFile).trim());

@@ -12,9 +12,8 @@ import { readKubeconfigs } from "./read-kubeconfig.ts";
 const parts = ["caPem", "certificatePem", "keyPem"] as const;
 
 /**
- * Chooses the file. A kubeconfig that contains the CA, certificate and key gets the new ones in their places, and keeps
- * everything else. Any other one stays as it is, and a new file is written beside it. Throws `UsageError` if the
- * directory cannot be written to.
+ * Chooses the file for the new credentials. A kubeconfig with an inline CA, certificate and key is updated in place;
+ * otherwise a new file is written beside it. Throws `UsageError` if the directory is not writable.
  */
 export async function openKubeconfigTarget(files: AdministratorFiles): Promise<KubeconfigTarget> {
   const loaded = await loadKubeconfigFiles(files);

@@ -8,7 +8,7 @@ const codes = [
   "CERT_SIGNATURE_FAILURE",
 ];
 
-/** Returns undefined if the connection has failed for another reason. */
+/** Creates the error for a server with an unknown CA; undefined if the connection failed for another reason. */
 export function unknownCaError(server: string, cause: unknown): FleetUnreachableError | undefined {
   if (!codes.some((code) => hasErrorCode(cause, code))) return undefined;
   return new FleetUnreachableError(

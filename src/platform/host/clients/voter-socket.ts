@@ -8,8 +8,8 @@ import { identityOf } from "../../pki/peer-identity.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 
 /**
- * `path` is the request's, on `user.server`. `onFailure` is called with an `ApiError` for a refusal, and with a
- * `UsageError` if the server does not answer.
+ * Opens a WebSocket to `path` on `user.server`. Calls `onFailure` with an `ApiError` if the server refuses, and with a
+ * `UsageError` if it does not answer.
  */
 export function openVoterSocket(
   user: KubeconfigUser,

@@ -62,7 +62,7 @@ export async function readPowerFacts(root: HostRoot): Promise<PowerFacts> {
   };
 }
 
-/** Reads the throttling flags with `vcgencmd`. Falls back to sysfs only without a voltage driver, which would warn. */
+/** Reads the throttling flags with `vcgencmd`, or else from sysfs, unless the voltage driver would then log a warning. */
 async function readThrottled(root: HostRoot, hasDriver: boolean): Promise<number | undefined> {
   const said = await root.run(["vcgencmd", "get_throttled"]).catch(() => undefined);
   const text = said ?? (hasDriver ? undefined : await root.text(throttledPath));

@@ -1,12 +1,12 @@
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { clockFloorMs } from "../../pki/validity.ts";
 
-/** Made by systemd-timesyncd at the first answer of a time server since the boot. */
+/** systemd-timesyncd creates this file when it first reaches a time server after boot. */
 export const timesyncPath = "/run/systemd/timesync/synchronized";
 const chronyPath = "/run/chrony";
 
 /** Whether the clock is reliable: synchronized with a time server since boot, or backed by a battery. */
-export async function isClockKept(root: HostRoot): Promise<boolean> {
+export async function isClockReliable(root: HostRoot): Promise<boolean> {
   if (await root.exists(timesyncPath)) return true;
   if (await hasBatteryClock(root)) return true;
   return (await root.exists(chronyPath)) && isChronySynchronized(root);

@@ -30,7 +30,7 @@ const infoSchema = z
     }),
   );
 
-/** Undefined if the engine gives no readable answer. */
+/** Reads the container engine's `/info`; undefined if it gives no valid response. */
 export async function readEngineFacts(socketPath: string): Promise<EngineFacts | undefined> {
   const options = { socketPath, stallMs: answerMsMax, signal: new AbortController().signal };
   return jsonAs(infoSchema, await fetchShortBody("http://localhost/info", options, answerBytesMax));

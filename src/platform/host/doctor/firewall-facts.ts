@@ -4,7 +4,7 @@ import type { HostRoot } from "../../../doctor/ports.ts";
 import { parseIptablesRules } from "./parse-iptables-rules.ts";
 import { parseNftRules } from "./parse-nft-rules.ts";
 
-/** Omits Bramble's own tables, and tables that cannot be listed. */
+/** Reads the iptables and nftables tables, except Bramble's own and those that cannot be listed. */
 export async function readFirewall(root: Pick<HostRoot, "run">): Promise<readonly FilterTable[]> {
   const [ofIptables, ofNft] = await Promise.all([
     root.run(["iptables", "-w", "-S"]).catch(() => ""),

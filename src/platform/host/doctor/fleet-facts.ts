@@ -41,7 +41,7 @@ export async function readFleetFacts(
       sharedBroker: identity && (await readBrokerFacts(root, dataDir, identity)),
       damage,
       files: await root.names(dataDir),
-      // The process that runs the board has its slice open.
+      // The running bramble process is the one that has files open in the data directory.
       processId: processes.find(({ open }) => open.some((path) => path.startsWith(`${dataDir}/`)))?.id,
       links: [bridgeName, tunnelName].filter((name) => links.includes(name)),
       others: orchestrators.filter((_, index) => present[index]),

@@ -2,8 +2,8 @@ import type { KernelFacts, ModuleState } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 
 /**
- * Only Ubuntu 25.10 and later use the first path. Other recent systems use the second, and leave a note at the third,
- * which older systems use.
+ * The possible paths of `cmdline.txt`: on Ubuntu 25.10 and later, on other recent systems, and on older ones. The order
+ * matters, because recent systems leave a note at the old path.
  */
 const bootLinePaths = ["/boot/firmware/current/cmdline.txt", "/boot/firmware/cmdline.txt", "/boot/cmdline.txt"];
 

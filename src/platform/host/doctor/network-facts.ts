@@ -6,9 +6,9 @@ import { formatAddress } from "../../../lib/ipv4.ts";
 import { lenientArraySchema } from "../network/parse-ip-listing.ts";
 import type { Process } from "./processes.ts";
 
-/** `/proc/net/tcp`: a socket that waits for connections. */
+/** The state code of a listening socket in `/proc/net/tcp`. */
 const listening = "0A";
-/** `/proc/net/udp`: a bound socket without a peer. */
+/** The state code of a bound socket without a peer in `/proc/net/udp`. */
 const bound = "07";
 const upstreamPath = "/run/systemd/resolve/resolv.conf";
 
@@ -80,8 +80,8 @@ const routeListSchema = lenientArraySchema(
 );
 
 /**
- * Destinations such as `10.42.0.0/24`, and the interfaces they are reached through, of all tables that the board's rules
- * use: VPNs such as Tailscale have tables of their own. Without iproute2, only those of the main table.
+ * Reads each route's destination and interface, from all routing tables in use: VPNs such as Tailscale have their own.
+ * Without iproute2, reads only the main table.
  */
 export async function readRoutes(root: Pick<HostRoot, "text" | "run">): Promise<NetworkFacts["routes"]> {
   const list = async (...what: string[]) => JSON.parse((await root.run(["ip", "-json", "-4", ...what])) || "[]");

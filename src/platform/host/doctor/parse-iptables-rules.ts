@@ -24,11 +24,11 @@ const verdicts: Readonly<Record<string, FilterVerdict>> = {
   REJECT: "drop",
   RETURN: "return",
 };
-/** Options that select no packets. */
+/** iptables options that do not affect which packets match. */
 const neutralOptions = ["-m", "--comment"];
 const protocolNames: Readonly<Record<string, string>> = { "6": "tcp", "17": "udp" };
 
-/** Skips lines in other formats. */
+/** Parses the output of `iptables -S`. Skips lines in other formats. */
 export function parseIptablesRules(text: string): FilterTable {
   const lines = text.split("\n").map((line) => Array.from(line.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? []));
   const rules = Map.groupBy(

@@ -31,7 +31,7 @@ const selectorSchema = z.union([
 ]);
 const valueSchema = z.union([
   z.number().transform(String),
-  // `@name` is a set whose elements are not listed.
+  // Rejects `@name`, a reference to a named set, whose elements are not in the listing.
   z.string().regex(/^[^@]/),
   z.object({ range: z.tuple([z.number(), z.number()]) }).transform(({ range }) => range.join("-")),
   z
@@ -85,7 +85,7 @@ export function parseNftRules(text: string): readonly FilterTable[] {
   }));
 }
 
-/** One rule for each entry of a verdict map, and none without a verdict. */
+/** Parses an nft rule. Returns one rule for each entry of a verdict map, and none if there is no verdict. */
 function parseRule(statements: readonly Readonly<Record<string, unknown>>[]): readonly FilterRule[] {
   const matches: FilterMatch[] = [];
   for (const statement of statements) {

@@ -10,12 +10,12 @@ export async function readInstalledPrograms(root: HostRoot, path: string): Promi
   // One at a time: a board may be short of memory.
   for (const program of programs) {
     if (await isProgramInstalled(root, program.name, path))
-      installed[program.name] = { version: await versionOf(root, program) };
+      installed[program.name] = { version: await readVersion(root, program) };
   }
   return installed;
 }
 
-async function versionOf(root: HostRoot, { name, versions }: Program): Promise<string | undefined> {
+async function readVersion(root: HostRoot, { name, versions }: Program): Promise<string | undefined> {
   if (versions?.asked === undefined) return undefined;
   const [argument, pattern] = versions.asked;
   return pattern.exec(await root.run([name, argument]).catch(() => ""))?.[1];

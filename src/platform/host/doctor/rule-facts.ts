@@ -1,4 +1,4 @@
-/** Finds out which of Bramble's rules and links the kernel refuses. */
+/** Finds out which of Bramble's firewall rules and network interfaces the kernel does not support. */
 import type { KernelLack, RefusedRules, RequirementFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { kernelOptions } from "../../../network/kernel-support/kernel-options.ts";
@@ -17,7 +17,7 @@ const linkOptions: readonly Option[] = [
 ];
 const connmarkOption: Option = { name: "CONFIG_NETFILTER_XT_MATCH_CONNMARK", module: "xt_connmark" };
 
-/** Tries the rules. Before nft is installed, it judges them by the kernel's configuration and modules. */
+/** Finds the rules that the kernel refuses, by trying them, or without nft from its configuration and modules. */
 export async function readRefusedRules(
   root: HostRoot,
   { programs, uid }: RequirementFacts,
@@ -25,7 +25,7 @@ export async function readRefusedRules(
   if (uid !== 0) return [];
   const build = await readKernelBuild(root);
   const lackOf = ({ name, module }: Option): KernelLack => ({ name, module, state: build.stateOf({ name, module }) });
-  const surveyed = await findRefusedRules(programs.nft ? createCheckRules(root.run) : checkByBuild(build)).catch(
+  const surveyed = await findRefusedRules(programs.nft ? createCheckRules(root.run) : checkByConfig(build)).catch(
     () => [],
   );
   const refused: RefusedRules[] = surveyed.map(({ lacking, ...rest }) => ({ ...rest, lacking: lacking.map(lackOf) }));
@@ -39,7 +39,7 @@ export async function readRefusedRules(
   return refused;
 }
 
-function checkByBuild(build: KernelBuild): CheckRules {
+function checkByConfig(build: KernelBuild): CheckRules {
   const missing = kernelOptions.filter((option) => isMissing({ state: build.stateOf(option) }));
   return async (ruleset) => missing.find(({ usedBy }) => usedBy.test(ruleset))?.name;
 }
@@ -48,7 +48,7 @@ function isMissing({ state }: Pick<KernelLack, "state">): boolean {
   return state === "notBuilt" || state === "notInstalled";
 }
 
-/** Tests in a temporary network namespace that ends with the command. */
+/** Whether iptables refuses a `connmark` rule. Tries it in a temporary network namespace. */
 async function refusesConnmark(root: HostRoot): Promise<boolean> {
   const fails = (rule: readonly string[]) =>
     root.run(["unshare", "--net", "iptables", "-w", "-A", "FORWARD", ...rule]).then(

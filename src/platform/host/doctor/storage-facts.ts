@@ -17,7 +17,7 @@ export async function readStorageFacts(
   { path, purpose }: Pick<StorageFacts, "path" | "purpose">,
 ): Promise<StorageFacts> {
   const mount = findMountOfPath(await readMounts(root), path);
-  const { medium, device } = await mediumOf(root, mount);
+  const { medium, device } = await detectMedium(root, mount);
   const space = await root.space(path);
   return {
     path,
@@ -42,7 +42,7 @@ export async function readSwaps(root: HostRoot): Promise<readonly SwapFacts[]> {
       const [, name] = /^\/dev\/([^/]+)$/.exec(path) ?? [];
       const { medium } =
         name === undefined
-          ? await mediumOf(root, findMountOfPath(mounts, path))
+          ? await detectMedium(root, findMountOfPath(mounts, path))
           : await mediumOfDisk(root, diskOfPartition(name), "");
       return { path, medium };
     }),
@@ -73,7 +73,7 @@ function findMountOfPath(mounts: readonly Mount[], path: string): Mount | undefi
 
 type MediumOfDisk = { readonly medium: Medium; readonly device: string | undefined };
 
-async function mediumOf(root: HostRoot, mount: Mount | undefined): Promise<MediumOfDisk> {
+async function detectMedium(root: HostRoot, mount: Mount | undefined): Promise<MediumOfDisk> {
   if (mount === undefined) return { medium: "unknown", device: undefined };
   const { fileSystem, device } = mount;
   if (/^(tmpfs|ramfs|rootfs)$/.test(fileSystem)) return { medium: "memory", device: undefined };
@@ -109,7 +109,7 @@ async function mediumOfDisk(root: HostRoot, name: string, place: string): Promis
   return known(rotational === "1" ? "disk" : "ssd");
 }
 
-/** `mmcblk0p2` is on `mmcblk0`, `sda2` on `sda`. */
+/** Returns the disk of a partition: `mmcblk0` for `mmcblk0p2`, `sda` for `sda2`. */
 function diskOfPartition(name: string): string {
   return /^(mmcblk\d+|nvme\d+n\d+)p\d+$/.exec(name)?.[1] ?? /^([shv]d[a-z]+)\d+$/.exec(name)?.[1] ?? name;
 }

@@ -11,7 +11,7 @@ export function readBoardCapacity(root = "/"): BoardCapacity {
   const meminfo = read("meminfo");
   const memory = (field: string) =>
     Number(new RegExp(`^${field}: +(\\d+) kB$`, "m").exec(meminfo)?.[1] ?? 0) * bytesPerKibibyte;
-  // The lower limit applies. Both count threads.
+  // The process limit is the lower of these two kernel settings. Both count threads.
   const limits = ["sys/kernel/pid_max", "sys/kernel/threads-max"].map((path) => Number(read(path)) || Infinity);
   const total = Math.min(...limits);
   const running = Number(/\/(\d+)/.exec(read("loadavg"))?.[1] ?? 0);

@@ -8,7 +8,7 @@ const goArchitectures: Readonly<Record<string, string>> = { x64: "amd64", arm64:
 /** Reads a file of the board; empty if there is none. */
 type ReadText = (path: string) => Promise<string>;
 
-/** `dataDir` names the file system whose size counts as the board's storage. */
+/** Reads the board's hardware and OS facts. Storage is the size of the file system of `dataDir`. */
 export async function readBoardFacts(dataDir: string, read: ReadText = readText): Promise<BoardFacts> {
   const storage = await statfs(dataDir);
   const machineId = (await readFirstNonEmpty(read, ["/var/lib/dbus/machine-id", "/etc/machine-id"])).toLowerCase();
@@ -43,14 +43,14 @@ async function readModelName(read: ReadText): Promise<string> {
     .trim();
 }
 
-/** `Debian GNU/Linux 12`, without the name of the release in brackets. */
+/** Returns the OS name, such as `Debian GNU/Linux 12`, without the code name in brackets. */
 function parseOsName(osRelease: string): string {
   const field = (name: string) => new RegExp(`^${name}="?([^"\n]*)`, "m").exec(osRelease)?.[1] ?? "";
   const name = field("PRETTY_NAME") || `${field("NAME")} ${field("VERSION_ID")}`;
   return name.replace(/\(.*/, "").trim() || "Linux";
 }
 
-/** A Raspberry Pi has its serial number at the end of this file. */
+/** Extracts a Raspberry Pi's serial number from `/proc/cpuinfo`. */
 function parseSerialNumber(cpuinfo: string): string {
   return /^Serial\s*:\s*(\S+)/m.exec(cpuinfo)?.[1] ?? "";
 }

@@ -27,8 +27,8 @@ export function boardGauge(dataDir: string, root = "/"): HardwareGauge {
     text: async (path: string) => read(path),
     names: async (path: string) => listKernelDirectory(join(root, path)),
   };
-  const lifeUsedPercent = slowGauge(dayMs, () => readDiskWearPercent(dataDir, root));
-  const firmwareFlags = slowGauge(minuteMs, async () =>
+  const lifeUsedPercent = backgroundGauge(dayMs, () => readDiskWearPercent(dataDir, root));
+  const firmwareFlags = backgroundGauge(minuteMs, async () =>
     isInstalled("vcgencmd") ? runCommand(["vcgencmd", "get_throttled"]).catch(() => undefined) : undefined,
   );
   return {
@@ -55,7 +55,7 @@ export function boardGauge(dataDir: string, root = "/"): HardwareGauge {
         },
         ...(diskLifeUsedPercent !== undefined && { diskLifeUsedPercent }),
         ...(temperatureCelsius !== undefined && { temperatureCelsius }),
-        // A kernel with the voltage driver logs a stack trace when the firmware's file is read.
+        // With the voltage driver, uses `vcgencmd`, because reading the sysfs file makes the kernel log a stack trace.
         ...parseFirmwareFlags(alarm === undefined ? read(throttledPath) : firmwareFlags()),
         ...(alarm !== undefined && { underVoltage: alarm }),
         link: { receivedBytes: counter("rx_bytes"), sentBytes: counter("tx_bytes") },
@@ -68,7 +68,7 @@ export function boardGauge(dataDir: string, root = "/"): HardwareGauge {
  * Returns a getter for a value that is costly to read. The read runs in the background, because some disks take
  * minutes, so the first calls return undefined.
  */
-function slowGauge<Value>(everyMs: number, read: () => Promise<Value | undefined>): () => Value | undefined {
+function backgroundGauge<Value>(everyMs: number, read: () => Promise<Value | undefined>): () => Value | undefined {
   let value: Value | undefined;
   let isDueAtMs = 0;
   return () => {
@@ -97,7 +97,7 @@ async function readDiskWearPercent(dataDir: string, root: string): Promise<numbe
   return /^(nvme|sd)/.test(disk) ? smartLifeUsedPercent(await runCommand(smartCommand(disk))) : undefined;
 }
 
-/** From `/proc/stat`: user, nice, system, idle, iowait, irq, softirq, steal. Guests are counted in user. */
+/** Parses CPU times from `/proc/stat`: user (with guests), nice, system, idle, iowait, irq, softirq, steal. */
 function processorTimes(stat: string): BoardReading["cpu"] {
   const ticks = (/^cpu +(.*)$/m.exec(stat)?.[1] ?? "").split(" ").slice(0, 8).map(Number);
   const total = ticks.reduce((sum, each) => sum + each, 0);
@@ -114,7 +114,7 @@ function mainLink(route: string): string | undefined {
   return defaultLink(route) ?? names.find((name) => name !== "" && !/^(docker|br-|bramble)/.test(name));
 }
 
-/** Bit 0: under-voltage now; 1 and 3: frequency capped or at its soft temperature limit; 2: throttled. */
+/** Parses the throttling bits. 0: under-voltage now; 1: frequency capped; 2: throttled; 3: soft temperature limit. */
 function parseFirmwareFlags(text = ""): Pick<BoardReading, "underVoltage" | "throttled"> {
   const digits = /^(?:throttled=)?(?:0x)?([0-9a-f]+)\s*$/i.exec(text)?.[1];
   if (digits === undefined) return {};

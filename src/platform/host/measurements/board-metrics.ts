@@ -11,7 +11,7 @@ export interface AgentFigures {
   readonly health: Pick<HealthTable, "rows" | "repairs">;
 }
 
-/** Nothing is measured until the text is asked for. */
+/** Returns a function that measures the board and renders its Prometheus metrics. */
 export function boardMetrics(gauge: BoardGauge, { pods, isConnected, health }: AgentFigures): () => Promise<string> {
   const registry = new MetricRegistry();
   registerProcessMetrics(registry);

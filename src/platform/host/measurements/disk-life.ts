@@ -26,7 +26,7 @@ export function smartLifeUsedPercent(output: string): number | undefined {
   return smart?.endurance_used?.current_percent ?? smart?.nvme_smart_health_information_log?.percentage_used;
 }
 
-/** The disk's name in `/sys/dev/block/8:2`, a link such as `../../devices/…/block/sda/sda2`. */
+/** Extracts the disk's name from a `/sys/dev/block` symlink target, such as `../../devices/…/block/sda/sda2`. */
 export function diskOfLink(link: string): string | undefined {
   return /\/block\/([^/]+)/.exec(link)?.[1];
 }

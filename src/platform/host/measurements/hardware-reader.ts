@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/clock.ts";
 import { ownProgram } from "../own-program.ts";
 import { runCommand } from "../run-command.ts";
 
-/** The result is cached: several pages may ask at once, and a small board has memory for only one such process. */
+/** How long the result is cached. Several pages may ask at once, and a small board has memory for only one reader. */
 const validMs = 10_000;
 
 /** Returns a function that resolves with the output of `bramble hardware -o json`. */

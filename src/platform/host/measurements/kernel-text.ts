@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 
-/** Empty if the file is missing or cannot be read. */
+/** Reads a file in `/proc` or `/sys`; empty if it is missing or unreadable. */
 export function readKernelFile(path: string): string {
   try {
     return readFileSync(path, "utf8");

@@ -44,7 +44,7 @@ export async function groupUsage(pid: number, places = board, containerId = ""):
 
 type GroupOf = (controller: string) => string | undefined;
 
-/** In cgroup v1, each controller has its own tree. The single tree of v2 has an empty controller name. */
+/** Reads a cgroup's counters. In cgroup v1 each controller has its own tree; v2's single tree has an empty name. */
 async function readCounters(groups: string, groupOf: GroupOf): Promise<Counters | undefined> {
   const read = async (controller: string, file: string) => {
     const group = groupOf(controller);
@@ -82,7 +82,7 @@ function workingSet(used: string, droppableBytes = 0): number | undefined {
   return used === "" ? undefined : Math.max(0, Number(used) - droppableBytes);
 }
 
-/** The ids in `file` of a group and of all groups below it. */
+/** Lists the process or thread ids in `file`, for a cgroup and all cgroups below it. */
 async function listGroupMembers(directory: string, file: string): Promise<string[]> {
   let ids = (await readTextOrEmpty(join(directory, file))).split("\n").filter((id) => id !== "");
   for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => []))
@@ -91,8 +91,8 @@ async function listGroupMembers(directory: string, file: string): Promise<string
 }
 
 /**
- * For kernels without the memory controller, such as that of Raspberry Pi OS. The proportional set size divides shared pages
- * among their users, so a server that forks is counted once. Kernels that do not report it report the resident size.
+ * Adds up the processes' memory, for kernels without the memory controller (Raspberry Pi OS). Uses the proportional set
+ * size (PSS), so that shared pages count once, or else the resident size.
  */
 async function sumProcessMemory(pids: readonly string[], { processes }: Places): Promise<number> {
   let kibibytes = 0;

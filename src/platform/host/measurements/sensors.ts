@@ -14,7 +14,7 @@ export async function readTemperature(root: KernelFiles): Promise<number | undef
   return degrees.length === 0 ? undefined : Math.max(...degrees);
 }
 
-/** The alarm of a Raspberry Pi's driver `rpi_volt`; undefined without that driver. */
+/** Reads the under-voltage alarm of a Raspberry Pi's `rpi_volt` driver; undefined without that driver. */
 export async function readVoltageAlarm(root: KernelFiles): Promise<boolean | undefined> {
   for (const sensor of await root.names("/sys/class/hwmon")) {
     const place = `/sys/class/hwmon/${sensor}`;

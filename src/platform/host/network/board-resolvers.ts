@@ -8,7 +8,7 @@ export interface BoardResolvers {
   readonly own: string;
   /** The resolv.conf for pods. Pods cannot reach a loopback stub, so systemd-resolved's upstream servers replace it. */
   readonly forPods: string;
-  /** Names and indexes of the interfaces that link-local servers in `own` are on. */
+  /** The name and index of each interface that a link-local name server in `own` uses. */
   readonly interfaces: readonly (readonly [string, number])[];
 }
 
@@ -18,11 +18,11 @@ export function readBoardResolvers(root = "/"): BoardResolvers {
   const { nameservers } = parseResolvConf(own);
   const isStub = nameservers.length > 0 && nameservers.every((server) => /^(127\.|::1$)/.test(server));
   const forPods = (isStub && readKernelFile(`${root}run/systemd/resolve/resolv.conf`)) || own;
-  return { own, forPods, interfaces: interfacesOf(nameservers) };
+  return { own, forPods, interfaces: findScopeInterfaces(nameservers) };
 }
 
 /** Looks up the index of each interface that a name server's address names after `%`. */
-function interfacesOf(nameservers: readonly string[]): BoardResolvers["interfaces"] {
+function findScopeInterfaces(nameservers: readonly string[]): BoardResolvers["interfaces"] {
   const names = nameservers.flatMap((server) => server.split("%").slice(1));
   if (names.length === 0) return [];
   return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) => {

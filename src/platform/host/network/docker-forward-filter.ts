@@ -17,7 +17,7 @@ const podRules: readonly Rule[] = [
 ];
 /** Accepts packets relayed between two boards that do not reach each other directly. */
 const relayRule: Rule = ["-i", tunnelName, "-o", tunnelName, "-j", "ACCEPT"];
-/** Connections to a board port of a Service, whose endpoint may be on any board. */
+/** Accepts connections to a Service's port on this board, such as a NodePort. The endpoint may be on any board. */
 export const exposedRule: Rule = [
   "-m",
   "connmark",
@@ -28,14 +28,14 @@ export const exposedRule: Rule = [
 ];
 
 export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
-  /** Undefined if the command fails, or if there is no iptables. */
+  /** Runs iptables; undefined if it fails or is not installed. */
   const ask = (...args: Rule) =>
     run(["iptables", "-w", ...args]).catch((error: unknown) => {
       if (error instanceof CommandError || error instanceof UsageError) return undefined;
       throw error;
     });
 
-  /** Continues after a refused rule, and throws at the end. */
+  /** Adds and removes rules. Continues after a refused rule, and throws its error at the end. */
   const change = async (wanted: readonly Rule[], unwanted: readonly Rule[]) => {
     const listed = (await ask("-S", chain))?.split("\n");
     if (listed === undefined) return;
@@ -58,7 +58,7 @@ export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
     acceptExposed: (isWanted) => (isWanted ? change([exposedRule], []) : change([], [exposedRule])),
     async withdraw() {
       if ((await ask("-S", chain)) === undefined) return;
-      // This fails for a rule that is not there.
+      // Errors are ignored, because deleting a rule that does not exist fails.
       for (const rule of [...podRules, relayRule, exposedRule]) await ask("-D", chain, ...rule);
     },
   };

@@ -11,8 +11,8 @@ import { parseIpListing } from "./parse-ip-listing.ts";
 const lifetimeSeconds = 120;
 const announcements = 3;
 /**
- * Asks twice in 0.9 s, because each request is a broadcast, which a weak radio link may lose. `arping` ends with 1 if a
- * machine has answered, and with 2 on an error; `timeout` ends with 124.
+ * A script that sends two ARP probes in 0.9 s, because weak Wi-Fi may lose a broadcast. `arping` exits with 1 if a
+ * machine has answered, and with 2 on an error; `timeout` exits with 124.
  */
 const askScript = `timeout 0.9 arping -D -I "$1" "$2" &
 sleep 0.4
@@ -54,7 +54,7 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
     },
 
     async announce(address, link) {
-      // Some machines take a new hardware address only from requests, and others only from answers.
+      // Sends both ARP requests (-U) and replies (-A), as some machines learn a new MAC only from one kind.
       await Promise.all(
         ["-U", "-A"].map((kind) => run(["arping", "-q", kind, "-I", link, "-c", `${announcements}`, address])),
       );

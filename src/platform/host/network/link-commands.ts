@@ -31,7 +31,7 @@ export function createLinkCommands(run: RunCommand): Links {
     async addressesOf(link) {
       try {
         const text = await run(["ip", "-json", "-4", "address", "show", "dev", link]);
-        // A link without an address is an empty object in some versions and no element at all in others.
+        // For an interface without an address, some versions of `ip` print an empty object, and others nothing.
         const listed = parseIpListing(text, linkSchema);
         return listed.flatMap(({ addr_info }) => addr_info).map(({ local, prefixlen }) => `${local}/${prefixlen}`);
       } catch (error) {

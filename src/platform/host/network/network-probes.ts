@@ -1,4 +1,4 @@
-/** `NetworkProbes` for the network of this process, without starting a program. */
+/** Implements `NetworkProbes` in this process's network namespace, without starting a program. */
 import { createSocket, type Socket } from "node:dgram";
 import type { NetworkProbes } from "../../../network/ports.ts";
 import { canaries } from "../../../network/render/canary.ts";
@@ -18,7 +18,7 @@ export const networkProbes: NetworkProbes = {
       sender ??= createSocket("udp4")
         .on("error", () => {})
         .unref();
-      // Any error counts as a drop: only a sent datagram proves that the rules are missing.
+      // The rules drop this test packet. Any error counts as a drop: only a successful send proves them missing.
       sender.send("", discardPort, canaries[canary], (error) => resolve(error !== null));
     }),
 

@@ -6,7 +6,7 @@ export type Interfaces = Readonly<
   Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal">[] | undefined>
 >;
 
-/** Interfaces that lead to containers or tunnels of this board, and to no other board. */
+/** Matches the interfaces for local containers and tunnels, through which other boards cannot reach this one. */
 const inward = /^(lo|docker|br-|veth|virbr|cni|bramble|wg|tun|tap)/;
 
 /** Addresses by which other boards may reach this one, each with its interface. */

@@ -1,10 +1,10 @@
-/** Implements `PodCutoff` with routing rules, which work even without nftables. */
+/** Cuts pods off from the network with routing rules (`ip rule`), which work even without nftables. */
 import { z } from "zod";
 import type { PodCutoff } from "../../../network/policies/ports.ts";
 import type { RunCommand } from "../run-command.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
 
-/** The rules by priority, just before the main table. The board itself still reaches the pod, for its probes. */
+/** The routing rules by priority, just before the main table. The board itself still reaches the pod, for probes. */
 const rules = {
   31066: (address: string) => `to ${address} iif lo lookup main`,
   31067: (address: string) => `to ${address} prohibit`,
@@ -15,18 +15,18 @@ type Priority = keyof typeof rules;
 const listedSchema = z.object({ priority: z.number(), src: z.string().catch("all"), dst: z.string().optional() });
 
 const isOwn = (priority: number): priority is Priority => priority in rules;
-const ruleOf = (priority: Priority, address: string) => `priority ${priority} ${rules[priority](address)}`;
+const formatRule = (priority: Priority, address: string) => `priority ${priority} ${rules[priority](address)}`;
 
 export function createPodCutoff(run: RunCommand): PodCutoff {
   return {
     async set(pods) {
       const wanted = pods.flatMap(({ address, egress }) => [
-        ruleOf(31066, address),
-        ruleOf(31067, address),
-        ...(egress === undefined ? [] : [ruleOf(31068, address)]),
+        formatRule(31066, address),
+        formatRule(31067, address),
+        ...(egress === undefined ? [] : [formatRule(31068, address)]),
       ]);
       const held = parseIpListing(await run(["ip", "-json", "-4", "rule", "show"]), listedSchema).flatMap(
-        ({ priority, src, dst }) => (isOwn(priority) ? [ruleOf(priority, dst ?? src)] : []),
+        ({ priority, src, dst }) => (isOwn(priority) ? [formatRule(priority, dst ?? src)] : []),
       );
       const lines = [
         ...wanted.filter((rule) => !held.includes(rule)).map((rule) => `rule add ${rule}`),

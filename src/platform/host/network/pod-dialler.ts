@@ -25,7 +25,7 @@ interface Helper {
   cancelEnd: () => void;
 }
 
-/** Needs root, and `nsenter` for pods that are not on the board's own network. */
+/** Creates the connector to pods' ports. It needs root, and `nsenter` for pods that do not use the host network. */
 export function podDialler(clock: Clock): PodDialler {
   const helpers = new Map<string, Helper>();
   let lastId = 0;

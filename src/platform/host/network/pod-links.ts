@@ -27,7 +27,7 @@ export function createPodLinks({ run, ownNet = "/proc/self/net" }: PodLinksOptio
       };
     },
 
-    // 3 is the state "forwarding".
+    // Bridge port state 3 means "forwarding".
     isOnBridge: (hostLink) => readKernelFile(`/sys/class/net/${bridgeName}/brif/${hostLink}/state`).trim() === "3",
 
     async batch(lines) {

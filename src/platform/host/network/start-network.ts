@@ -50,7 +50,7 @@ export interface NetworkOptions extends PartContext {
 
 type ToolOptions = Pick<NetworkOptions, "dataDir" | "listenPort" | "clock" | "log" | "run" | "ownNet">;
 
-/** Throws `UsageError` naming the Debian package of a missing tool. */
+/** Starts the board's network. If a tool is missing, throws `UsageError` with the name of its Debian package. */
 export async function startNetwork(options: NetworkOptions): Promise<BoardNetwork> {
   await requireTools(options.run ?? runCommand);
   return openBoardNetwork({ ...options, ...boardTools(options) }, options);

@@ -106,8 +106,8 @@ export const boardMounts: Mounts = {
     }
     let failure: unknown;
     for (const { path } of below) {
-      // Lazily: a container that is still ending may have files open. Neither the program nor a helper of it may look at
-      // the mount point, because an NFS server that is gone never answers.
+      // Unmounts lazily, as a stopping container may have files open. The other options keep umount from accessing the
+      // mount point, because a dead NFS server never answers.
       await runCommand(["umount", "--lazy", "--internal-only", "--no-canonicalize", path]).catch((thrown: unknown) => {
         failure ??= thrown;
       });

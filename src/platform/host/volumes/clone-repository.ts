@@ -26,7 +26,7 @@ const settings = {
 const homes = "/var/tmp";
 const prefix = "bramble-git-";
 
-/** The directory prefix includes the boot id, to tell leftovers of a power cut from running clones without a clock. */
+/** Returns the directory prefix for this boot. Its boot id tells running clones from leftovers of a power cut. */
 async function currentPrefix(): Promise<string> {
   const boot = await readFile("/proc/sys/kernel/random/boot_id", "utf8");
   return `${prefix}${boot.slice(0, 8)}-`;
@@ -48,7 +48,7 @@ export const cloneRepository: CloneRepository = async ({ repository, revision },
   if (!/^(https?|git):\/\//.test(repository)) {
     throw new OperationalError("gitRepo volumes need a URL that begins with https://, http:// or git://");
   }
-  // The user cannot enter the data directory. A copy as root follows, when no process of the user runs any more.
+  // Clones in /var/tmp, as the unprivileged user cannot enter the data directory. Root copies the result afterwards.
   const home = await mkdtemp(join(homes, await currentPrefix()));
   const user = randomInt(userIds.min, userIds.max);
   try {

@@ -6,7 +6,7 @@ import { Semaphore } from "../../../lib/semaphore.ts";
 import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 import { isBelow, mountsBelow, parseMountTable } from "./mount-table.ts";
 
-/** A board that measures all its pods must not start a hundred programs at once. */
+/** Limits concurrent `du` runs, so that measuring all pods does not start a hundred at once. */
 const counts = new Semaphore(2);
 
 /** Measures a directory's bytes and inodes, excluding mounts below it. A missing directory counts as 0. */
@@ -22,7 +22,7 @@ export async function directoryUse(directory: string): Promise<DiskUse> {
   return { bytes, inodes };
 }
 
-/** A size to record and display. It may take an hour. Unreadable files are left out; rejects if du prints no total. */
+/** Measures a directory for display; may take an hour. Skips unreadable files, and rejects if du prints no total. */
 export async function directoryBytes(directory: string): Promise<number> {
   const counting = runLongCommand(["du", "--summarize", "--one-file-system", "--block-size=1", "--", directory]);
   // du fails if a file cannot be read, although it prints a total.
@@ -47,7 +47,7 @@ export async function pathsExcludingMounts(directory: string, mounts: readonly s
 async function sumDiskUse(places: readonly string[], unit: string): Promise<number> {
   if (places.length === 0) return 0;
   const options = ["--summarize", "--one-file-system", unit] as const;
-  // Without a shell, which would end at the time limit and leave du behind.
+  // Runs du directly: at the time limit, a shell would be killed and leave du running.
   const counting = counts.run(() => runCommand(["du", ...options, "--", ...places]));
   // Files may vanish while they are counted, which makes du fail although it has an answer. A slow disk must not keep
   // the board from freeing space, so directories that take too long are left out.

@@ -3,7 +3,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { OperationalError } from "../../../lib/errors.ts";
 import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 
-/** Leaves a device with a file system, or with partitions or other data, as it is. */
+/** Formats the device if it is empty. A device with a file system, partitions or other data stays unchanged. */
 export async function ensureFileSystem(device: string, type: string): Promise<void> {
   if (!(await isEmptyDevice(device))) return;
   if (!/^[a-z0-9]+$/.test(type))

@@ -30,7 +30,7 @@ export function isBelow(path: string, directory: string): boolean {
 
 /** Whether the mount is a network, FUSE or autofs file system, on which calls may hang. */
 export function isRemoteOrFuse({ path, type }: MountPoint): boolean {
-  // systemd mounts an autofs there on every board.
+  // Ignores mounts below /proc, where systemd has an autofs on every board.
   if (path.startsWith("/proc/")) return false;
   return /^(nfs|nfs4|cifs|smb3|smbfs|9p|afs|ceph|glusterfs|autofs|fuse|fuse\..+)$/.test(type);
 }

@@ -8,7 +8,7 @@ export function nfsSource({ server, path }: Pick<NfsShare, "server" | "path">): 
   return `${server.includes(":") && !server.startsWith("[") ? `[${server}]` : server}:${path}`;
 }
 
-/** mount.nfs exits with 32 for all these errors. Its message is always shown; the patterns only select the advice. */
+/** Advice for mount.nfs errors, selected by their message, because the exit status is always 32. */
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/timed out|no route to host|refused|unreachable/i, "check that the server runs, and that this board reaches it"],
   [/access denied|not permitted/i, "allow this board's address in the server's exports"],

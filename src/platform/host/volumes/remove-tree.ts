@@ -2,7 +2,7 @@ import { lstat } from "node:fs/promises";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import { runLongCommand } from "../run-command.ts";
 
-/** Node's own `rm` keeps all names of a directory in memory, and fails on paths that are too long. */
+/** Removes a tree with rm(1). Node's own `rm` keeps all names of a directory in memory, and fails on long paths. */
 export async function removeTree(path: string): Promise<void> {
   const isGone = await lstat(path).then(
     () => false,

@@ -6,11 +6,11 @@ import { type Command, finishProcess, type ProcessEnd, startProcess } from "../c
 import { searchPath } from "../run-command.ts";
 import { withStandardUmask } from "./usual-umask.ts";
 
-/** Numeric owners, because the boards' users differ. */
+/** The tar options that preserve metadata. Owners are numeric, because user names differ between boards. */
 const keepsAll = ["--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*"];
 /** The archive format. Omits access and change times, which a copy cannot preserve. */
 const format = ["--format=posix", "--pax-option=delete=atime,delete=ctime", "--sparse", "--one-file-system"];
-/** tar skips sockets, which hold no data. */
+/** Suppresses tar's warning about skipped sockets, which hold no data. */
 const quiet = "--warning=no-file-ignored";
 const lineLengthMax = 4_096;
 
@@ -107,7 +107,7 @@ function firstErrorMessage({ error, stderr }: ProcessEnd): string {
   return (reasons[0] ?? stderr).replace(/^tar: /, "");
 }
 
-/** Without a time limit: the directory may hold any number of files. */
+/** Runs a program and returns its output. Has no time limit, because a directory may hold any number of files. */
 async function runForOutput(file: string, args: readonly string[]): Promise<string> {
   const end = await finishProcess(startProcess([file, ...args], { env }));
   // Files that vanish or cannot be read do not matter for an estimate.

@@ -8,7 +8,7 @@ import { identityOf } from "../../pki/peer-identity.ts";
 const voterSchema = z.object({
   /** Proves that the node is a voter, and which one. The broker ensures that only the node itself can publish this. */
   certificatePem: z.string().max(8_192),
-  /** Its address in the list of voters that boards are given, `10.99.0.1:8883`. */
+  /** The voter's address in the list of voters that boards receive, such as `10.99.0.1:8883`. */
   address: z.string().max(300),
   /** Random at each start, so that boards notice a restarted voter and begin a new session. */
   start: z.string().max(64),
@@ -32,9 +32,7 @@ export function encodeAnnouncement(announcement: VoterAnnouncement | BoardAnnoun
   return new TextEncoder().encode(JSON.stringify(announcement));
 }
 
-/**
- * The voter that `node` announces. Undefined if its certificate is not the fleet's, has expired, or names another node.
- */
+/** Parses a voter's announcement. Undefined if its certificate is not the fleet's, has expired, or is another node's. */
 export function readVoter(
   payload: Uint8Array,
   node: string,
@@ -52,7 +50,7 @@ export function readVoter(
   return { id: identity.voterId, node, ...rest };
 }
 
-/** The voter id of the board's home. */
+/** Reads the id of the home voter from a board's announcement. */
 export function readHome(payload: Uint8Array): string | undefined {
   return jsonAs(boardSchema, payload)?.home;
 }

@@ -21,14 +21,14 @@ export class PresentVoters {
     return this.#voters.get(node);
   }
 
-  /** Records a node's announcement. An empty payload, or one that proves no voter, removes the node. */
+  /** Records a node's announcement. An empty payload, or one without a valid voter certificate, removes the node. */
   note(node: string, payload: Uint8Array): void {
     const voter = readVoter(payload, node, this.#authority, this.#clock.nowMs());
     if (voter === undefined) this.#voters.delete(node);
     else this.#voters.set(node, voter);
   }
 
-  /** Call this when the connection to the broker is lost. */
+  /** Forgets all voters. Call this when the connection to the broker is lost. */
   clear(): void {
     this.#voters.clear();
   }

@@ -21,7 +21,7 @@ export interface SharedAgentLinkOptions extends LinkContext {
   readonly start: string;
   /** The address of this board's own broker if the board is a voter. It is preferred. */
   readonly ownVoter?: string;
-  /** Longer than usual for a metered link. */
+  /** The MQTT keep-alive interval; set to a longer one for a metered link. */
   readonly keepAliveSeconds?: number;
 }
 
@@ -35,14 +35,14 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   readonly #messageHandlers: ((kind: DownKind, payload: Uint8Array) => void)[] = [];
   readonly #streamHandlers: ((message: Uint8Array) => void)[] = [];
   readonly #connectionHandlers: ((connected: boolean) => void)[] = [];
-  /** Voters that never answered, by `start`: their announcements on the broker are outdated. */
+  /** The `start` ids of voters that never answered. Their announcements on the broker are outdated. */
   readonly #silent = new Set<string>();
   #addresses: readonly string[] = [];
   #home: PresentVoter | undefined;
   #cancelChoice: (() => void) | undefined;
   #cancelWait = () => {};
 
-  /** Connects as soon as `setVoters` is called. */
+  /** Creates the link. It connects only after `setVoters` is called. */
   constructor(options: SharedAgentLinkOptions) {
     const { fleet, node, start, clock, random, credentials, logger } = options;
     this.#options = options;
@@ -153,7 +153,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     if (!this.#link.connected || this.#home !== undefined) return;
     const there = this.#voters.all.filter((voter) => this.#isVoterAvailable(voter));
     const listed = there.filter(({ address }) => this.#addresses.includes(address));
-    // After a long absence the board's list may contain none of the present voters. Their certificates suffice.
+    // After a long time offline, the board's list may have none of the current voters. Then any certified one will do.
     const candidates = listed.length > 0 ? listed : there;
     const addresses = candidates.map(({ address }) => address);
     const [first] = homeOrder(node, addresses, ownVoter);

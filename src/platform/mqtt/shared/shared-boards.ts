@@ -55,7 +55,7 @@ export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTeleme
     this.#presenceHandlers.push(handler);
   }
 
-  /** Call this for every announcement of a board. `isHere`: this voter is its home. */
+  /** Records a board's announcement. `isHere` is true if this voter is the board's home voter. */
   notePresence(node: string, isHere: boolean): void {
     if (isHere) {
       this.#unseen.delete(node);

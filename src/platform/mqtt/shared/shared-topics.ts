@@ -1,6 +1,6 @@
 /**
- * The topics on a broker that the whole fleet shares. Each names the receiver and the sender as their certificates do,
- * each in its own level, because a broker's access list can compare nothing else.
+ * The topics on a broker that the whole fleet shares. Receiver and sender each have their own topic level, spelled as
+ * in their certificates, because a broker's access list can compare only whole levels.
  */
 import type { VoterChannel, VoterId } from "../../../replication/ports.ts";
 import { nodeOfUser, nodeUser } from "../../pki/certificate-names.ts";
@@ -24,8 +24,8 @@ const suffixPattern = /^[0-9a-f]{8}$/;
 
 /** Builds the topic between two voters. Each voter id is split into its node and its suffix. */
 export function sharedVoterTopic(fleet: string, channel: VoterChannel, to: VoterId, from: VoterId): string {
-  const one = splitId(to);
-  const other = splitId(from);
+  const one = splitVoterId(to);
+  const other = splitVoterId(from);
   return `${topicPrefix(fleet)}/${channel}/${nodeUser(one.node)}/${nodeUser(other.node)}/${one.disk}/${other.disk}`;
 }
 
@@ -46,7 +46,7 @@ export function announcementTopic(fleet: string, node: string, part: HerePart): 
 
 /** A voter's subscriptions: messages of other voters to its id, reports of its boards, and all announcements. */
 export function voterFilters(fleet: string, id: VoterId): readonly string[] {
-  const { node, disk } = splitId(id);
+  const { node, disk } = splitVoterId(id);
   const me = nodeUser(node);
   const voters = voterChannelNames.map((channel) => `${topicPrefix(fleet)}/${channel}/${me}/+/${disk}/+`);
   return [...voters, `${topicPrefix(fleet)}/node/${me}/+/up/+`, `${topicPrefix(fleet)}/here/+/+`];
@@ -57,7 +57,7 @@ export function boardFilters(fleet: string, node: string): readonly string[] {
   return [`${topicPrefix(fleet)}/node/${nodeUser(node)}/+/down/+`, `${topicPrefix(fleet)}/here/+/voter`];
 }
 
-/** Undefined for another fleet's topic and for an unknown one. */
+/** Parses a topic; undefined if it is unknown or belongs to another fleet. */
 export function parseSharedTopic(fleet: string, name: string): SharedTopic | undefined {
   const prefix = `${topicPrefix(fleet)}/`;
   if (!name.startsWith(prefix)) return undefined;
@@ -77,7 +77,7 @@ export function parseSharedTopic(fleet: string, name: string): SharedTopic | und
   return { plane: "voter", channel: plane, to: `${node}.${third}` as VoterId, from: `${from}.${fourth}` as VoterId };
 }
 
-function splitId(id: VoterId): { readonly node: string; readonly disk: string } {
+function splitVoterId(id: VoterId): { readonly node: string; readonly disk: string } {
   const dot = id.lastIndexOf(".");
   return { node: id.slice(0, dot), disk: id.slice(dot + 1) };
 }

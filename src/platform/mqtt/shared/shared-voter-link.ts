@@ -19,12 +19,12 @@ import {
 export interface SharedVoterLinkOptions extends LinkContext {
   readonly fleet: string;
   readonly self: VoterId;
-  /** This voter's address in the membership, `10.99.0.1:8883`. */
+  /** This voter's address in the list of voters, such as `10.99.0.1:8883`. */
   readonly address: string;
   readonly broker: Endpoint;
   /** The CA of voters' certificates; the broker's own certificate is checked against the CA in `credentials`. */
   readonly fleetCaPem: string;
-  /** Identifies this start. Random, because a client that could guess it could take over the connection. */
+  /** A random part of the client id, new at each start. A client that guessed it could take over the connection. */
   readonly start: string;
 }
 
@@ -166,7 +166,7 @@ export class SharedVoterLink implements VoterTransport {
     const before = this.#voters.of(node)?.id;
     this.#voters.note(node, payload);
     if (before !== undefined && payload.byteLength === 0) for (const handler of this.#endedHandlers) handler(before);
-    // This was the last will of an earlier connection of this voter.
+    // The last will of an earlier connection has deleted this voter's announcement, so it is published again.
     if (node === this.#node && payload.byteLength === 0) this.#announce();
   }
 }

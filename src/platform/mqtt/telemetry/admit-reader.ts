@@ -1,4 +1,4 @@
-/** Checks the options in a reader's CONNECT packet, before its credentials are checked. */
+/** Checks the options in a subscriber's CONNECT packet, before its credentials are checked. */
 import type { IConnectPacket } from "mqtt-packet";
 import { z } from "zod";
 import type { Explanation } from "./reasons.ts";
@@ -17,7 +17,7 @@ const connectPropertiesSchema = z.object({
 });
 export type ConnectProperties = z.infer<typeof connectPropertiesSchema>;
 
-/** The reason to refuse this client, or the properties of its connection. */
+/** Validates a CONNECT packet. Returns the connection's properties, or the reason to refuse the client. */
 export function admitReader(packet: IConnectPacket): Explanation | ConnectProperties {
   const { clientId, username, will, clean, protocolVersion, properties = {} } = packet;
   const asked = connectPropertiesSchema.safeParse(properties);
@@ -41,7 +41,7 @@ export function admitReader(packet: IConnectPacket): Explanation | ConnectProper
   return asked.data;
 }
 
-/** Some access lists treat names with wildcards as patterns. */
+/** Whether a name is short and has no MQTT wildcards, which some access lists would treat as patterns. */
 function isPlainName(name: string): boolean {
   return name.length <= nameLengthMax && !/[+#\0]/.test(name);
 }

@@ -8,8 +8,8 @@ import type { Reason } from "./reasons.ts";
 import type { TelemetryReader } from "./telemetry-reader.ts";
 
 /**
- * The reason to refuse a filter, or undefined to grant it. `more` is the number of filters that the same packet has been
- * granted before. Never rejects.
+ * Returns the reason to refuse a topic filter, or undefined to grant it. `more` counts the filters already granted in
+ * the same packet. Never rejects.
  */
 export type SubscriptionAuthorizer = (
   reader: TelemetryReader,

@@ -18,7 +18,7 @@ export interface PacketStreamOptions {
   readonly clock: Clock;
   /** Called if the client sends a malformed packet, or one that is too large. */
   readonly onBroken: (why: Explanation) => void;
-  /** Called when everything has been sent. */
+  /** Called when all queued packets have been sent. */
   readonly onSpace: () => void;
 }
 
@@ -50,7 +50,7 @@ export class PacketStream {
     });
   }
 
-  /** Whether the connection is full or closed. */
+  /** Whether no packet should be sent now, because earlier ones are still being written or the connection is closed. */
   get isFull(): boolean {
     return this.#isOver || this.#underWay > 0;
   }
@@ -84,7 +84,7 @@ export class PacketStream {
     }
   }
 
-  /** Drops a packet that is larger than the client accepts. */
+  /** Sends a packet, or drops it if it is larger than the client accepts. */
   send(packet: Packet): void {
     if (this.#isOver) return;
     const bytes = encodePacket(packet, this.protocolVersion, this.packetBytesMax);
@@ -96,12 +96,12 @@ export class PacketStream {
     }
     this.#underWay += 1;
     this.#packetsSent += 1;
-    // Node runs these callbacks without a pause, so the process would do nothing else until everything is sent.
+    // Yields to the event loop regularly. Otherwise Node would run only write callbacks until everything is sent.
     const isPause = this.#packetsSent % packetsInARowMax === 0;
     this.#stream.write(bytes, () => (isPause ? setImmediate(() => this.#onSent()) : this.#onSent()));
   }
 
-  /** Runs `onSilence` if that much time passes before it is called again; 0 for never. */
+  /** Restarts the idle timer: runs `onSilence` after `delayMs`, unless called again first. 0 turns the timer off. */
   expectWithin(delayMs: number, onSilence: () => void): void {
     this.#cancelSilence();
     this.#cancelSilence = delayMs === 0 || this.#isOver ? nothing : this.#options.clock.after(delayMs, onSilence);

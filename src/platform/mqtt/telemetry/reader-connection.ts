@@ -50,7 +50,7 @@ export class ReaderConnection implements ReaderLine {
     // An error also ends the loop that reads packets, which reports it.
     stream.on("error", () => {});
     this.#line.expectWithin(readerHelloMs, () => this.#line.end());
-    this.#serve()
+    this.#servePackets()
       .catch((thrown: unknown) => logger.debug("reader lost", { reason: messageOf(thrown) }))
       // Some kinds of streams do not close by themselves when the client has closed its end.
       .finally(() => stream.destroy());
@@ -83,7 +83,7 @@ export class ReaderConnection implements ReaderLine {
     this.#line.end();
   }
 
-  async #serve(): Promise<void> {
+  async #servePackets(): Promise<void> {
     for await (const packet of this.#line.received()) {
       if (this.#reader !== undefined) await this.#handlePacket(this.#reader, packet);
       else if (packet.cmd === "connect" && !this.#hasConnected) await this.#connect(packet);
@@ -165,7 +165,7 @@ export class ReaderConnection implements ReaderLine {
 
   async #subscribe(reader: TelemetryReader, packet: ISubscribePacket): Promise<void> {
     const { messageId = 0, subscriptions, properties: { subscriptionIdentifier: identifier } = {} } = packet;
-    // A repeated identifier arrives as a list.
+    // Checks the type too, because a repeated subscription identifier arrives as a list.
     const isIdentified = identifier === undefined || (Number.isInteger(identifier) && identifier > 0);
     if (messageId < 0 || subscriptions.length === 0 || !isIdentified) {
       return this.#closeForProtocolError({ reason: "protocolError", text: "SUBSCRIBE is not valid" });
@@ -204,7 +204,7 @@ export class ReaderConnection implements ReaderLine {
     else this.end(why);
   }
 
-  /** A reader may turn keep-alive off. Then TCP keep-alive finds out whether its machine is still there. */
+  /** Restarts the MQTT keep-alive timer. If the reader has turned that off, TCP keep-alive detects a dead machine. */
   #resetKeepAliveTimer(): void {
     this.#line.expectWithin(this.#keepAliveMs, () =>
       this.end({ reason: "keepAliveTimeout", text: "no packet arrived for one and a half keep-alive intervals" }),

@@ -28,7 +28,7 @@ export interface Explanation {
 
 const notAuthorized = 5;
 
-/** CONNACK's return codes of MQTT 3.1.1 (table 3.1), which has no others. */
+/** The CONNACK return codes of MQTT 3.1.1 (table 3.1). Other reasons are reported as "not authorized". */
 const returnCodes: { readonly [reason in Reason]?: number } = {
   identifierNotValid: 2,
   serverUnavailable: 3,

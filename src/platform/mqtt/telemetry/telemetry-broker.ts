@@ -43,7 +43,7 @@ export class TelemetryBroker implements TelemetryOutlet {
   #cancelLinger: (() => void) | undefined;
   #messagesSent = 0;
 
-  /** Throws `UsageError` with the port's number if the port is taken, and `AbsentAddressError`. */
+  /** Starts the broker. Throws `UsageError` if the port is in use, and `AbsentAddressError` if the address is missing. */
   static async start(options: TelemetryBrokerOptions): Promise<TelemetryBroker> {
     const broker = new TelemetryBroker(options);
     await broker.#listener.listen();
@@ -119,7 +119,7 @@ export class TelemetryBroker implements TelemetryOutlet {
     return true;
   }
 
-  /** See `BrokerListener.reload`. */
+  /** Uses renewed credentials for new connections. */
   reload(credentials: TlsCredentials): void {
     this.#listener.reload(credentials);
   }
@@ -136,7 +136,7 @@ export class TelemetryBroker implements TelemetryOutlet {
     socket.setNoDelay(true);
     // A reader may turn MQTT keep-alive off. Then TCP keep-alive finds out whether its machine is still there.
     socket.setKeepAlive(true, 60_000);
-    // Contrary to its type, this is undefined without a certificate.
+    // Despite Node's types, `valid_to` is undefined if the client has no certificate.
     const { valid_to: end }: { valid_to?: string } = socket.getPeerCertificate();
     if (end !== undefined && !socket.authorized) {
       this.#logger.debug("connection refused", { reason: messageOf(socket.authorizationError) });
@@ -156,15 +156,15 @@ export class TelemetryBroker implements TelemetryOutlet {
       ofToken: (token) => gate.ofToken(token),
       judge: subscriptionAuthorizer(gate, this.#logger),
       retained: this.#retained,
-      onReady: (reader) => this.#onReady(reader, stream),
+      onReady: (reader) => this.#addReader(reader, stream),
       clock,
       logger: this.#logger,
     });
   }
 
-  #onReady(reader: TelemetryReader, stream: Duplex): void {
+  #addReader(reader: TelemetryReader, stream: Duplex): void {
     this.#readers.add(reader);
-    stream.once("close", () => this.#onGone(reader));
+    stream.once("close", () => this.#removeReader(reader));
     this.#logger.debug("reader connected", { user: reader.identity.user });
     this.#cancelLinger?.();
     this.#cancelLinger = undefined;
@@ -172,7 +172,7 @@ export class TelemetryBroker implements TelemetryOutlet {
     if (this.#cancelRecheck === undefined) this.#recheckLater();
   }
 
-  #onGone(reader: TelemetryReader): void {
+  #removeReader(reader: TelemetryReader): void {
     this.#readers.delete(reader);
     if (this.#readers.size > 0) return;
     this.#cancelRecheck?.();
@@ -194,7 +194,7 @@ export class TelemetryBroker implements TelemetryOutlet {
     this.#cancelRecheck = this.#options.clock.after(recheckMs, () => {
       this.#cancelRecheck = undefined;
       const readers = [...this.#readers];
-      Promise.all(readers.map((reader) => this.#recheck(reader))).then(
+      Promise.all(readers.map((reader) => this.#recheckReader(reader))).then(
         () => {
           if (this.#readers.size > 0 && this.#cancelRecheck === undefined) this.#recheckLater();
         },
@@ -204,7 +204,7 @@ export class TelemetryBroker implements TelemetryOutlet {
     });
   }
 
-  async #recheck(reader: TelemetryReader): Promise<void> {
+  async #recheckReader(reader: TelemetryReader): Promise<void> {
     if (await this.#mayStillRead(reader)) return;
     this.#logger.info("telemetry client disconnected: its credential or a permission is no longer valid", {
       user: reader.identity.user,

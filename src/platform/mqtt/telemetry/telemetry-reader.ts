@@ -28,14 +28,14 @@ export interface ReaderLine {
   end(why: Explanation): void;
 }
 
-/** The options of a subscription in MQTT 5 (§3.8.3.1), each with its value for clients of 3.1.1. */
+/** The options of an MQTT 5 subscription (§3.8.3.1). Clients of MQTT 3.1.1 get the defaults named below. */
 export interface Subscription {
   readonly filter: string;
-  /** Sends retained messages: 0 always, 1 for a new subscription only, 2 never. 3.1.1: 0. */
+  /** When to send retained messages: 0 always (the default), 1 for a new subscription only, 2 never. */
   readonly retainHandling: number;
-  /** Whether later messages keep their retain flag, as bridges need it. 3.1.1: false, except for bridges. */
+  /** Whether later messages keep their retain flag. False by default, except for MQTT bridges, which need the flag. */
   readonly retainAsPublished: boolean;
-  /** Sent back with every message of this subscription. 3.1.1: none. */
+  /** The subscription identifier, sent back with every matching message. Absent by default. */
   readonly identifier?: number | undefined;
 }
 
@@ -57,7 +57,7 @@ export class TelemetryReader {
   readonly #line: ReaderLine;
   readonly #retained: ReadonlyMap<string, string>;
   readonly #subscriptions = new Map<string, HeldSubscription>();
-  /** Topics to send, in the order of their first change, and whether a new subscription is the reason. */
+  /** The topics to send, in the order of their first change. The value is true if a new subscription is the reason. */
   readonly #due = new Map<string, boolean>();
   readonly #news: News[] = [];
 
@@ -134,7 +134,7 @@ export class TelemetryReader {
         news && {
           ...news,
           retain: false,
-          subscriptionIdentifiers: identifiersOf(this.#matchingSubscriptions(news.topic)),
+          subscriptionIdentifiers: subscriptionIds(this.#matchingSubscriptions(news.topic)),
         }
       );
     }
@@ -147,7 +147,7 @@ export class TelemetryReader {
       // An empty message reports a topic that was removed.
       payload: payload ?? "",
       retain: (isFirst && payload !== undefined) || fitting.some(({ retainAsPublished }) => retainAsPublished),
-      subscriptionIdentifiers: identifiersOf(fitting),
+      subscriptionIdentifiers: subscriptionIds(fitting),
     };
   }
 
@@ -157,6 +157,6 @@ export class TelemetryReader {
   }
 }
 
-function identifiersOf(subscriptions: readonly Subscription[]): readonly number[] {
+function subscriptionIds(subscriptions: readonly Subscription[]): readonly number[] {
   return subscriptions.flatMap(({ identifier }) => identifier ?? []);
 }

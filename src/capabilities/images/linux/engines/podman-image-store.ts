@@ -1,7 +1,7 @@
 /** Implements `ImageStore` for Podman by wrapping the Docker adapter and translating image names. */
 import { fullImageName } from "../../../../api/rules/images/image-name.ts";
 import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
-import { findPodmanName, podNames } from "../../../../platform/podman/podman-images.ts";
+import { findPodmanName, imageNamesForPods } from "../../../../platform/podman/podman-images.ts";
 import type { ImageStore } from "../../board/ports.ts";
 import { dockerImageStore } from "./docker-image-store.ts";
 
@@ -11,7 +11,7 @@ export function podmanImageStore(socketPath: string): ImageStore {
   const toPodmanName = async (name: string) => (await findPodmanName(docker, name)) ?? fullImageName(name);
   return {
     ...store,
-    names: async () => (await store.names()).flatMap(podNames),
+    names: async () => (await store.names()).flatMap(imageNamesForPods),
     unpacksZstd: async () => true,
     check: async (name) => store.check(await toPodmanName(name)),
     tag: async (image, name) => store.tag(await toPodmanName(image), fullImageName(name)),
