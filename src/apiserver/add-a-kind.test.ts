@@ -14,7 +14,7 @@ import { immutable } from "../api/validation/object-meta.ts";
 import { buildOpenApiDocument } from "../api-machinery/openapi/build-document.ts";
 import { applyStrategicMergePatch } from "../api-machinery/patch/strategic-merge-patch.ts";
 import { builtInKinds } from "../daemon/lists/kinds.ts";
-import { discover } from "./routing/discovery.ts";
+import { buildDiscovery } from "./routing/discovery.ts";
 import { servedGroups } from "./routing/served-groups.ts";
 
 const { resources } = builtInKinds;
@@ -146,7 +146,7 @@ describe("a kind that was added", () => {
   it("is discovered in both versions, with its subresources", () => {
     const group = servedGroups(all).find(({ name }) => name === "example.com");
     expect(group?.versions.map(({ version }) => version)).toEqual(["v1", "v1beta1"]);
-    expect(discover({ type: "groupVersion", group: "example.com", version: "v1" }, all)).toMatchObject({
+    expect(buildDiscovery({ type: "groupVersion", group: "example.com", version: "v1" }, all)).toMatchObject({
       resources: [
         { name: "greetings", singularName: "greeting", kind: "Greeting", shortNames: ["gr"] },
         { name: "greetings/scale", kind: "Scale", group: "autoscaling", version: "v1" },

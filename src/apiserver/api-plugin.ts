@@ -31,17 +31,17 @@ export interface ApiPlugin {
   readonly boardQueries?: Readonly<Record<string, BoardQuery>>;
   /** Requests that administrators POST, by their path below `/bramble/v1/`. */
   readonly operations?: Readonly<Record<string, PluginOperation>>;
-  /** Requests for things of the whole fleet, which the users of a namespace may make for its share of them. */
+  /** Routes that give the users of a namespace access to their part of fleet-wide data. */
   readonly shareRoutes?: readonly ShareRoute[];
 }
 
-/** Steps for the four places that `admission-steps.ts` leaves to plugins, in the order in which they run. */
+/** A plugin's admission steps for each of the four phases, in the order in which the phases run. */
 export interface AdmissionSteps {
   /** Steps that run before defaults are added, and so see the object as the client sent it. */
   readonly beforeDefaults?: readonly MutatingStep[];
   /** Steps that run after the defaults and before the kind's validation. */
   readonly afterDefaults?: readonly MutatingStep[];
-  /** Checks of the requester's rights. These steps and the next ones also run for deletions. */
+  /** Steps that check the requester's permissions. These and the `validate` steps also run for deletions. */
   readonly authorize?: readonly ValidatingStep[];
   readonly validate?: readonly ValidatingStep[];
 }
@@ -49,7 +49,7 @@ export interface AdmissionSteps {
 export interface StartingFleet {
   /** True if no leader has created the fleet's initial objects yet. */
   readonly isNew: boolean;
-  /** Throws `ApiError`. */
+  /** Lists all objects of a kind. Throws `ApiError`. */
   list<T extends ApiObject>(resource: Resource<T>): Promise<readonly T[]>;
 }
 
@@ -58,7 +58,7 @@ export interface FirstObject {
   readonly body: { readonly metadata: ObjectMeta; readonly [field: string]: unknown };
 }
 
-/** Resolves with the JSON of the answer. Throws `ApiError`. */
+/** Handles an administrator's POST request, and returns the JSON response. Throws `ApiError`. */
 export type PluginOperation = (sources: OperationSources, body: unknown) => Promise<unknown>;
 
 export interface OperationSources {
@@ -74,7 +74,7 @@ export interface OperationSources {
 export interface ShareRequest {
   readonly namespace: string;
   readonly method: string;
-  /** The path that an administrator would use. */
+  /** The equivalent fleet-wide path, as an administrator would request it. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: unknown;
@@ -85,6 +85,6 @@ export interface ShareRoute {
   readonly path: string;
   /** Whether the name of an object follows the path. */
   readonly isNamed?: boolean;
-  /** Resolves with the JSON of the answer, which must have nothing of other namespaces. Throws `ApiError`. */
+  /** Handles the request. The JSON response must contain no data of other namespaces. Throws `ApiError`. */
   answer(sources: OperationSources, request: ShareRequest & { readonly name: string }): Promise<unknown>;
 }

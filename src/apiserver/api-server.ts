@@ -26,7 +26,7 @@ import { convertedObjects } from "./custom-kinds/conversion/converted-objects.ts
 import { VersionConverter } from "./custom-kinds/conversion/version-converter.ts";
 import { ServedKinds } from "./custom-kinds/served-kinds.ts";
 import { type ContextOf, dispatch, toVerbRequest } from "./dispatch.ts";
-import { refusalOf } from "./error-reply.ts";
+import { toErrorStatus } from "./error-reply.ts";
 import { EventStore } from "./events/event-store.ts";
 import { Extensions } from "./extensions/extensions.ts";
 import type { ExtensionTransport } from "./extensions/ports.ts";
@@ -39,14 +39,14 @@ import type { ServerContext } from "./verbs/verb-context.ts";
 import { openWatch } from "./verbs/watch-objects.ts";
 
 export interface RequestOptions {
-  /** The term that a controller's write is valid in; see `Txn`. */
+  /** The Raft term of the controller that writes. The write is refused once a later leader has taken over. */
   readonly fence?: number;
   readonly signal?: AbortSignal;
   /** Called before the request waits for another program, such as a webhook. */
   readonly stepAside?: () => void;
 }
 
-/** A connection into a pod, or through the API to a pod, a Service or a board. */
+/** An exec, attach, port-forward or proxy connection to a pod, a Service or a board. */
 export interface Connection {
   readonly resource: AnyResource;
   readonly subresource: "attach" | "exec" | "portforward" | "proxy";
@@ -56,7 +56,7 @@ export interface Connection {
   readonly options: { readonly apiVersion: string; readonly kind: string };
 }
 
-/** The objects in replies are shared with other replies and the server, so callers must not change them. */
+/** Handles API requests. Objects in replies are shared, so callers must not change them. */
 export interface ApiServer {
   /** Passes requests on to the extensions that serve further APIs. */
   readonly aggregator: Aggregator;
@@ -66,7 +66,7 @@ export interface ApiServer {
   readonly plugins: readonly ApiPlugin[];
   /** Handles a request. API errors come as replies; rejects only if the signal aborts. */
   request(request: ApiRequest, identity: Identity, options?: RequestOptions): Promise<ApiReply>;
-  /** Resolves when the watch is open, or throws an error for `refusalOf`. Iterating the events never throws. */
+  /** Opens a watch. Opening may throw, but later errors come as a final `ERROR` event. */
   openWatch(request: ApiRequest, identity: Identity, signal: AbortSignal): Promise<AsyncIterable<ApiWatchEvent>>;
   /** Like `openWatch`, but any failure becomes a final `ERROR` event with a `Status`. */
   watch(request: ApiRequest, identity: Identity, signal: AbortSignal): AsyncIterable<ApiWatchEvent>;
@@ -88,7 +88,7 @@ export interface ApiServerOptions {
   readonly events?: EventStore;
   /** Opens streams to the boards, for their resource usage. */
   readonly boards?: BoardStreams;
-  /** Whether a voter is reachable. Used for voters without a Node. */
+  /** Whether a voter is reachable. Used for voters that have no Node object. */
   readonly hearsVoter?: (id: string) => boolean;
   /** Reaches webhooks, aggregated APIs and OpenID Connect providers; without it, none can be reached. */
   readonly extensionTransport?: ExtensionTransport;
@@ -177,7 +177,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         return notes.addTo(await dispatch(dispatching, request, caller));
       } catch (thrown) {
         if (signal?.aborted) throw signal.reason;
-        const { code, status } = refusalOf(thrown, log);
+        const { code, status } = toErrorStatus(thrown, log);
         return notes.addTo({ status: code, body: status });
       }
     },
@@ -200,14 +200,14 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       // A watch of one object is a watch of its collection that selects its name.
       const query = name === undefined ? verb.query : { ...verb.query, fieldSelector: `metadata.name=${name}` };
       const events = await openWatch(contextOf(verb.resource), { ...verb, query }, signal);
-      return endingWithError(events, signal, log);
+      return withErrorEvent(events, signal, log);
     },
 
     async *watch(request, identity, signal) {
       try {
         yield* await server.openWatch(request, identity, signal);
       } catch (thrown) {
-        if (!signal.aborted) yield { type: "ERROR", object: refusalOf(thrown, log).status };
+        if (!signal.aborted) yield { type: "ERROR", object: toErrorStatus(thrown, log).status };
       }
     },
 
@@ -263,8 +263,8 @@ class WarningsAndAuditNotes {
   }
 }
 
-/** An error that ends a running watch is its last event. */
-async function* endingWithError(
+/** Passes watch events on, and turns a thrown error into a final `ERROR` event. */
+async function* withErrorEvent(
   events: AsyncIterable<ApiWatchEvent>,
   signal: AbortSignal,
   log: Logger,
@@ -272,11 +272,11 @@ async function* endingWithError(
   try {
     yield* events;
   } catch (thrown) {
-    if (!signal.aborted) yield { type: "ERROR", object: refusalOf(thrown, log).status };
+    if (!signal.aborted) yield { type: "ERROR", object: toErrorStatus(thrown, log).status };
   }
 }
 
-/** Reads give objects in the version of `resource`; `encodeObject` stores objects of any version in the stored one. */
+/** Wraps a store so that reads return objects in the API version of `resource`. Writes need no wrapping. */
 function inVersionOf({ conversion }: AnyResource, objects: ObjectStore): ObjectStore {
   if (conversion === undefined) return objects;
   const { fromStored } = conversion;

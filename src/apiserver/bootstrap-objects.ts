@@ -34,8 +34,8 @@ const systemPriorities = [
 ] as const;
 
 /**
- * Run by a new leader. Idempotent: existing objects stay as they are, except for default roles that lack rules. Throws
- * `ApiError` if the fleet cannot commit; the next leader tries again.
+ * Creates the fleet's default objects; each new leader calls this. Existing objects stay, except that default roles get
+ * missing rules. Throws `ApiError` if a write fails; the next leader tries again.
  */
 export async function ensureBootstrapObjects(
   api: ApiTransport,
@@ -43,7 +43,7 @@ export async function ensureBootstrapObjects(
   signal?: AbortSignal,
 ): Promise<void> {
   const first = await api.request({ method: "GET", path: "/api/v1/namespaces/default" }, signal);
-  const fleet: StartingFleet = { isNew: first.status === 404, list: (resource) => list(api, resource, signal) };
+  const fleet: StartingFleet = { isNew: first.status === 404, list: (resource) => listObjects(api, resource, signal) };
   // Runs before the namespaces are created, so that the next leader still sees a new fleet if this one fails.
   for (const plugin of plugins)
     for (const object of (await plugin.firstObjects?.(fleet)) ?? []) await createIfMissing(api, object, signal);
@@ -66,7 +66,7 @@ export async function ensureServiceRange(api: ApiTransport, cidr: string): Promi
   await createIfMissing(api, { resource: serviceCidrResource, body });
 }
 
-async function list<T extends ApiObject>(api: ApiTransport, resource: Resource<T>, signal?: AbortSignal) {
+async function listObjects<T extends ApiObject>(api: ApiTransport, resource: Resource<T>, signal?: AbortSignal) {
   const { status, body } = await api.request({ method: "GET", path: collectionPath(resource) }, signal);
   if (status !== 200) throw ApiError.fromReply(status, body);
   return (body as { readonly items: readonly T[] }).items;
@@ -81,7 +81,7 @@ async function createIfMissing(
   const found = await api.request({ method: "GET", path: `${path}/${body.metadata.name}` }, signal);
   if (found.status === 200) return;
   const created = await api.request({ method: "POST", path, body }, signal);
-  // Another leader may have been quicker.
+  // 409 means that another leader has already created the object.
   if (created.status !== 201 && created.status !== 409) throw ApiError.fromReply(created.status, created.body);
 }
 

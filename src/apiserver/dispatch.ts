@@ -9,7 +9,7 @@ import type { AggregatedApis } from "./aggregation/aggregated-apis.ts";
 import { requestToken } from "./authentication/request-token.ts";
 import { answerReview } from "./authorization/reviews/answer-review.ts";
 import type { ServedKinds } from "./custom-kinds/served-kinds.ts";
-import { discover } from "./routing/discovery.ts";
+import { buildDiscovery } from "./routing/discovery.ts";
 import { deprecationFor } from "./routing/old-kubectl.ts";
 import { parseRoute, type ResourcePath } from "./routing/route.ts";
 import { putEphemeralContainers } from "./verbs/add-ephemeral-containers.ts";
@@ -34,20 +34,20 @@ import type { ObjectRequest, ServerContext, VerbRequest } from "./verbs/verb-con
 
 export interface Caller {
   readonly identity: Identity;
-  /** See `Txn`. */
+  /** The Raft term of the controller that writes; undefined for other clients. */
   readonly fence: number | undefined;
   readonly signal: AbortSignal | undefined;
-  /** See `RequestOptions`. */
+  /** Frees the request's concurrency slot while the request waits for another program. */
   readonly stepAside: () => void;
   /** Sends a warning to the client; the request still proceeds. */
   readonly warn: (text: string) => void;
   /** Adds an annotation to the request's audit event. */
   readonly note: (key: string, value: string) => void;
-  /** See `VerbRequest`. */
+  /** The webhook responses so far, reused when the request is retried. */
   readonly answers: WebhookAnswers;
 }
 
-/** The services for a request's kind: events have a store of their own. */
+/** Returns the store and services for a kind. Events have a separate store. */
 export type ContextOf = (resource: AnyResource, stepAside?: () => void) => ServerContext;
 
 /** The served kinds, and the services for each. */
@@ -58,7 +58,7 @@ export interface Dispatching {
   readonly contextOf: ContextOf;
 }
 
-/** Throws `ApiError`, and whatever the store throws. */
+/** Routes a request to the handler of its verb. Throws `ApiError`, or the store's errors. */
 export async function dispatch(
   { kinds, apis, contextOf }: Dispatching,
   request: ApiRequest,
@@ -68,7 +68,7 @@ export async function dispatch(
   if (route?.type !== "resource") {
     const isAsked = route !== undefined && request.method === "GET";
     const [served, aggregated] = isAsked ? await Promise.all([kinds.all(), apis.all()]) : [[], []];
-    const document = isAsked ? discover(route, served, request.userAgent, aggregated) : undefined;
+    const document = isAsked ? buildDiscovery(route, served, request.userAgent, aggregated) : undefined;
     if (document === undefined) throw ApiError.noSuchPath();
     return { status: 200, body: document };
   }
@@ -97,7 +97,7 @@ export async function dispatch(
   }
 }
 
-/** Throws `ApiError` (404) where no kind is served at the path. */
+/** Finds the kind at the path, and builds the handler's request. Throws `ApiError` (404) if there is none. */
 export async function toVerbRequest(
   kinds: ServedKinds,
   request: ApiRequest,

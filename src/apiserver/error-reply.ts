@@ -14,8 +14,8 @@ export interface Refusal {
 
 const noLeaderRetrySeconds = 1;
 
-/** A bug is logged with its stack and answered with 500; every other error tells the client what to do. */
-export function refusalOf(thrown: unknown, log: Logger): Refusal {
+/** Converts a thrown error to an HTTP code and a `Status`. Unexpected errors are logged and answered with 500. */
+export function toErrorStatus(thrown: unknown, log: Logger): Refusal {
   const error = asApiError(thrown, log);
   return { code: error.code, status: error.toStatus() };
 }

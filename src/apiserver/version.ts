@@ -1,6 +1,6 @@
 /** The server's version: the Kubernetes release whose API it serves, then its own release after the plus. */
 
-/** Clients compare it with their own and warn beyond one minor release. */
+/** The Kubernetes minor version that the server reports. Clients warn if theirs differs by more than one. */
 const kubernetesMinor = 34;
 
 export interface BuildInfo {

@@ -13,8 +13,8 @@ import {
   linkSecretName,
   linkSecretType,
   dashboardNamespace as namespace,
+  parseSignIns,
   type SignInRecord,
-  signInRecords,
 } from "../protocol/dashboard-sign-in.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
@@ -108,7 +108,7 @@ async function createLink(api: ApiTransport, token: string, nowMs: number, io: C
 /** Lists the valid sign-in records of one type, and deletes the expired ones. */
 export async function listSignInRecords(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
   const query = { fieldSelector: `type=${type}` };
-  const all = signInRecords(successBody(await api.request({ method: "GET", path: collectionPath(secrets), query })));
+  const all = parseSignIns(successBody(await api.request({ method: "GET", path: collectionPath(secrets), query })));
   const expired = all.filter(({ expires }) => Date.parse(expires) < nowMs);
   for (const record of expired) await api.request({ method: "DELETE", path: objectPath(secrets, record) });
   return all.filter((record) => !expired.includes(record));

@@ -23,10 +23,10 @@ const digest = z.string().max(64);
 /** The current time in milliseconds since 1970, if the voter's clock is synchronized. */
 const timeMs = z.int().nonnegative().optional();
 
-/** The board's version of the fleet part; see `fleet-part.ts`. */
+/** The board's version of the fleet part: the Services and endpoints that every board receives. */
 export const fleetHeldSchema = z.object({
   digest,
-  /** The board's position in a voter's sequence of changes; absent unless it holds everything up to there. */
+  /** The number of the last change that the board got from a voter; absent if it lacks an earlier one. */
   position: z.object({ epoch: z.string().max(64), sequence }).optional(),
   /** The last `resourceVersion` that the board's data reflects, by kind. A voter that is behind must wait. */
   revisions: z.record(z.string(), z.string()),
@@ -40,7 +40,7 @@ export const helloSchema = z.object({
   session,
   digest,
   version: z.string(),
-  /** Absent from an older board, which gets no fleet part. */
+  /** The board's version of the Services and endpoints. Older boards omit it, and get no such data. */
   fleet: fleetHeldSchema.optional(),
   /** Whether the board accepts large slices in parts (`slice-parts.ts`). Older boards need them whole. */
   takesParts: z.boolean().optional(),
@@ -136,7 +136,7 @@ export function sliceKey(object: SliceObject): string {
   return `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;
 }
 
-/** The lines that a slice's digest is taken over, sorted and joined by newlines. */
+/** Builds the text from which a slice's digest is computed: one sorted line per object. */
 export function sliceInventory(objects: Iterable<SliceObject>): string {
   return Array.from(objects, (object) => `${sliceKey(object)} ${object.metadata.resourceVersion}`)
     .sort()
@@ -171,8 +171,8 @@ export interface BoardLinks {
   /** Boards connected to this broker now. */
   readonly connected: ReadonlySet<string>;
   /**
-   * Boards that count as lost because their machines have not answered since this time, on the monotonic clock, until
-   * they connect again. Undefined if that is unknown.
+   * For each board that counts as lost, the monotonic time since which its machine has not answered. An entry stays
+   * until the board connects again. Undefined if these times are unknown.
    */
   readonly silentSinceMs?: ReadonlyMap<string, number>;
 }

@@ -1,6 +1,6 @@
 /**
- * Byte streams between a voter and a board, over the board's own MQTT connection: what `kubectl logs`, `exec`,
- * `attach`, `port-forward` and the proxy of nodes and pods travel on. Many at a time, each with its own credit.
+ * Byte streams between a voter and a board, over the board's MQTT connection. They carry `kubectl logs`, `exec`,
+ * `attach`, `port-forward` and proxied requests. Many run at once, each with its own flow control.
  */
 import { z } from "zod";
 import { runFilterSchema } from "./log-runs.ts";
@@ -19,19 +19,19 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     previous: z.boolean(),
     timestamps: z.boolean(),
     tailLines: z.int().nonnegative().optional(),
-    /** Milliseconds since 1970. */
+    /** The earliest time of the lines to send, in milliseconds since 1970. */
     sinceMs: z.number().optional(),
     limitBytes: z.int().positive().optional(),
   }),
   /** Lists the container runs whose logs the board has, as JSON on channel 1; see `log-runs.ts`. */
   z.object({ type: z.literal("logRuns"), namespace: z.string(), filter: runFilterSchema }),
-  /** The log of one run. */
+  /** Reads the log of one container run. */
   z.object({
     type: z.literal("logRun"),
     namespace: z.string(),
     pod: z.string(),
     run: z.string(),
-    /** The runs of earlier pods are refused; see `isRunOfNamespace`. */
+    /** The namespace's creation time. Logs of older pods, from a deleted namespace of that name, are refused. */
     namespaceCreatedMs: z.number().optional(),
     timestamps: z.boolean(),
     tailLines: z.int().nonnegative().optional(),
@@ -72,9 +72,9 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("imageUpload") }),
   /** Runs a backup job; see `backup-jobs.ts`. */
   z.object({ type: z.literal("backup") }),
-  /** The content of a volume as an archive on channel 1, with notes (`volume-copy.ts`) on channel 2. `live`: pods may use it. */
+  /** Reads a volume: a tar archive on channel 1, status messages on channel 2. With `live`, pods may be using it. */
   z.object({ type: z.literal("volumeRead"), ...volumeTarget, partial: z.boolean(), live: z.boolean() }),
-  /** An archive on channel 0 that replaces the content, with notes of the board on 1 and of the voter on 2. */
+  /** Replaces a volume with a tar archive from channel 0. Status messages use channels 1 (board) and 2 (voter). */
   z.object({ type: z.literal("volumeWrite"), ...volumeTarget, sizeBytes: z.number().nonnegative() }),
   /** Removes the data of a volume that has moved away. The board accepts the stream once that is done. */
   z.object({ type: z.literal("volumeRemove"), ...volumeTarget }),
@@ -100,7 +100,7 @@ export const streamEndSchema = z.discriminatedUnion("type", [
 ]);
 export type StreamEnd = Readonly<z.infer<typeof streamEndSchema>>;
 
-/** A stream that could not be opened, or that has ended for another reason than an orderly one. */
+/** The error for a stream that could not be opened, or that ended abnormally. */
 export class BoardStreamError extends Error {
   override readonly name = "BoardStreamError";
   readonly reason: StreamFailure["reason"];
@@ -112,11 +112,11 @@ export class BoardStreamError extends Error {
 
 /** One end of an open stream. Backpressure: `write` resolves when the other end may be sent more. */
 export interface BoardStream {
-  /** Rejects with `BoardStreamError` when the stream has ended. */
+  /** Sends bytes on a channel. Rejects with `BoardStreamError` if the stream has ended. */
   write(channel: StreamChannel, bytes: Uint8Array): Promise<void>;
   /** Half-closes the channel: no more data will be written to it. */
   finish(channel: StreamChannel): void;
-  /** A terminal's new size. */
+  /** Sends the terminal's new size. */
   resize(columns: number, rows: number): void;
   /**
    * The other end's bytes on a channel, until it finishes the channel or the stream ends. Read each channel at most
@@ -129,8 +129,8 @@ export interface BoardStream {
   close(): void;
 }
 
-/** Opens streams from any voter to any board, wherever that board's home is. */
+/** Opens streams from any voter to any board, even if the board is connected to another voter. */
 export interface BoardStreams {
-  /** Resolves when the board has opened it. Throws `BoardStreamError`. An abort ends the stream, opened or not. */
+  /** Opens a stream to a board. Throws `BoardStreamError`. The signal ends the stream, before or after it opens. */
   open(node: string, request: StreamRequest, signal: AbortSignal): Promise<BoardStream>;
 }

@@ -10,7 +10,7 @@ const usageSchema = z.object({
 export type Usage = z.infer<typeof usageSchema>;
 
 export const boardUsageSchema = z.object({
-  /** Milliseconds since 1970, by the board's clock. */
+  /** The time of the measurement, in milliseconds since 1970 by the board's clock. */
   measuredMs: z.number(),
   windowMs: z.number().positive(),
   board: usageSchema,

@@ -41,15 +41,15 @@ export interface SignInRecord {
   readonly namespace: string;
   /** The name of the record's Secret. */
   readonly name: string;
-  /** The suffix of that name, by which users identify a device. */
+  /** The suffix of the Secret's name, by which users identify a device. */
   readonly id: string;
   readonly device: string;
   readonly since: string;
   readonly expires: string;
 }
 
-/** `list` is the API's answer with Secrets of one of the two types. */
-export function signInRecords(list: unknown): SignInRecord[] {
+/** Parses an API list of Secrets for sign-in links or signed-in devices. */
+export function parseSignIns(list: unknown): SignInRecord[] {
   return secretsSchema.parse(list).items.map(({ metadata: { name, namespace, creationTimestamp, annotations } }) => ({
     namespace,
     name,

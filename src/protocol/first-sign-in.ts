@@ -5,7 +5,7 @@
 import { z } from "zod";
 import { nodeNamePattern } from "./join-exchange.ts";
 
-/** Anybody may `GET` it: the answer is useless without the laptop's key. 404 on a voter that no such card has set up. */
+/** GET, without credentials: the certificate for the laptop's key. 404 if no prepared card set up this voter. */
 export const firstSignInPath = "/bramble/v1/first-sign-in";
 
 const damaged = "is damaged: run `bramble card prepare --found` again";
@@ -13,7 +13,7 @@ const damaged = "is damaged: run `bramble card prepare --found` again";
 export const laptopRequestSchema = z.strictObject({
   /** A certificate signing request (PKCS #10) for the laptop's key. */
   request: z.string().includes("BEGIN CERTIFICATE REQUEST", damaged),
-  /** Lets the laptop recognize the fleet. It gives no rights. */
+  /** A random secret with which the laptop recognizes the fleet. It gives no rights. */
   secret: z.string().regex(/^[0-9a-f]{64}$/, damaged),
 });
 export type LaptopRequest = z.infer<typeof laptopRequestSchema>;
@@ -22,7 +22,7 @@ export const firstSignInSchema = z.object({
   fleet: z.string().regex(nodeNamePattern),
   /** An administrator's certificate for the laptop's key. */
   certificatePem: z.string(),
-  /** The `authorityProof` of the fleet's CA, made with the card's secret. */
+  /** A proof, made with the card's secret, that the fleet's CA is the expected one. */
   proof: z.string(),
 });
 export type FirstSignIn = z.infer<typeof firstSignInSchema>;

@@ -1,9 +1,7 @@
 /**
- * Digests over the fleet part (`fleet-part.ts`), kept up to date entry by entry: a change costs the same among ten
- * entries and among ten thousand. Voters and boards that hold the same entries have the same digests.
- *
- * A key has a place on a ring of 32 bits, the ring has 64 arcs of one length, and each arc has a digest of its own. So
- * two sides that differ find out where.
+ * Digests of the Services and endpoints that every board gets, updated entry by entry at constant cost. Equal entries
+ * give equal digests on voters and boards. Each key is hashed to a position on a 32-bit ring, which is split into 64
+ * equal ranges (arcs). Each arc has its own digest, so two sides can find where they differ.
  */
 import { fnv1a } from "../lib/fnv.ts";
 
@@ -11,7 +9,7 @@ export const ringLength = 2 ** 32;
 export const arcCount = 64;
 const arcLength = ringLength / arcCount;
 
-/** The position of an entry on the ring. `key` is its `sliceKey`. */
+/** Hashes an object's key to its position on the 32-bit hash ring. */
 export function ringPositionOf(key: string): number {
   return mixHashBits(fnv1a(key));
 }
@@ -20,7 +18,7 @@ export function arcOf(place: number): number {
   return Math.floor(place / arcLength);
 }
 
-/** The first position of the arc. */
+/** Returns the first position of an arc, one of the 64 ranges of the hash ring. */
 export function arcStart(arc: number): number {
   return arc * arcLength;
 }

@@ -32,11 +32,11 @@ export const fleetQuestionSchema = z.discriminatedUnion("type", [
 export type FleetQuestion = z.infer<typeof fleetQuestionSchema>;
 
 const common = {
-  /** Changes at each start of the voter. Sequence numbers of different epochs cannot be compared. */
+  /** An ID that changes at each start of the voter. Sequence numbers of different epochs cannot be compared. */
   epoch: z.string().max(64),
   /** The number of the voter's last change when it sent this. */
   sequence: z.int().nonnegative(),
-  /** The board's state, for its next voter; see `fleetHeldSchema`. */
+  /** The last `resourceVersion` of each kind, which the board reports to the next voter that it connects to. */
   revisions: z.record(z.string(), z.string()),
 };
 
@@ -44,7 +44,7 @@ const common = {
 export const fleetMessageSchema = z.discriminatedUnion("type", [
   /** The board has the voter's current state. */
   z.object({ type: z.literal("current"), ...common, digest }),
-  /** The board's state differs; these are the digests of the voter's arcs. */
+  /** The board's data differs. The voter sends a digest for each range of the hash ring, to find where. */
   z.object({ type: z.literal("arcs"), ...common, arcs: z.array(digest).length(arcCount) }),
   /** All objects in `ranges`, which may be only the first of the requested ranges. */
   z.object({ type: z.literal("ranges"), ...common, ranges, objects: z.array(apiObject) }),

@@ -19,7 +19,7 @@ const asVoter = z.object({
 
 export const joinRequestSchema = z
   .object({
-    /** `<id>.<secret>`; sent only to a server whose CA the token's holder has checked. */
+    /** The join token, `<id>.<secret>`. The board sends it only after it has verified the server's CA. */
     token: z.string().regex(/^[a-z0-9]{6}\.[a-z0-9]{16}$/, "must be <6 characters>.<16 characters>"),
     node: z.string().regex(nodeNamePattern, "must be a DNS label: lower-case letters, digits and hyphens"),
     /** A certificate signing request (PKCS #10). Only its public key is used. */

@@ -24,7 +24,7 @@ export const runFilterSchema = z.object({
   /** The workload's resource, such as `deployments`. Used together with `name`. */
   resource: name.optional(),
   name: name.optional(),
-  /** Milliseconds since 1970. All times here use the clock of the run's board. */
+  /** The start of the time range, in milliseconds since 1970 by the clock of the container's board. */
   sinceMs: z.coerce.number().optional(),
   untilMs: z.coerce.number().optional(),
 });
@@ -36,10 +36,10 @@ const boardRunSchema = z.object({
   pod: z.string(),
   container: z.string(),
   startMs: z.number(),
-  /** Absent while the container runs. */
+  /** The time when the container ended; absent while it runs. */
   endMs: z.number().optional(),
   exitCode: z.int().optional(),
-  /** By the clock of a voter. Absent for containers that an earlier release has started. */
+  /** The pod's creation time, by a voter's clock. Absent for containers that an earlier release started. */
   podCreatedMs: z.number().optional(),
 });
 export type BoardRun = z.infer<typeof boardRunSchema>;
@@ -52,7 +52,7 @@ export function isRunOfNamespace({ podCreatedMs, startMs }: BoardRun, namespaceC
   return (podCreatedMs ?? startMs) >= namespaceCreatedMs;
 }
 
-/** A board's answer, the oldest first. */
+/** The container runs that one board reports, oldest first. */
 export const boardRunsSchema = z.array(boardRunSchema);
 
 export const logRunsSchema = z.object({

@@ -1,6 +1,6 @@
 /**
- * A namespace's share of things that belong to the whole fleet, such as the volumes of its claims. Roles cannot grant a part
- * of a kind, so the users of a namespace send such requests with `sharePath` in front of their usual path.
+ * Builds the path for one namespace's part of fleet-wide data, such as the volumes of its claims. RBAC cannot grant
+ * part of a kind, so the users of a namespace put this prefix before the usual path.
  */
 
 export function sharePath(namespace: string, path: string): string {

@@ -49,14 +49,14 @@ export const rejoinRequestSchema = z.object({
   voterId,
   /** The board's address for the other boards. */
   address: z.ipv4(),
-  /** PKCS #10 for the key of the board's present certificate. */
+  /** A certificate signing request (PKCS #10) for the key of the board's current certificate. */
   csrPem: z.string().max(4096),
 });
 export type RejoinRequest = z.infer<typeof rejoinRequestSchema>;
 
 export const signInRequestSchema = z.object({ token: z.string().optional() });
 export const signInReportSchema = z.object({
-  /** `fault` says why the keys of a provider cannot be fetched. */
+  /** The OIDC providers. `fault` is the reason why a provider's keys cannot be fetched. */
   providers: z.array(z.object({ issuer: z.string(), audiences: z.array(z.string()), fault: z.string().optional() })),
   /** The token's user and groups, or the reason why it is refused. */
   token: z
@@ -68,7 +68,7 @@ export type SignInReport = z.infer<typeof signInReportSchema>;
 export const renewRequestSchema = z.object({
   /** The board's address for the other boards. */
   address: z.ipv4(),
-  /** PKCS #10 for the key of the board's present certificate. */
+  /** A certificate signing request (PKCS #10) for the key of the board's current certificate. */
   csrPem: z.string().max(4096),
 });
 export type RenewRequest = z.infer<typeof renewRequestSchema>;
@@ -82,7 +82,7 @@ export type RenewAnswer = z.infer<typeof renewAnswerSchema>;
 export const standingRequestSchema = z.object({ voterId });
 
 const standingFields = z.object({
-  /** The voter asked about is a member. */
+  /** Whether the voter ID in the request is still a member of the fleet. */
   isMember: z.boolean(),
   /** The board may be a voter: it is one already, or it is invited. */
   hasMembership: z.boolean(),

@@ -11,7 +11,7 @@ export const policyPeerSchema = z.object({
   metadata: z.object({ namespace: z.string(), name: z.string() }),
   spec: z.object({
     node: z.string(),
-    /** The rest is as in `PolicyPeer` of `api/rules/network-policy`. */
+    /** The pod's IP address. This and the next fields are as in `PolicyPeer` of `api/rules/network-policy`. */
     address: z.string(),
     groups: z.array(z.string()),
     ports: z.record(z.string(), z.int()),

@@ -5,7 +5,7 @@ import { z } from "zod";
 export const rekeyCheckPath = "/bramble/v1/rekey/check";
 /** POST: the administrator gives the fleet new keys. */
 export const rekeyPath = "/bramble/v1/rekey";
-/** GET: anybody asks for the fleet's `Succession`. The answer is `null` if the fleet has its first CA. */
+/** GET, without credentials: the fleet's history of rekeys; `null` if it still has its first CA. */
 export const successionPath = "/bramble/v1/succession";
 
 export const rekeyCheckSchema = z.object({
@@ -39,7 +39,7 @@ export function parseRekey(text: string): Rekey {
   return rekeySchema.parse(JSON.parse(text));
 }
 
-/** The latest rekey of a trusted succession. */
+/** Returns the latest rekey. The caller must already have verified the signatures. */
 export function latestRekey({ rekeys }: Succession): Rekey {
   return parseRekey(rekeys.at(-1)?.text ?? "");
 }

@@ -7,7 +7,7 @@
 import { z } from "zod";
 import { encodeJsonLine } from "./json-lines.ts";
 
-/** Far below the message size limit of any broker. */
+/** The size of one part of a slice message, far below the message size limit of any broker. */
 export const partBytesMax = 64 << 10;
 
 /** Identifies one part of one message of the session. */

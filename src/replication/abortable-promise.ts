@@ -1,4 +1,4 @@
-/** Resolves or, given an error, rejects a promise. */
+/** A function that resolves a promise, or rejects it if given an error. */
 export type Settle<T> = (outcome: T | Error) => void;
 
 /**

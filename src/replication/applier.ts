@@ -19,7 +19,7 @@ export class Applier {
   #term: number;
   #peers: readonly Peer[];
 
-  /** Throws `TerminalError` for a checkpoint of another version. */
+  /** Throws `TerminalError` if the state's checkpoint has an unknown format. */
   constructor(machine: StateMachine) {
     this.machine = machine;
     const { term, peers } = decodeCheckpointMeta(machine.meta);
@@ -32,7 +32,7 @@ export class Applier {
     return { index: this.machine.appliedIndex, term: this.#term };
   }
 
-  /** The last applied configuration, which therefore is committed. */
+  /** The Raft members in the last applied configuration, which is therefore committed. */
   get peers(): readonly Peer[] {
     return this.#peers;
   }
@@ -53,7 +53,7 @@ export class Applier {
   /** Makes everything applied so far durable. Writes nothing if it already is. */
   async checkpoint(): Promise<void> {
     if (this.machine.durableIndex === this.machine.appliedIndex) return;
-    await this.machine.checkpoint(this.#meta());
+    await this.machine.checkpoint(this.#encodeMeta());
   }
 
   /** A snapshot of the current state. Throws if an installed snapshot replaces the state meanwhile. */
@@ -64,7 +64,7 @@ export class Applier {
     return { index, term, peers, data: dump.bytes };
   }
 
-  /** Replaces the state, durably. */
+  /** Replaces the state with a snapshot, and writes it to disk. */
   async restore(snapshot: Snapshot): Promise<void> {
     const { term, peers } = snapshot;
     await this.machine.restore(snapshot.data, encodeCheckpointMeta({ term, peers }));
@@ -72,7 +72,7 @@ export class Applier {
     this.#peers = peers;
   }
 
-  #meta(): string {
+  #encodeMeta(): string {
     return encodeCheckpointMeta({ term: this.#term, peers: this.#peers });
   }
 }

@@ -20,7 +20,7 @@ export interface BootstrapFromSnapshotOptions {
   readonly disk: Disk;
   /** The backend for the state. It must be empty. */
   readonly stateBackend: StateBackend;
-  /** From `StateMachine.dump`. */
+  /** The serialized state to restore, as `StateMachine.dump` returns it. */
   readonly snapshot: Uint8Array;
   /** The term of the last entry in the snapshot. */
   readonly term: number;
@@ -29,7 +29,7 @@ export interface BootstrapFromSnapshotOptions {
   readonly change: (reader: StoreReader) => Promise<readonly Mutation[]>;
 }
 
-/** Returns the first revision of the restored fleet. Throws `SnapshotRefusedError`, and the errors of `change`. */
+/** Restores a snapshot, and returns the new revision. Throws `SnapshotRefusedError`, or the errors of `change`. */
 export async function bootstrapFromSnapshot(options: BootstrapFromSnapshotOptions): Promise<Revision> {
   const { disk, stateBackend, snapshot, term, member, change } = options;
   const machine = await StateMachine.open(stateBackend);

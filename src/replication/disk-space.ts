@@ -15,7 +15,7 @@ export class DiskSpace {
   #isShort = false;
   #refreshing: Promise<void> | undefined;
 
-  /** With less than `reserveBytes` free, the voter writes nothing that it can refuse. */
+  /** With less than `reserveBytes` free, the voter refuses all writes that it can. */
   constructor(disk: Pick<Disk, "freeBytes">, reserveBytes: number) {
     this.#disk = disk;
     this.#reserveBytes = reserveBytes;
@@ -67,12 +67,12 @@ export class DiskPressure {
     return this.#diskSpace.isShort && takesPart ? new DiskFullError() : undefined;
   }
 
-  /** Replaces a misleading "no leader" by the real cause. */
+  /** Replaces `NoLeaderError` with `DiskFullError` if the full disk is the real cause. */
   explain(error: unknown): unknown {
     return this.#diskSpace.isShort && error instanceof NoLeaderError ? new DiskFullError({ cause: error }) : error;
   }
 
-  /** `bytesWritten` is the total written to the log; free space is not checked while it stays the same. */
+  /** Checks the free space when due, and hands leadership over if it is low. `bytesWritten` is the log's total. */
   tick(bytesWritten: number): void {
     this.#tick += 1;
     if (this.#diskSpace.isShort) this.#handOverLeadership();
@@ -113,7 +113,7 @@ export class DiskPressure {
   }
 }
 
-/** The voter that has most of the log, among those that answer. */
+/** Picks the next leader: the active voter with the most log entries. */
 function bestSuccessor(raft: Raft): string | undefined {
   const matchOf = (id: string) => raft.progress.get(id)?.matchIndex ?? 0;
   return votersOf(raft)

@@ -1,10 +1,10 @@
 /** Remembers the proposals that other voters sent to this leader, so that a repeated datagram is appended only once. */
 
-/** Far more than one voter has in progress; see `ReplicationTuning.proposalsMax`. */
+/** How many proposals are remembered per voter; far more than one voter can have in progress. */
 const windowSize = 16_384;
 
 interface Window {
-  /** Numbers up to here are forgotten, so their proposals are never appended. */
+  /** Proposals with a counter up to this one are no longer remembered, and so are never appended. */
   floor: number;
   readonly seen: Set<number>;
 }

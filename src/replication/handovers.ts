@@ -17,14 +17,15 @@ export class Handovers {
   #waiting: Waiting[] = [];
   #tick = 0;
 
-  /** A handover fails if it is undecided after `ticksMax`. */
+  /** `ticksMax` is the timeout of a leadership transfer. */
   constructor(ticksMax: number) {
     this.#ticksMax = ticksMax;
   }
 
   /**
-   * Resolves once `to` leads. Throws `NoLeaderError` where this voter does not lead, `UsageError` where `to` cannot, and
-   * `OperationalError` where another handover is under way or this one fails. Rejects with the signal's reason.
+   * Transfers leadership, and resolves once `to` leads. Throws `NoLeaderError` if this voter is not the leader,
+   * `UsageError` if `to` cannot lead, `OperationalError` if this transfer fails or another runs, or the signal's
+   * reason.
    */
   start(raft: Raft, to: VoterId, signal?: AbortSignal): Promise<void> {
     const { kind } = transferLeadership(raft, to);
@@ -57,7 +58,7 @@ export class Handovers {
     return this.#waiting.length === 0;
   }
 
-  /** Settles the handovers that are decided. */
+  /** Resolves or rejects each waiting leadership transfer that has succeeded or failed. */
   update(raft: Readonly<Raft>): void {
     if (this.#waiting.length > 0) this.#settle(({ to }) => handoverOutcomeOf(raft, to));
   }

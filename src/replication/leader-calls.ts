@@ -16,7 +16,7 @@ export class LeaderCalls {
   readonly #uncommittedEntriesMax: number;
   readonly #diskSpace: Pick<DiskSpace, "isShort">;
   readonly #forwarded = new ForwardedProposals();
-  /** Removed voters. Their ids are never used again, so a late copy of a request must not add one again. */
+  /** The IDs of removed voters. IDs are never reused, so a delayed duplicate request must not add one again. */
   readonly #departed = new Set<string>();
 
   constructor(raft: Raft, uncommittedEntriesMax: number, diskSpace: Pick<DiskSpace, "isShort">) {

@@ -7,7 +7,7 @@ import { peersOf, type Raft } from "../raft/raft.ts";
 import { encodeCommand } from "../store/command.ts";
 import { type Command, type Revision, revision } from "../store/types.ts";
 import { encodeEnvelope } from "./encoding/envelope.ts";
-import { promote } from "./membership.ts";
+import { promoteLearner } from "./membership.ts";
 
 export interface DutyLimits {
   readonly promotionLagEntries: number;
@@ -72,7 +72,7 @@ function planPromotion(
     if (role !== "learner" || its?.state !== "replicate" || !its.recentlyActive) return false;
     return its.matchIndex > 0 && its.matchIndex + lagEntriesMax >= logEnd;
   });
-  return ready && promote(peers, ready.id);
+  return ready && promoteLearner(peers, ready.id);
 }
 
 interface History {
@@ -113,7 +113,7 @@ export class RevisionTimes {
     this.#ageMs = ageMs;
   }
 
-  /** Call this as soon as `revision` is reached. */
+  /** Records when a revision was reached; call it as soon as that happens. */
   note(revision: Revision, nowMs: number): void {
     const last = this.#samples.at(-1);
     if (last !== undefined && nowMs - last.atMs < this.#ageMs / samplesPerAge) return;

@@ -6,7 +6,7 @@ export type LeadershipView =
   | { readonly role: "leader"; readonly term: number }
   | { readonly role: "follower"; readonly term: number; readonly leader: Member | undefined };
 
-/** `appliedTerm` is the term of the last applied entry. */
+/** Derives this voter's view of the leadership from Raft. `appliedTerm` is the term of the last applied entry. */
 export function leadershipOf(raft: Readonly<Raft>, appliedTerm: number, members: readonly Member[]): LeadershipView {
   const { term } = raft;
   // Leadership is announced once this voter has applied an entry of its own term, and so all that came before it.

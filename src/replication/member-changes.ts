@@ -9,7 +9,7 @@ interface Waiting {
   readonly change: MemberChange;
   readonly expiresAtTick: number;
   readonly settle: Settle<void>;
-  /** Undefined until the leader has been asked. */
+  /** The tick at which the change was last sent to the leader; undefined until then. */
   askedAtTick: number | undefined;
 }
 
@@ -57,15 +57,15 @@ export class MemberChanges {
 
   tick(): void {
     this.#tick += 1;
-    this.#expire((waiting) => waiting.expiresAtTick <= this.#tick);
+    this.#rejectExpired((waiting) => waiting.expiresAtTick <= this.#tick);
   }
 
   /** Rejects all pending changes when this voter stops. */
   close(): void {
-    this.#expire(() => true);
+    this.#rejectExpired(() => true);
   }
 
-  #expire(isExpired: (waiting: Waiting) => boolean): void {
+  #rejectExpired(isExpired: (waiting: Waiting) => boolean): void {
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((waiting) => !isExpired(waiting));
     for (const { askedAtTick, settle } of expired) {

@@ -10,7 +10,7 @@ export interface MembershipFeedOptions {
   readonly transport: VoterTransport;
   /** Voters known from elsewhere, for use while the log does not name them. */
   readonly contacts: readonly Member[];
-  /** This voter's own context; undefined for the one in the membership. */
+  /** This voter's board name and address, as JSON; undefined to use those in the membership. */
   readonly context: string | undefined;
   /** Called with the members that a new configuration has removed. */
   readonly onDeparted: (ids: readonly string[]) => void;
@@ -35,7 +35,7 @@ export class MembershipFeed {
     return this.#parsed.members;
   }
 
-  /** New addresses of voters that the membership does not show yet. */
+  /** Returns a membership change for each voter whose new address is not in the membership yet. */
   moves(): MemberChange[] {
     return this.#addresses.moves();
   }
@@ -45,7 +45,7 @@ export class MembershipFeed {
     return () => this.#listeners.delete(listener);
   }
 
-  /** `context` is the address that `from` gives for itself. */
+  /** Records the address (`context`) that a voter reports for itself. */
   noteContext(from: VoterId, context: string): void {
     if (this.#addresses.note(from, context)) this.#updateTransport();
   }
@@ -84,7 +84,7 @@ class VoterAddresses {
   readonly #contexts = new Map<VoterId, string>();
   #peers: readonly Peer[] = [];
 
-  /** Returns whether the address is new. The certificate proves `from`; its context is trusted if it can be parsed. */
+  /** Records the address that a verified voter reports for itself. Returns whether it is valid and new. */
   note(from: VoterId, context: string): boolean {
     if (context === "" || this.#contexts.get(from) === context || parseContext(context) === undefined) return false;
     this.#contexts.set(from, context);
@@ -117,7 +117,7 @@ class VoterAddresses {
     ];
   }
 
-  /** New addresses that the membership does not show yet. */
+  /** Returns a membership change for each voter whose new address is not in the membership yet. */
   moves(): MemberChange[] {
     return this.#peers.flatMap(({ id, context }) => {
       const present = this.#contexts.get(id as VoterId);

@@ -50,7 +50,7 @@ export function changePeers(peers: readonly Peer[], change: MemberChange): Peer[
   return [...others, { id: change.id, role, context: change.context }];
 }
 
-export function promote(peers: readonly Peer[], id: string): Peer[] {
+export function promoteLearner(peers: readonly Peer[], id: string): Peer[] {
   return peers.map((peer) => (peer.id === id ? { ...peer, role: "voter" } : peer));
 }
 

@@ -44,14 +44,14 @@ export class MessageRouter {
       case "events":
       case "stream":
       case "telemetry":
-        // Other rooms use these channels of the same links.
+        // Other parts of the voter handle these channels, which share the same connections.
         break;
       default:
         unreachable(channel);
     }
   }
 
-  /** Raft has answered the read `id` with `index`; the reader is on this voter or on another one. */
+  /** Passes the index of a confirmed read to its reader, on this voter or on another one. */
   answerRead(id: string, index: number): void {
     const { driver, requests, send } = this.#handlers;
     const [from = "", round = ""] = id.split(" ");

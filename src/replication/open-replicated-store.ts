@@ -14,7 +14,7 @@ import { SegmentLog } from "./log/segment-log.ts";
 import { encodePeerContext, peerOf } from "./membership.ts";
 import { DamagedVoterError, type Member, type VoterId, type VoterTransport } from "./ports.ts";
 import { ReplicatedVoter } from "./replicated-voter.ts";
-import { restart } from "./restart.ts";
+import { restoreRaftState } from "./restart.ts";
 import { defaultReplicationTuning, type ReplicationTuning } from "./tuning.ts";
 import { VoterMeters } from "./voter-meters.ts";
 
@@ -31,7 +31,7 @@ export interface ReplicatedStoreOptions {
   readonly contacts?: readonly Member[];
   /** This voter's current address, where it may differ from the one in the membership. */
   readonly place?: Pick<Member, "node" | "address">;
-  /** Holds the Raft log and nothing else. */
+  /** The directory for the Raft log; it holds nothing else. */
   readonly disk: Disk;
   readonly stateBackend: StateBackend;
   readonly transport: VoterTransport;
@@ -47,8 +47,8 @@ export interface ReplicatedStoreOptions {
 }
 
 /**
- * Reads the log and the state, and joins the other voters. Throws `DamagedVoterError` or `DamagedStateError` if the
- * disk no longer shows what this voter has promised; their messages say what to do.
+ * Opens the log and the state, and joins the other voters. Throws `DamagedVoterError` or `DamagedStateError`, with
+ * advice, if the disk has lost votes or entries that this voter acknowledged.
  */
 export async function openReplicatedStore(options: ReplicatedStoreOptions): Promise<ReplicatedVoter> {
   const { id, bootstrap, stateBackend, transport, clock, random } = options;
@@ -63,7 +63,7 @@ export async function openReplicatedStore(options: ReplicatedStoreOptions): Prom
     );
   }
   const applier = new Applier(await StateMachine.open(stateBackend));
-  const restored = await restart(log, replayed, applier, bootstrap?.map(peerOf));
+  const restored = await restoreRaftState(log, replayed, applier, bootstrap?.map(peerOf));
   const diskSpace = new DiskSpace(options.disk, tuning.diskReserveBytes);
   await diskSpace.refresh();
   const contacts = options.contacts ?? [];

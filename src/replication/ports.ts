@@ -18,7 +18,7 @@ export interface Member {
 
 /** Datagrams between voters. They may be lost, reordered or duplicated. The sender's certificate proves `from`. */
 export interface VoterTransport {
-  /** Never blocks or throws; a datagram that cannot be sent at once is lost. */
+  /** Sends a datagram, or drops it if it cannot be sent at once. Never blocks or throws. */
   send(to: VoterId, channel: VoterChannel, payload: Uint8Array): void;
   onMessage(handler: (from: VoterId, channel: VoterChannel, payload: Uint8Array) => void): void;
   /**
@@ -66,7 +66,7 @@ export interface ReplicatedStore {
   removeMember(id: VoterId, signal?: AbortSignal): Promise<void>;
 }
 
-/** Nothing was proposed, so the caller may try again. */
+/** The fleet has no leader. Nothing was proposed, so the caller may try again. */
 export class NoLeaderError extends Error {
   override readonly name = "NoLeaderError";
 }
@@ -103,8 +103,8 @@ export class DiskFullError extends Error {
 }
 
 /**
- * This voter's disk no longer shows what the voter has promised, so it must never vote or acknowledge under its id
- * again. The board takes a new id and an empty disk by itself; where it cannot, the message tells a person what to do.
+ * This voter's disk has lost votes or acknowledged entries, so its ID must never be used again. The board normally
+ * takes a new ID and empties its disk by itself; otherwise the message tells a person what to do.
  */
 export class DamagedVoterError extends UsageError {
   readonly reason: string;
@@ -121,7 +121,7 @@ export class DamagedVoterError extends UsageError {
 export interface VoterOperations {
   /** The progress of all members, as the leader sees it; undefined on any other voter. */
   readonly progress: MemberProgress | undefined;
-  /** Works on the leader only. Resolves once `to` leads, and throws if that fails. */
+  /** Transfers leadership, and resolves once `to` leads. Throws if that fails, or if this voter is not the leader. */
   transferLeadership(to: VoterId, signal?: AbortSignal): Promise<void>;
   /** Takes a snapshot of the state at the time of this call. */
   snapshot(): Promise<StateSnapshot>;

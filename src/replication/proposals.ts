@@ -18,7 +18,7 @@ interface Proposal {
 }
 
 interface WaitingProposal extends Proposal {
-  /** The first tick at which it may be sent, so that a leader that refuses it is not asked without pause. */
+  /** The earliest tick for sending the proposal, so that a refused one is not resent at once. */
   readonly notBeforeTick: number;
 }
 
@@ -68,7 +68,7 @@ export class Proposals {
       if (this.#waiting.length + this.#sent.size >= this.#limits.proposalsMax) {
         settle(new NoLeaderError("too many writes are waiting for the leader: try again"));
       } else this.#waiting.push(proposal);
-      return () => this.#forget(proposal);
+      return () => this.#removeProposal(proposal);
     });
   }
 
@@ -113,11 +113,11 @@ export class Proposals {
     }
   }
 
-  /** An entry was applied, with `result` if it carried a proposal. Call this in the order of the log. */
+  /** Settles or requeues proposals after an entry was applied. Call this in log order. */
   noteApplied(term: number, proposal: ProposalId | undefined, result: TxnResult): void {
     if (term > this.#lastAppliedTerm) {
       this.#lastAppliedTerm = term;
-      // Terms never fall along the log, so no entry of an earlier term can follow.
+      // Requeue proposals of earlier terms: terms never decrease in the log, so they can no longer appear.
       for (const sent of this.#sent
         .values()
         .filter((each) => each.term < term)
@@ -131,7 +131,7 @@ export class Proposals {
     sent.settle(result);
   }
 
-  /** A snapshot through an entry of `term` was installed; it may or may not contain the proposals made until then. */
+  /** After a snapshot is installed, rejects proposals up to `term` as unknown: it may or may not contain them. */
   noteSnapshot(term: number): void {
     for (const sent of this.#sent
       .values()
@@ -171,7 +171,7 @@ export class Proposals {
     );
   }
 
-  #forget(proposal: Proposal): void {
+  #removeProposal(proposal: Proposal): void {
     this.#waiting = this.#waiting.filter((each) => each.settle !== proposal.settle);
     for (const [counter, sent] of this.#sent) {
       if (sent.settle === proposal.settle) this.#sent.delete(counter);

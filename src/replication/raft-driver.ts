@@ -30,12 +30,12 @@ export interface DriverEvents {
   /** Called before Raft's decisions are carried out, so that the handler can propose entries and request reads. */
   beforePump(): void;
   applied(applied: Applied): void;
-  /** A snapshot has replaced everything through `position`. */
+  /** Called when a snapshot has replaced the state and the log up to `position`. */
   snapshotInstalled(position: EntryPosition): void;
-  /** The read `id` may be served once `index` is applied. */
+  /** Called when Raft confirms the read `id`, which may be served once `index` is applied. */
   readable(id: string, index: number): void;
   afterPump(): void;
-  /** The voter cannot continue: the process must end. */
+  /** Called when the voter cannot continue; the process must then exit. */
   failed(error: unknown): void;
 }
 
@@ -129,31 +129,31 @@ export class RaftDriver {
   receive(message: Message): void {
     // Drop the message as if the network had lost it, because a stalled voter cannot answer.
     if (this.isStalled) return;
-    this.#guard(() => step(this.raft, message));
+    this.#runOrFail(() => step(this.raft, message));
     this.schedule();
   }
 
-  /** The process of the voter `id` seems to have ended. */
+  /** Tells Raft that the process of voter `id` seems to have ended, so that an election can start sooner. */
   suspect(id: VoterId): void {
-    this.#guard(() => suspectLeader(this.raft, id));
+    this.#runOrFail(() => suspectLeader(this.raft, id));
   }
 
   tick(): void {
     this.#ticksSinceWrite += 1;
     if (this.#stalled !== undefined && this.#ticksSinceWrite >= this.#tuning.diskCheckTicks) this.#write(this.#stalled);
     // A stalled leader keeps ticking, so that it steps down. A stalled follower must not campaign.
-    if (!this.isStalled || this.raft.role === "leader") this.#guard(() => tick(this.raft));
+    if (!this.isStalled || this.raft.role === "leader") this.#runOrFail(() => tick(this.raft));
     this.#markIfQuiet();
     this.schedule();
   }
 
-  /** Runs the pump in a microtask, once for everything that happens until then, which groups proposals. */
+  /** Schedules Raft's pending work in one microtask, so that all proposals until then are grouped. */
   schedule(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
     queueMicrotask(() => {
       this.#isScheduled = false;
-      this.#guard(() => this.#pump());
+      this.#runOrFail(() => this.#runPendingWork());
     });
   }
 
@@ -173,7 +173,7 @@ export class RaftDriver {
     await this.#log.mark();
   }
 
-  #guard(action: () => void): void {
+  #runOrFail(action: () => void): void {
     if (this.#isStopped) return;
     try {
       action();
@@ -190,10 +190,10 @@ export class RaftDriver {
     this.#events.failed(error);
   }
 
-  #pump(): void {
+  #runPendingWork(): void {
     this.#events.beforePump();
     this.#sendAll(takeUrgent(this.raft));
-    // The disk writes while this thread applies what was committed before.
+    // Start the disk write first, so that it runs while this thread applies the committed entries.
     this.#persist();
     this.#applyCommitted();
     for (const { id, index } of takeReads(this.raft)) this.#events.readable(id, index);
@@ -215,7 +215,7 @@ export class RaftDriver {
     const ready = takeReady(this.raft);
     if (ready === undefined) return;
     if (!ready.mustPersist) {
-      this.#finish(ready);
+      this.#finishWrite(ready);
       return;
     }
     this.#write(ready);
@@ -227,7 +227,7 @@ export class RaftDriver {
     this.#writing = persistReady(this.#log, this.#applier, ready, this.#diskEnd).then(
       () => {
         this.#writing = undefined;
-        this.#guard(() => this.#finish(ready));
+        this.#runOrFail(() => this.#finishWrite(ready));
       },
       (error: unknown) => {
         this.#writing = undefined;
@@ -237,8 +237,8 @@ export class RaftDriver {
     );
   }
 
-  /** The write is durable: sends its messages and tells Raft. */
-  #finish(ready: Ready): void {
+  /** Runs after a write is on disk: sends the messages that waited for it, and reports it to Raft. */
+  #finishWrite(ready: Ready): void {
     this.#diskEnd = ready.entries.at(-1) ?? ready.snapshot ?? this.#diskEnd;
     this.#sendAll(ready.messages);
     persisted(this.raft, ready);
@@ -262,7 +262,7 @@ export class RaftDriver {
     this.#broadcastIndex = commitIndex;
     if (peersOf(this.raft).every(({ id }) => id === this.raft.id)) return;
     this.#clock.after(0, () => {
-      this.#guard(() => broadcastCommit(this.raft));
+      this.#runOrFail(() => broadcastCommit(this.raft));
       this.schedule();
     });
   }
@@ -283,7 +283,7 @@ export class RaftDriver {
         for (const peer of peers) {
           this.counts.snapshotsSent += 1;
           this.counts.snapshotSentBytes = snapshot.data.byteLength;
-          this.#guard(() => sendSnapshot(this.raft, peer, snapshot));
+          this.#runOrFail(() => sendSnapshot(this.raft, peer, snapshot));
         }
         this.schedule();
       },
@@ -323,7 +323,7 @@ export class RaftDriver {
     );
   }
 
-  /** Cuts the log only behind the entries that the checkpoint has made durable. */
+  /** Writes a checkpoint, then removes old log segments, but only entries that the checkpoint contains. */
   async #checkpoint(): Promise<void> {
     if (this.#applier.position.index === this.#applier.durableIndex) return;
     this.#bytesAtCheckpoint = this.#log.plainBytesWritten;

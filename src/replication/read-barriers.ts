@@ -28,7 +28,7 @@ export class ReadBarriers {
   #tick = 0;
   #appliedIndex: number;
 
-  /** `appliedIndex` is the last applied entry at the start. In an idle fleet no other may follow it. */
+  /** `appliedIndex` is the last applied entry at the start; an idle fleet may never apply another one. */
   constructor(incarnation: string, limits: ReadLimits, appliedIndex: number) {
     this.#incarnation = incarnation;
     this.#limits = limits;
@@ -52,7 +52,7 @@ export class ReadBarriers {
   wait(signal?: AbortSignal): Promise<void> {
     return abortablePromise<void>(signal, (settle) => {
       this.#waiting.push({ expiresAtTick: this.#tick + this.#limits.callTimeoutTicks, settle });
-      // The round continues for its other readers.
+      // Nothing to cancel: the round continues for its other readers.
       return () => {};
     });
   }
@@ -66,7 +66,7 @@ export class ReadBarriers {
     return id;
   }
 
-  /** Rounds to ask for again, because they or their answers were lost. */
+  /** Returns the read rounds to send again, because the request or its answer was lost. */
   takeUnanswered(): string[] {
     const overdue: string[] = [];
     for (const [id, round] of this.#rounds) {

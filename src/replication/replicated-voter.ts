@@ -55,7 +55,7 @@ export interface VoterOptions {
   readonly incarnation: string;
   /** Voters known from elsewhere, for use while the log does not name them. */
   readonly contacts: readonly Member[];
-  /** This voter's own context; undefined for the one in the membership. */
+  /** This voter's board name and address, as JSON; undefined to use those in the membership. */
   readonly context: string | undefined;
   readonly meters: VoterMeters;
   readonly onFailure: (error: unknown) => void;
@@ -74,7 +74,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   readonly #handovers: Handovers;
   readonly #ticks: TickTimer;
   readonly #reach: VoterReach;
-  /** Whether this voter takes part and answers. */
+  /** Whether this voter still takes part in consensus and serves requests. */
   #isOpen = true;
   #closing: Promise<void> | undefined;
 
@@ -96,7 +96,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
       snapshotInstalled: (position: EntryPosition) => this.#requests.noteSnapshot(position, options.applier.peers),
       readable: (id: string, index: number) => router.answerRead(id, index),
       afterPump: () => {
-        this.#announce();
+        this.#notifyListeners();
         this.#ticks.update();
       },
       failed: (error: unknown) => this.#fail(error),
@@ -130,10 +130,10 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
       this.#driver.suspect(id);
       this.#ticks.update();
     });
-    this.#announce();
+    this.#notifyListeners();
     const ticksToEffect = () => this.#ticksToEffect();
     this.#ticks = new TickTimer({ clock, tickMs: tuning.tickMs, tick: () => this.#tick(), ticksToEffect });
-    // A single voter campaigns before the first tick ends: its API waits for nothing else.
+    // A single voter starts its election at once, because its API is waiting only for that.
     if (raft.electionElapsedTicks >= raft.electionTimeoutTicks) {
       clock.after(0, () => {
         if (this.#isOpen) this.#driver.tick();
@@ -230,9 +230,9 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   /**
-   * Makes `to` the leader in place of this voter, which takes no writes meanwhile. Resolves once `to` leads. Throws
-   * `NoLeaderError` where this voter does not lead, `UsageError` where `to` cannot lead, and `OperationalError` where
-   * `to` does not lead within two election timeouts; another voter may lead then, or still this one.
+   * Transfers leadership to `to`, accepting no writes meanwhile. Resolves once `to` leads. Throws `NoLeaderError` if
+   * this voter is not the leader, `UsageError` if `to` cannot lead, and `OperationalError` if `to` does not lead within
+   * two election timeouts; any voter may lead then.
    */
   async transferLeadership(to: VoterId, signal?: AbortSignal): Promise<void> {
     const { raft } = this.#options;
@@ -309,7 +309,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (this.leadership.role === "leader") this.#duties.compactIfDue(this.reader.revision, nowMs);
   }
 
-  #announce(): void {
+  #notifyListeners(): void {
     const { raft, applier } = this.#options;
     this.#membership.update();
     this.#leadership.update(leadershipOf(raft, applier.position.term, this.members));

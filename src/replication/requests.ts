@@ -22,7 +22,7 @@ export type SendCall = (to: VoterId, call: Call) => void;
 
 export class Requests {
   readonly #raft: Raft;
-  /** Takes this voter's own requests while it leads. */
+  /** Handles this voter's own requests while it is the leader. */
   readonly #leaderCalls: LeaderCalls;
   readonly #send: SendCall;
   readonly #proposals: Proposals;
@@ -82,14 +82,14 @@ export class Requests {
     if (entry.type === "configuration") this.#memberChanges.noteApplied(entry.peers);
   }
 
-  /** A snapshot has replaced everything through `position`, where the configuration is `peers`. */
+  /** Updates pending requests after a snapshot was installed; `peers` is the snapshot's Raft configuration. */
   noteSnapshot({ index, term }: EntryPosition, peers: readonly Peer[]): void {
     this.#proposals.noteSnapshot(term);
     this.#reads.noteApplied(index);
     this.#memberChanges.noteApplied(peers);
   }
 
-  /** `moves` are changed addresses, which are sent to the leader again until the membership contains them. */
+  /** Advances the timeouts by one tick, and resends changed voter addresses (`moves`) to the leader when due. */
   tick(moves: readonly MemberChange[]): void {
     this.#ticksSinceMoves += 1;
     if (moves.length > 0 && this.#ticksSinceMoves >= this.#callRepeatTicks) {

@@ -10,10 +10,10 @@ import { DamagedVoterError } from "./ports.ts";
 const firstTerm = 1;
 
 /**
- * `founders` are the first members of a new fleet, and are ignored if the disk holds a log. Throws `DamagedVoterError`
- * if the disk no longer shows what this voter has promised.
+ * Restores Raft's state from the log and the store. `founders` are the first members of a new fleet, used only if there
+ * is no log. Throws `DamagedVoterError` if the log and the store do not match.
  */
-export async function restart(
+export async function restoreRaftState(
   log: SegmentLog,
   replayed: ReplayedLog,
   applier: Applier,
@@ -33,7 +33,7 @@ export async function restart(
   return { hardState, base, entries, appliedIndex: index, peers: applier.peers };
 }
 
-/** Every founder writes the same first entry, so it is committed without an election. */
+/** Writes a new fleet's first entry. All founding voters write the same one, so it needs no election. */
 async function writeFirstEntry(log: SegmentLog, replayed: ReplayedLog, founders: readonly Peer[]): Promise<void> {
   const record = {
     hardState: { term: firstTerm, vote: undefined as PeerId | undefined },
@@ -47,7 +47,7 @@ async function writeFirstEntry(log: SegmentLog, replayed: ReplayedLog, founders:
   replayed.add(record);
 }
 
-/** After a crash during the installation of a snapshot, the state shows whether it had finished; the log follows it. */
+/** Repairs the log after a crash during a snapshot installation; the state shows whether that had finished. */
 async function settleOpenSnapshot(log: SegmentLog, replayed: ReplayedLog, applier: Applier): Promise<void> {
   const position = replayed.openSnapshot;
   if (position === undefined) return;

@@ -20,14 +20,14 @@ export interface StateAgreementOptions {
   /** The voters in the current configuration, including this one unless it is a learner. */
   voters(): readonly string[];
   send(report: StateReport, to: VoterId | "everyone", isAnswer: boolean): void;
-  /** This voter's state has diverged: the process must end. */
+  /** Called when this voter's state has diverged; the process must then exit. */
   fail(error: DamagedVoterError): void;
   readonly logger: Logger;
   /** Reports are made at entries whose index is a multiple of this. */
   readonly everyEntries: number;
 }
 
-/** Entries for which reports are kept. Voters that are further apart are not compared. */
+/** The number of recent digests that are kept. Voters that are further apart are not compared. */
 const rememberedMax = 32;
 
 export class StateAgreement {
@@ -44,7 +44,7 @@ export class StateAgreement {
   noteApplied(index: number, state: { readonly digest: string }): void {
     if (index % this.#options.everyEntries !== 0) return;
     const { digest } = state;
-    remember(this.#own, index, digest);
+    rememberRecent(this.#own, index, digest);
     this.#options.send({ index, digest }, "everyone", false);
     this.#failIfDiverged(index, digest);
   }
@@ -54,7 +54,7 @@ export class StateAgreement {
     if (from === self || !voters().includes(from) || digest === "") return;
     const heard = this.#heard.get(index) ?? new Map<VoterId, string>();
     heard.set(from, digest);
-    remember(this.#heard, index, heard);
+    rememberRecent(this.#heard, index, heard);
     const own = this.#own.get(index);
     if (own === undefined || own === digest) return;
     logger.error("the states of two voters differ: the voter that differs from the majority will stop", {
@@ -87,7 +87,7 @@ export function isContradicted(own: string, digests: ReadonlyMap<string, string>
   return Array.from(counts).some(([digest, count]) => digest !== own && count > voters.length / 2);
 }
 
-function remember<T>(map: Map<number, T>, index: number, value: T): void {
+function rememberRecent<T>(map: Map<number, T>, index: number, value: T): void {
   map.delete(index);
   map.set(index, value);
   forgetOldest(map, rememberedMax);

@@ -35,7 +35,7 @@ export class TickTimer {
     if (this.#awaited > 1) this.#runTicks(Math.min(this.#uncountedTicks(), this.#awaited - 1));
   }
 
-  /** Call this after anything that may bring the next effect forward. */
+  /** Moves the timer earlier if needed. Call this after any event that may make a tick due sooner. */
   update(): void {
     if (this.#isStopped || this.#awaited === 1) return;
     const { clock, tickMs, ticksToEffect } = this.#options;

@@ -26,7 +26,7 @@ export class VoterReach {
     else this.#leaderlessSinceMs ??= this.#clock.monotonicMs();
   }
 
-  /** Returns an error if too many voters are silent. Not right after losing a leader: followers exchange no messages. */
+  /** Returns an error if too many voters are silent, but not right after losing a leader: followers were silent too. */
   missingMajority(self: VoterId, members: readonly Member[]): NoMajorityError | undefined {
     const sinceMs = this.#clock.monotonicMs() - this.#silenceMs;
     if (this.#leaderlessSinceMs === undefined || this.#leaderlessSinceMs > sinceMs) return undefined;

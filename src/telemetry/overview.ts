@@ -5,7 +5,7 @@ import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import { withoutLogLines } from "../protocol/telemetry/news.ts";
 import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
-import { byVerdict } from "../protocol/telemetry/verdict.ts";
+import { compareVerdicts } from "../protocol/telemetry/verdict.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import { planAttention } from "./attention/plan.ts";
 import { addedFields } from "./extension.ts";
@@ -23,7 +23,7 @@ export function buildOverview(topics: FleetTopics, known: Attentions, board: str
     .filter((each) => isOwnApplication(each) && (seesAll || each.pods.some(({ spec }) => spec.nodeName === board)))
     .sort(
       (one, other) =>
-        byVerdict(one.verdict, other.verdict) ||
+        compareVerdicts(one.verdict, other.verdict) ||
         `${one.namespace} ${one.name}`.localeCompare(`${other.namespace} ${other.name}`),
     )
     .map((application) => {

@@ -7,19 +7,19 @@ import { restrictNode } from "../authorization/node/restrict-node.ts";
 import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import type { AdmissionContext } from "./admission.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
-import { claimExpansion } from "./claim-expansion.ts";
+import { checkClaimExpansion } from "./claim-expansion.ts";
 import { defaultStorageClass } from "./default-storage-class.ts";
 import { defaultTolerations } from "./default-tolerations.ts";
 import { protectFleetAnnotations } from "./fleet-annotations.ts";
-import { limitBounds, limitDefaults } from "./limit-ranger.ts";
-import { contentFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
+import { enforceLimitRanges, limitDefaults } from "./limit-ranger.ts";
+import { addNamespaceFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
 import { checkOlderReleases } from "./older-releases.ts";
-import { podSecurity } from "./pod-security.ts";
-import { oneDefaultPriority, priorityOfPod } from "./priority-class.ts";
-import { runtimeOfPod } from "./runtime-class.ts";
-import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
+import { checkPodSecurity } from "./pod-security.ts";
+import { checkOneDefault, setPriority } from "./priority-class.ts";
+import { applyRuntimeClass } from "./runtime-class.ts";
+import { createDefaultAccount, setServiceAccount } from "./service-account.ts";
 import { protectServedPorts, requireExternalIpRight } from "./service-addresses.ts";
-import { warnOfEffects } from "./warn-of-effects.ts";
+import { warnOfIgnoredFields } from "./warn-of-effects.ts";
 import { warnOfMissingNames } from "./warn-of-missing-names.ts";
 
 /** Each mutating step sees the object as the steps before it left it. */
@@ -27,19 +27,19 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
   const added = plugins.flatMap(({ admission }) => admission ?? []);
   return {
     mutating: [
-      warnOfEffects(plugins.flatMap(({ containerWarnings }) => containerWarnings ?? [])),
+      warnOfIgnoredFields(plugins.flatMap(({ containerWarnings }) => containerWarnings ?? [])),
       ...added.flatMap(({ beforeDefaults = [] }) => beforeDefaults),
       warnOfMissingNames,
       checkOlderReleases(plugins.flatMap(({ features = [] }) => features)),
       setRequester,
-      contentFinalizer,
+      addNamespaceFinalizer,
       defaultStorageClass,
       protectFleetAnnotations,
-      serviceAccountOfPod,
+      setServiceAccount,
       defaultTolerations,
-      runtimeOfPod,
+      applyRuntimeClass,
       limitDefaults,
-      priorityOfPod,
+      setPriority,
       checkPolicyTypes,
       ...added.flatMap(({ afterDefaults = [] }) => afterDefaults),
     ],
@@ -52,12 +52,12 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       protectServedPorts,
       ...added.flatMap(({ authorize = [] }) => authorize),
       protectNamespaces,
-      firstServiceAccount,
-      oneDefaultPriority,
-      podSecurity,
-      claimExpansion,
+      createDefaultAccount,
+      checkOneDefault,
+      checkPodSecurity,
+      checkClaimExpansion,
       ...added.flatMap(({ validate = [] }) => validate),
-      limitBounds,
+      enforceLimitRanges,
     ],
   };
 }

@@ -65,10 +65,10 @@ export interface AdmissionRequest {
   readonly dryRun: boolean;
   /** The query parameters of the client's request. */
   readonly query: Readonly<Record<string, string>>;
-  /** DeleteOptions; those of other operations follow from the query. */
+  /** The DeleteOptions of a deletion. For other operations, the options are built from the query. */
   readonly options?: object | undefined;
   readonly signal: AbortSignal | undefined;
-  /** See `RequestOptions`. */
+  /** Frees the request's concurrency slot while the request waits for a webhook. */
   readonly stepAside: () => void;
   readonly answers: WebhookAnswers;
   /** Sends a warning to the client; the request still proceeds. */
@@ -83,13 +83,13 @@ export type Submitted = AdmissionRequest & { readonly object?: ApiObject | undef
 /** A request with an object that already has its kind's defaults. */
 export interface ObjectAdmissionRequest extends AdmissionRequest {
   readonly object: ApiObject;
-  /** Drops those changes of a webhook that the request may not make: a status update changes only the status. */
+  /** Drops a webhook's changes that this request may not make; e.g. a status update may change only the status. */
   settle(object: ApiObject): ApiObject;
   /** Is called with the name of each webhook that changes the object. */
   readonly onChangedBy?: (webhook: string) => void;
 }
 
-/** Further compares and mutations for the request's transaction. */
+/** Extra conditions and writes that admission adds to the request's transaction. */
 export interface SideWrites {
   readonly compares: readonly Compare[];
   readonly mutations: readonly Mutation[];
@@ -105,14 +105,14 @@ export function mergeSideWrites(first: SideWrites, second: SideWrites): SideWrit
   };
 }
 
-/** A step that changes what is submitted. Throws `ApiError` to refuse. */
+/** An admission step that changes the submitted object. Throws `ApiError` to refuse the request. */
 export type MutatingStep = (
   context: AdmissionContext,
   request: ObjectAdmissionRequest,
 ) => ApiObject | Promise<ApiObject>;
 
-/** A step that concerns only new pods. All other objects pass unchanged. */
-export function ofNewPods(
+/** Wraps a mutating step so that it runs only for new pods. All other objects pass unchanged. */
+export function forNewPods(
   step: (context: AdmissionContext, request: ObjectAdmissionRequest, pod: Pod) => ApiObject | Promise<ApiObject>,
 ): MutatingStep {
   return (context, request) => {
@@ -127,8 +127,8 @@ type Judgement = SideWrites | undefined | Promise<SideWrites | undefined>;
 /** A step that validates the object before it is stored. Throws `ApiError` to refuse. */
 export type ValidatingStep = (context: AdmissionContext, request: Submitted) => Judgement;
 
-/** A step that concerns only objects of one kind. All others pass at once, without a promise to wait for. */
-export function ofKind<Kind extends ApiObject>(
+/** Wraps a validating step so that it runs only for one kind. Other objects pass synchronously. */
+export function forKind<Kind extends ApiObject>(
   isKind: (object: ApiObject) => object is Kind,
   step: (context: AdmissionContext, request: Submitted, object: Kind) => Judgement,
 ): ValidatingStep {

@@ -85,8 +85,8 @@ function withObject(request: ObjectAdmissionRequest, object: ApiObject): ObjectA
 }
 
 /**
- * Repeats a refusal of a new object behind a read barrier: it was checked against this voter's state, and a voter that
- * lags must not refuse an object that the fleet would accept. An update is decided again by its caller.
+ * Runs `decide`, and if it refuses a new object, runs it again after a read barrier: a lagging voter must not refuse an
+ * object that the fleet would accept. Updates are retried by the caller instead.
  */
 async function retryRefusalAfterBarrier<T>(
   { fleet }: AdmissionContext,
@@ -102,7 +102,7 @@ async function retryRefusalAfterBarrier<T>(
   }
 }
 
-/** Most steps concern other kinds and return the object at once, without a promise to wait for. */
+/** Runs the mutating steps in order. Awaits only real promises, because most steps return synchronously. */
 async function runMutatingSteps(context: AdmissionContext, request: ObjectAdmissionRequest): Promise<ApiObject> {
   let current = request;
   for (const mutate of context.steps.mutating) {
@@ -133,7 +133,7 @@ async function runValidatingSteps(
   return writes;
 }
 
-/** The steps see every object as it is stored. Otherwise a role in an older version would pass as no role at all. */
+/** Converts the request's objects to their stored API version, so that steps also recognize older versions. */
 function inStoredVersion<R extends AdmissionRequest & { readonly object?: ApiObject }>(request: R): R {
   const { object, oldObject } = request;
   const { conversion } = request.resource;

@@ -1,12 +1,12 @@
-/** Lets an admission step ask for a right beyond the one that the request itself needed. */
+/** Lets an admission step check that the requesting user has an additional permission. */
 import type { ResourceAttributes } from "../authorization/request-attributes.ts";
 import type { AdmissionContext, AdmissionRequest } from "./admission.ts";
 
-/** Without `namespace`, the right is needed in the whole fleet. Without `name`, it is needed for all objects. */
+/** An RBAC permission. Without `namespace`, it covers the whole fleet; without `name`, all objects. */
 export type Right = Pick<ResourceAttributes, "verb" | "group" | "resource"> &
   Partial<Pick<ResourceAttributes, "namespace" | "name">>;
 
-export async function authorMay(
+export async function hasRight(
   { access }: AdmissionContext,
   { identity }: AdmissionRequest,
   { verb, group, resource, namespace = "", name = "" }: Right,

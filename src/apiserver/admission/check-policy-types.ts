@@ -36,7 +36,7 @@ async function findTypeWarnings({ matchConstraints, validations = [] }: Spec, bu
   });
 }
 
-/** Built-in kinds that the rules name; those of a wildcard are not checked. */
+/** Returns the built-in kinds that the rules name explicitly. Wildcards are ignored. */
 function findMatchedKinds(match: Spec["matchConstraints"], { resources }: KindTable): readonly AnyResource[] {
   const rules = match?.resourceRules ?? [];
   const isNamed = ({ group, version, plural }: AnyResource) =>

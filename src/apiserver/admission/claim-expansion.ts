@@ -4,10 +4,10 @@ import { ApiError } from "../../api/api-error.ts";
 import { isClaim } from "../../api/kinds/kind-guards.ts";
 import { storageBytes } from "../../api/rules/volumes/matching-volume.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
-import { ofKind } from "./admission.ts";
+import { forKind } from "./admission.ts";
 import { readStorageClasses } from "./read-storage-classes.ts";
 
-export const claimExpansion = ofKind(isClaim, async ({ fleet }, request, object) => {
+export const checkClaimExpansion = forKind(isClaim, async ({ fleet }, request, object) => {
   const { operation, subresource, resource, name, oldObject } = request;
   if (operation !== "UPDATE" || subresource !== undefined || oldObject === undefined || !isClaim(oldObject)) return;
   if (storageBytes(object.spec.resources.requests) <= storageBytes(oldObject.spec.resources.requests)) return;

@@ -1,7 +1,7 @@
 import { withBoardTolerations } from "../../api/rules/scheduling/board-taints.ts";
-import { type MutatingStep, ofNewPods } from "./admission.ts";
+import { forNewPods, type MutatingStep } from "./admission.ts";
 
-export const defaultTolerations: MutatingStep = ofNewPods((_context, _request, pod) => ({
+export const defaultTolerations: MutatingStep = forNewPods((_context, _request, pod) => ({
   ...pod,
   spec: { ...pod.spec, tolerations: [...withBoardTolerations(pod.spec.tolerations)] },
 }));

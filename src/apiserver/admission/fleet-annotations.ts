@@ -1,16 +1,16 @@
-/** Keeps users from writing the annotations of a pod that boards take as the fleet's own facts. */
+/** Keeps users from writing the pod annotations that only the fleet may set, because boards trust them. */
 import { isPod } from "../../api/kinds/kind-guards.ts";
 import { mirrorAnnotation, staticPodAnnotation } from "../../api/kinds/mirror-pod.ts";
 import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import type { MutatingStep, ObjectAdmissionRequest } from "./admission.ts";
-import { authorMay } from "./author-may.ts";
+import { hasRight } from "./author-may.ts";
 
-/** A board never evicts a pod with these, and gives its status to the static pod that they name. */
+/** The annotations of static pods. A board never evicts such a pod, and gives it the named static pod's status. */
 const ofStaticPods = [mirrorAnnotation, staticPodAnnotation];
 
-/** They are dropped and not refused, so that a template with a copied annotation still makes pods. */
+/** Drops protected annotations instead of refusing the pod, so that a template that copied one still works. */
 export const protectFleetAnnotations: MutatingStep = (context, request) => {
   const { object, oldObject } = request;
   if (!isPod(object)) return object;
@@ -18,7 +18,7 @@ export const protectFleetAnnotations: MutatingStep = (context, request) => {
   if (ofStaticPods.every((key) => object.metadata.annotations?.[key] === undefined)) return object;
   // Controllers have all rights, but their pods come from users' templates.
   if ((controllerOf(object)?.kind ?? "Node") !== "Node") return withStoredValues(request, object, ofStaticPods);
-  return authorMay(context, request, { verb: "update", group: "", resource: "nodes" }).then((isAllowed) =>
+  return hasRight(context, request, { verb: "update", group: "", resource: "nodes" }).then((isAllowed) =>
     isAllowed ? object : withStoredValues(request, object, ofStaticPods),
   );
 };

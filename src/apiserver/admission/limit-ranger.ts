@@ -9,17 +9,17 @@ import { readCollection } from "../storage/object-store.ts";
 import {
   type AdmissionContext,
   type AdmissionRequest,
+  forNewPods,
   type MutatingStep,
-  ofNewPods,
   type ValidatingStep,
 } from "./admission.ts";
 
-export const limitDefaults: MutatingStep = ofNewPods(async ({ fleet }, { namespace }, pod) =>
+export const limitDefaults: MutatingStep = forNewPods(async ({ fleet }, { namespace }, pod) =>
   withLimitDefaults(pod, await readLimitRanges(fleet, namespace)),
 );
 
-/** A pod's requests change only through its subresource `resize`; a claim may grow. */
-export const limitBounds: ValidatingStep = (context, request) => {
+/** Enforces LimitRanges on claims, and on pods when they are created or resized. */
+export const enforceLimitRanges: ValidatingStep = (context, request) => {
   const { operation, subresource, object } = request;
   const isResize = subresource === "resize";
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined;

@@ -6,8 +6,8 @@ import type { MutatingStep, ValidatingStep } from "./admission.ts";
 const keptNamespaces = new Set(["default", "kube-system", "kube-public", "kube-node-lease"]);
 const finalizer = "kubernetes";
 
-/** A deleted namespace stays until the namespace controller has removed what is in it. */
-export const contentFinalizer: MutatingStep = (_context, { operation, subresource, object }) => {
+/** Adds the finalizer that keeps a deleted namespace until the namespace controller has emptied it. */
+export const addNamespaceFinalizer: MutatingStep = (_context, { operation, subresource, object }) => {
   if (operation !== "CREATE" || subresource !== undefined || !isNamespace(object)) return object;
   const finalizers = new Set([...(object.spec.finalizers ?? []), finalizer]);
   return { ...object, spec: { ...object.spec, finalizers: [...finalizers] } };

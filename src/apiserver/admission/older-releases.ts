@@ -43,7 +43,7 @@ async function requireFeatureSupport(
   return former !== undefined && listOlderMachines(formerTemplates.before, voters) !== undefined ? former : object;
 }
 
-/** A machine that has not reported yet has no version, and blocks nothing. */
+/** The version of each machine. It is undefined until the machine reports, and then blocks no feature. */
 type Versions = readonly (readonly [name: string, version: string | undefined])[];
 
 /** Lists the machines that run an older release, for a message; undefined if there are none. */

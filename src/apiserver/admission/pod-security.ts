@@ -26,7 +26,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { AdmissionContext, Submitted, ValidatingStep } from "./admission.ts";
 
-export const podSecurity: ValidatingStep = (context, request) => {
+export const checkPodSecurity: ValidatingStep = (context, request) => {
   const { operation, subresource, object } = request;
   if (object === undefined || (operation !== "CREATE" && operation !== "UPDATE")) return undefined;
   if (isPod(object)) return checkPod(context, request, object);
@@ -101,7 +101,7 @@ async function readNamespacePolicies({ fleet }: AdmissionContext, { namespace = 
   return (mode: PodSecurityMode) => readPodSecurityPolicy(labels, mode);
 }
 
-/** Labels must be valid. A stricter level returns a warning for each existing pod that violates it. */
+/** Validates a namespace's Pod Security labels. If the enforced level changes, warns of pods that violate it. */
 async function checkNamespace(context: AdmissionContext, request: Submitted, namespace: ApiObject): Promise<undefined> {
   const { labels, name } = namespace.metadata;
   const before = request.oldObject?.metadata.labels;

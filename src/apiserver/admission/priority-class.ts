@@ -4,12 +4,12 @@ import { isPriorityClass } from "../../api/kinds/kind-guards.ts";
 import { type PriorityClass, priorityClassResource } from "../../api/kinds/scheduling/priority-class.ts";
 import { objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { type MutatingStep, ofKind, ofNewPods } from "./admission.ts";
+import { forKind, forNewPods, type MutatingStep } from "./admission.ts";
 
 /** The priority of pods without a class. */
 const unclassed = { value: 0, preemptionPolicy: "PreemptLowerPriority" } as const;
 
-export const priorityOfPod: MutatingStep = ofNewPods(async ({ defaultPriority, fleet }, { resource, name }, object) => {
+export const setPriority: MutatingStep = forNewPods(async ({ defaultPriority, fleet }, { resource, name }, object) => {
   const { priorityClassName: asked = "", priority, preemptionPolicy } = object.spec;
   // A pod with its own priority is refused if that differs from its class, so the class must be the current one.
   const hasOwn = priority !== undefined || preemptionPolicy !== undefined;
@@ -39,7 +39,7 @@ export const priorityOfPod: MutatingStep = ofNewPods(async ({ defaultPriority, f
   };
 });
 
-export const oneDefaultPriority = ofKind(isPriorityClass, async ({ defaultPriority }, { resource, name }, object) => {
+export const checkOneDefault = forKind(isPriorityClass, async ({ defaultPriority }, { resource, name }, object) => {
   if (object.globalDefault !== true) return undefined;
   const current = await defaultPriority.fresh();
   if (current === undefined || current.metadata.name === name) return undefined;

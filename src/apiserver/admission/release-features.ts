@@ -30,7 +30,7 @@ export const kubernetesFeatures: readonly Feature[] = [
   },
 ];
 
-/** The features that `object` uses, and `before` did not. */
+/** Returns the features that `object` uses and that its previous version, `before`, did not use. */
 export function addedFeatures(
   features: readonly Feature[],
   object: ApiObject,
@@ -66,7 +66,7 @@ export const formerTemplates = {
   },
 } as const;
 
-/** Objects with a controller are not checked, because their owner was. */
+/** Whether the object has a controller. Such objects need no check, because their owner was checked. */
 function isControlled({ metadata }: ApiObject): boolean {
   return metadata.ownerReferences?.some(({ controller }) => controller) === true;
 }
@@ -80,7 +80,7 @@ function templateSpecOf(object: ApiObject): PodSpec | undefined {
   return object.apiVersion === "apps/v1" ? (object as Workload).spec?.template?.spec : undefined;
 }
 
-/** An older leader drops these fields when it copies a template, and then does not recognize its own ReplicaSets. */
+/** Whether the spec uses fields new in Kubernetes 1.34. An older leader drops them, and so misses its ReplicaSets. */
 function hasKubernetes134Fields(spec: PodSpec | undefined): boolean {
   const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
   return (

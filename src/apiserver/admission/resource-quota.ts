@@ -46,7 +46,7 @@ export const chargeQuotas: ValidatingStep = async ({ fleet }, request) => {
  * Runs `create` with the result of `charge`, which is called only if a quota counts the kind. Such objects are created
  * one at a time per namespace and voter: each creation changes the quota, so concurrent ones would conflict.
  */
-export async function createCharged<T>(
+export async function createWithinQuota<T>(
   { fleet, turns }: AdmissionContext,
   request: Pick<AdmissionRequest, "resource" | "namespace">,
   charge: () => Promise<SideWrites>,

@@ -6,9 +6,9 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { objectKey } from "../storage/object-key.ts";
-import { type MutatingStep, ofNewPods } from "./admission.ts";
+import { forNewPods, type MutatingStep } from "./admission.ts";
 
-export const runtimeOfPod: MutatingStep = ofNewPods(async ({ fleet }, { resource, name }, object) => {
+export const applyRuntimeClass: MutatingStep = forNewPods(async ({ fleet }, { resource, name }, object) => {
   const asked = object.spec.runtimeClassName;
   const { [runtimeHandlerAnnotation]: _, ...annotations } = object.metadata.annotations ?? {};
   if (asked === undefined) {

@@ -13,10 +13,10 @@ import { encodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 import {
   type AdmissionContext,
+  forKind,
+  forNewPods,
   type MutatingStep,
   type ObjectAdmissionRequest,
-  ofKind,
-  ofNewPods,
 } from "./admission.ts";
 
 const defaultName = "default";
@@ -27,7 +27,7 @@ const rootCaName = "kube-root-ca.crt";
 const suffixLetters = "bcdfghjklmnpqrstvwxz2456789";
 const suffixLength = 5;
 
-export const serviceAccountOfPod: MutatingStep = ofNewPods(async (context, request, object) => {
+export const setServiceAccount: MutatingStep = forNewPods(async (context, request, object) => {
   // A mirror pod only shows a static pod, so it gets no account. The voter has checked that it names none.
   if (isMirrorPod(object)) return object;
   const name = object.spec.serviceAccountName || defaultName;
@@ -110,7 +110,7 @@ function tokenVolume(name: string): Volume {
 }
 
 /** Creates the default account together with its namespace, so that pods are never refused for lack of it. */
-export const firstServiceAccount = ofKind(isNamespace, async ({ fleet, clock, newUid }, request, object) => {
+export const createDefaultAccount = forKind(isNamespace, async ({ fleet, clock, newUid }, request, object) => {
   if (request.operation !== "CREATE" || request.subresource !== undefined) return undefined;
   const metadata = {
     name: defaultName,

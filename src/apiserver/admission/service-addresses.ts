@@ -6,18 +6,18 @@ import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { servicePortKeys } from "../../api/services/service-port-keys.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
-import { ofKind, type Submitted } from "./admission.ts";
-import { authorMay } from "./author-may.ts";
+import { forKind, type Submitted } from "./admission.ts";
+import { hasRight } from "./author-may.ts";
 
-/** Boards forward any external IP, even that of a router or a registry. So each new address or port needs a right. */
-export const requireExternalIpRight = ofKind(isService, async (context, request, service) => {
+/** Requires a permission for each new external IP or port, because boards forward any IP, even a router's. */
+export const requireExternalIpRight = forKind(isService, async (context, request, service) => {
   const old = storedService(request);
   const oldPorts = new Set(old && servicePortKeys(old));
   const hasNewPort = servicePortKeys(service).some((port) => !oldPorts.has(port));
   const kept = new Set(hasNewPort ? [] : old?.spec.externalIPs);
   for (const address of service.spec.externalIPs ?? []) {
     const right = { verb: "use", group: "bramble.io", resource: "externalips", name: address };
-    if (kept.has(address) || (await authorMay(context, request, right))) continue;
+    if (kept.has(address) || (await hasRight(context, request, right))) continue;
     const why = `spec.externalIPs takes the traffic of ${address} on every board, so user ${JSON.stringify(request.identity.user)} needs the right to use externalips.bramble.io "${address}": ask an administrator for it, or use the type LoadBalancer`;
     throw ApiError.forbidden(request.resource, request.name, why);
   }
@@ -25,15 +25,15 @@ export const requireExternalIpRight = ofKind(isService, async (context, request,
 });
 
 /**
- * The leader gives a new LoadBalancer no port that is in use. But among Services that are served already, it cannot tell
- * which one had a port first. It does not compare with NodePorts either. Both are decided here.
+ * Refuses a LoadBalancer port that another namespace or the Ingresses use. The leader checks only new LoadBalancers: it
+ * cannot tell which existing Service had a port first, and it ignores NodePorts.
  */
-export const protectServedPorts = ofKind(isService, async (context, request, service) => {
+export const protectServedPorts = forKind(isService, async (context, request, service) => {
   if (service.spec.type !== "LoadBalancer") return undefined;
   const old = storedService(request);
   const oldPorts = new Set(old?.spec.type === "LoadBalancer" ? servicePortKeys(old) : []);
   const added = servicePortKeys(service).filter((port) => !oldPorts.has(port));
-  if (added.length === 0 || (await authorMay(context, request, { verb: "update", group: "", resource: "services" })))
+  if (added.length === 0 || (await hasRight(context, request, { verb: "update", group: "", resource: "services" })))
     return undefined;
   const served = await readServedPorts(context.fleet, request.namespace, balancerAddressesOf(old));
   const taken = added.find((port) => served.has(port));

@@ -26,7 +26,7 @@ export interface AllocatedToService extends SideWrites {
 
 const nothing: AllocatedToService = { ...noSideWrites, complete: (object) => object };
 
-/** The number of lost races after which the client is told to try again. */
+/** The number of write conflicts after which the client is asked to try again. */
 const attemptsMax = 5;
 
 /** Allocates a valid Service's addresses and ports. Throws `ApiError`: 422 if not allowed, 500 if none is free. */
@@ -69,7 +69,7 @@ async function planOnLatest(
   return planAllocation(next, current, await holdings.fresh(), random, serviceCidr);
 }
 
-/** The compares that keep the claimed numbers free; undefined if some may have been taken after `held`. */
+/** Builds the conditions that the chosen addresses and ports are still free; undefined if `held` may be stale. */
 async function buildAllocationCompares(
   { fleet }: AdmissionContext,
   claimed: Numbers,

@@ -9,7 +9,7 @@ import { FollowedIndex, type Index } from "../storage/followed-index.ts";
 import { collectionPrefix } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 
-/** The numbers in use at a revision. */
+/** The Service addresses and ports that are in use at one store revision. */
 export interface ServiceHoldingsAtRevision extends NumbersInUse {
   /** The store revision up to which all Services are included. */
   readonly revision: Revision;

@@ -6,7 +6,7 @@ import { effectWarnings } from "../../api/effects/effect-warnings.ts";
 import type { ContainerWarnings } from "../../api/effects/pod-warnings.ts";
 import type { MutatingStep } from "./admission.ts";
 
-export function warnOfEffects(added: readonly ContainerWarnings[]): MutatingStep {
+export function warnOfIgnoredFields(added: readonly ContainerWarnings[]): MutatingStep {
   const ofContainer: ContainerWarnings = (spec, container) => added.flatMap((warnings) => warnings(spec, container));
   return (_, { subresource, resource, object, oldObject, warn }) => {
     if (subresource !== undefined && subresource !== "ephemeralcontainers") return object;

@@ -1,4 +1,4 @@
-/** Finds the APIServices whose requests go to an extension, in this voter's own state. */
+/** Finds the APIServices that point to an extension API server, by reading this voter's local store. */
 
 import type { KindTable } from "../../api/kind-table.ts";
 import { type ApiService, apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
@@ -6,7 +6,7 @@ import { isApiService } from "../../api/kinds/kind-guards.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 
-/** An APIService with a Service. */
+/** An APIService whose requests are proxied to a Service. */
 export interface AggregatedApi {
   /** The APIService's name, such as `v1beta1.metrics.example.com`. */
   readonly name: string;
@@ -20,7 +20,7 @@ export interface AggregatedApi {
 
 const pageItems = 500;
 
-/** The API that a path belongs to, as the name of its APIService: `/apis/example.com/v1/…` is of `v1.example.com`. */
+/** Returns the APIService name for a path: `/apis/example.com/v1/…` gives `v1.example.com`. */
 function apiNameOf(path: string): string | undefined {
   const found = /^\/apis\/([^/]+)\/([^/]+)/.exec(path);
   return found === null ? undefined : `${found[2]}.${found[1]}`;
@@ -41,7 +41,7 @@ export class AggregatedApis {
     const name = apiNameOf(path);
     if (name === undefined || this.#own.has(name)) return undefined;
     const found = await this.#objects.get(objectKey(apiServiceResource, { name }));
-    return found && aggregatedApi(found.object);
+    return found && toAggregatedApi(found.object);
   }
 
   /** Lists the aggregated APIs, sorted by group and version priority. */
@@ -50,7 +50,7 @@ export class AggregatedApis {
     const prefix = collectionPrefix(apiServiceResource, undefined);
     const { items } = await reader.range({ prefix, limit: pageItems });
     return items
-      .flatMap(({ key, modRevision, value }) => aggregatedApi(shared.at(key, modRevision, value)) ?? [])
+      .flatMap(({ key, modRevision, value }) => toAggregatedApi(shared.at(key, modRevision, value)) ?? [])
       .filter(({ name }) => !this.#own.has(name))
       .sort(
         (a, b) =>
@@ -59,7 +59,7 @@ export class AggregatedApis {
   }
 }
 
-function aggregatedApi(object: Parameters<typeof isApiService>[0]): AggregatedApi | undefined {
+function toAggregatedApi(object: Parameters<typeof isApiService>[0]): AggregatedApi | undefined {
   if (!isApiService(object)) return undefined;
   const { metadata, spec, status } = object;
   const { service, group = "", version = "" } = spec;

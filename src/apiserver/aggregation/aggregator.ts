@@ -79,7 +79,7 @@ export class Aggregator {
   /** Sends an in-process request. Rejects with `ApiError`, or the signal's reason. */
   async request(api: AggregatedApi, request: ApiRequest, identity: Identity, signal?: AbortSignal): Promise<ApiReply> {
     const { method, path, query, body, contentType = "application/json", accept = "application/json" } = request;
-    // The discovery path is exempt, because the availability check itself reads it.
+    // Skip the availability check for the discovery path, because that path is used to measure availability.
     if (path !== `/apis/${api.group}/${api.version}`) requireAvailable(api);
     const search = new URLSearchParams(query).toString();
     const headers = { accept, ...(body !== undefined && { "content-type": contentType }), ...callerHeaders(identity) };
@@ -167,7 +167,7 @@ export class Aggregator {
   }
 }
 
-/** Ends a request whose answer has not begun in time. */
+/** Runs `begin`, and destroys the request if its response has not started in time. */
 function withResponseTimeout<T>(outgoing: ClientRequest, begin: () => Promise<T>): Promise<T> {
   const late = setTimeout(() => outgoing.destroy(new Error("context deadline exceeded")), answerMsMax);
   return begin().finally(() => clearTimeout(late));
@@ -195,7 +195,7 @@ async function* watchEvents(incoming: IncomingMessage, signal: AbortSignal): Asy
   }
 }
 
-/** Refuses at once where the leader has found the API unavailable, so that nobody waits for it. Throws `ApiError` (503). */
+/** Throws `ApiError` (503) if the APIService is marked unavailable, so that clients do not wait for a timeout. */
 function requireAvailable({ name, status }: AggregatedApi): void {
   const condition = findCondition(status.conditions, "Available");
   if (condition?.status !== "False") return;

@@ -2,7 +2,7 @@
 import { apiResourceListSchema, type ListedResource } from "../../api/meta/api-resource-list.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { type KeptDocument, keepDocument } from "../http/kept-document.ts";
+import { compressDocument, type KeptDocument } from "../http/kept-document.ts";
 import type { AggregatedApi } from "./aggregated-apis.ts";
 import type { Aggregator } from "./aggregator.ts";
 import { KeptAnswers } from "./kept-answers.ts";
@@ -10,7 +10,7 @@ import { KeptAnswers } from "./kept-answers.ts";
 export interface DiscoveredApi {
   readonly group: string;
   readonly version: string;
-  /** Undefined until the extension has answered discovery. */
+  /** The API's resources; undefined until the extension has answered a discovery request. */
   readonly resources: readonly ListedResource[] | undefined;
 }
 
@@ -77,7 +77,7 @@ export class DiscoveredApis {
   /** Fetches the OpenAPI document; keeps the previous one if that fails. */
   async #readOpenApi(api: AggregatedApi, before: KeptDocument | undefined): Promise<KeptDocument | undefined> {
     const document = await this.#read(api, "/openapi/v2");
-    return document === undefined ? before : keepDocument("application/json", JSON.stringify(document));
+    return document === undefined ? before : compressDocument("application/json", JSON.stringify(document));
   }
 
   /** GETs a path from the extension; undefined on any failure. */

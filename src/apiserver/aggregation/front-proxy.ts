@@ -18,7 +18,7 @@ export function cacheFrontProxyCertificate(
       const pair = sign();
       const current = { pair, atMs: clock.nowMs() };
       made = current;
-      // The next request tries again.
+      // Do not cache a failure, so that the next request tries again.
       pair.catch(() => {
         if (made === current) made = undefined;
       });

@@ -9,7 +9,7 @@ import type { AggregatedApi } from "./aggregated-apis.ts";
 export interface KeptAnswersOptions<Answer> {
   readonly clock: Clock;
   readonly renewMs: number;
-  /** Asks the extension; `before` is the last answer. Returns undefined where there is none. Throws nothing. */
+  /** Queries the extension; `before` is its previous response. Returns undefined without a response; never throws. */
   read(api: AggregatedApi, before: Answer | undefined): Promise<Answer | undefined>;
   /** Whether the cached response is still used after the extension becomes unavailable. */
   readonly outlivesExtension: boolean;
@@ -27,7 +27,7 @@ const waitMsMax = 2_000;
 
 export class KeptAnswers<Answer> {
   readonly #options: KeptAnswersOptions<Answer>;
-  /** By the APIService's name. */
+  /** The cached responses, by APIService name. */
   readonly #known = new Map<string, Known<Answer>>();
 
   constructor(options: KeptAnswersOptions<Answer>) {

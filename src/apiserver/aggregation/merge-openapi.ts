@@ -8,7 +8,7 @@ const documentSchema = z.object({ paths: objects, definitions: objects.default({
 const referenceSchema = z.object({ $ref: z.string() });
 const methods = new Set(["get", "put", "post", "delete", "options", "head", "patch"]);
 
-/** The fleet's own paths and definitions stay as they are; extensions repeat those that all servers share. */
+/** Merges the extensions' OpenAPI documents into the fleet's. For duplicate names, the fleet's entries win. */
 export function mergeOpenApi(own: OpenApiDocument, further: readonly unknown[]): OpenApiDocument {
   const merged = { paths: { ...own.paths }, definitions: { ...own.definitions } };
   for (const document of further) {

@@ -22,9 +22,9 @@ export interface AuditFacts {
   readonly target?: Identity;
   readonly decision?: Decision;
   readonly submitted?: unknown;
-  /** Annotations besides those of the decision. */
+  /** Audit annotations, in addition to those of the authorization decision. */
   readonly notes?: Readonly<Record<string, string>>;
-  /** HTTP status; absent where the client left before there was one. */
+  /** The HTTP status; absent if the client disconnected before the response. */
   readonly code?: number;
 }
 

@@ -7,7 +7,7 @@ import { anonymous } from "./well-known-groups.ts";
 
 const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
 
-/** The identity that a token proves; undefined for a token that is invalid, expired or not valid yet. */
+/** Verifies a token and returns its user; undefined if the token is invalid, expired or not valid yet. */
 export type TokenReader = (token: string) => Promise<Identity | undefined>;
 
 /** Throws `ApiError` (401) for invalid credentials. A request without credentials is anonymous. */
@@ -33,7 +33,7 @@ export function bearerToken(request: IncomingMessage): string | undefined {
   return scheme.toLowerCase() === "bearer" && token !== "" ? token : webSocketToken(request);
 }
 
-/** A browser cannot set headers on a WebSocket, so it sends its token as one of the subprotocols. */
+/** Reads the token from the WebSocket subprotocols, because a browser cannot set headers on a WebSocket. */
 function webSocketToken({ headers }: IncomingMessage): string | undefined {
   if (headers.upgrade?.toLowerCase() !== "websocket") return undefined;
   const protocols = (headers["sec-websocket-protocol"] ?? "").split(",").map((protocol) => protocol.trim());
@@ -47,10 +47,10 @@ const identities = new WeakMap<TLSSocket, Identity>();
 const distrusted = new WeakMap<TLSSocket, string>();
 
 /**
- * Ignores the connection's certificate from now on, although TLS accepted it. With a reason, requests are answered 403
- * with it.
+ * Ignores the connection's client certificate from now on, although TLS accepted it. If `reason` is given, requests get
+ * 403 with that message.
  */
-export function distrust(socket: TLSSocket, reason = ""): void {
+export function distrustCertificate(socket: TLSSocket, reason = ""): void {
   distrusted.set(socket, reason);
 }
 
@@ -65,16 +65,16 @@ export function clientIdentity(socket: TLSSocket): Identity | undefined {
   return identity;
 }
 
-/** Whether the client showed a certificate at all, good or not. */
+/** Whether the client sent a certificate, valid or not. */
 function hasClientCertificate(socket: TLSSocket): boolean {
-  // Types say otherwise, but without a certificate the object is empty.
+  // Despite Node's types, the object is empty if the client sent no certificate.
   const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
   return raw !== undefined;
 }
 
 function certifiedIdentity(socket: TLSSocket): Identity | undefined {
   const { subject } = socket.getPeerCertificate();
-  // Types say otherwise, but a connection may have sent no certificate, and a name may occur twice.
+  // Despite Node's types, the subject may be missing, and a repeated field is an array.
   const user: unknown = subject?.CN;
   const organizations: unknown = subject?.O;
   if (typeof user !== "string" || user === "") return undefined;

@@ -34,7 +34,7 @@ export interface RecordOptions {
 }
 
 export interface CertificateOrigin {
-  /** True for a certificate that was just signed. Any other one is not recorded once its user has been revoked. */
+  /** Whether the certificate was just signed. Older certificates of a revoked user are not recorded. */
   readonly isNew: boolean;
   /** The voter whose `admin.kubeconfig` has the certificate. */
   readonly voter?: string;
@@ -46,7 +46,7 @@ export function subjectOf(certificate: X509Certificate): { readonly user: string
   return { user: [CN ?? []].flat().join(), groups: [O ?? []].flat() };
 }
 
-/** Records a certificate, and forgets the expired ones. */
+/** Records a certificate in the store, and deletes the records of expired ones. */
 export async function recordCertificate(
   { store, clock }: RecordOptions,
   certificate: X509Certificate,
@@ -70,7 +70,7 @@ export async function recordCertificate(
   if (!isNew && former === undefined) absent.push(revokedUserKey(subject.user), `${recordPrefix}${key}`);
   await store.transact({
     compares: absent.map((each) => ({ key: each, modRevision: revision(0) })),
-    mutations: [{ type: "put", key: `${recordPrefix}${key}`, value }, ...expired.map(forget)],
+    mutations: [{ type: "put", key: `${recordPrefix}${key}`, value }, ...expired.map(toRecordDeletion)],
   });
 }
 
@@ -129,7 +129,7 @@ async function readRecords(reader: StoreReader): Promise<readonly CertificateRec
   }));
 }
 
-function forget({ key }: CertificateRecord): Mutation {
+function toRecordDeletion({ key }: CertificateRecord): Mutation {
   return { type: "delete", key: `${recordPrefix}${key}` };
 }
 

@@ -1,4 +1,4 @@
-/** Decides which of the CA's certificates this voter accepts, and records those of people when they are first used. */
+/** Decides which client certificates this voter accepts, and records users' certificates on first use. */
 import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "../../lib/clock.ts";
@@ -27,7 +27,7 @@ export class ClientCertificates {
   /** Certificates that were accepted without a record, by their keys. */
   readonly #unrecorded = new Map<string, X509Certificate>();
   readonly #recording = new Set<string>();
-  /** The key that this voter has just certified for itself. It is valid here even while no record can be written. */
+  /** The key of this voter's new admin certificate, which is accepted here even before it is recorded. */
   #newOwnKey: string | undefined;
 
   constructor(removed: RemovedBoards, { clock, log }: { readonly clock: Clock; readonly log: Logger }) {
@@ -37,7 +37,7 @@ export class ClientCertificates {
     removed.onAdded = () => this.onChange();
   }
 
-  /** As `RemovedBoards.admits`, but also refuses the certificates of revoked users. */
+  /** Whether the connection is accepted. Refuses revoked certificates, removed boards and revoked users. */
   admits(socket: TLSSocket, onRevoked: () => void): boolean {
     if (!this.#removed.admits(socket, onRevoked)) return false;
     if (!socket.authorized || isOfBoard(socket)) return true;
@@ -59,7 +59,7 @@ export class ClientCertificates {
     return !this.#recordedKeys.has(key) && key !== this.#newOwnKey && this.#isOfRevokedUser(certificate);
   }
 
-  /** Declares that this voter has just signed the certificate for its `admin.kubeconfig`. */
+  /** Trusts the certificate that this voter has just signed for its `admin.kubeconfig`. */
   trustOwn(certificatePem: string): void {
     this.#newOwnKey = publicKeySha256(new X509Certificate(certificatePem));
   }

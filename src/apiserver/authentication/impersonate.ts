@@ -16,10 +16,7 @@ import {
 const prefix = "impersonate-";
 const extraPrefix = `${prefix}extra-`;
 
-/**
- * The user that the headers name, one value for each header line. Undefined without such headers. Throws `ApiError`
- * (400).
- */
+/** Reads the user from the `Impersonate-*` headers; undefined if there are none. Throws `ApiError` (400). */
 export function readImpersonatedUser(request: IncomingMessage): Identity | undefined {
   // Few requests impersonate, and this test is cheaper than parsing the header lines.
   if (!Object.keys(request.headers).some((name) => name.startsWith(prefix))) return undefined;
@@ -91,7 +88,7 @@ function groupsOf(user: string, named: readonly string[]): readonly string[] {
   return groups.includes(authenticatedGroup) ? groups : [...groups, authenticatedGroup];
 }
 
-/** Keys come in lower case, and percent-encoded where a header's name could not hold them. */
+/** Reads the `Impersonate-Extra-*` headers, whose keys are in lower case and percent-encoded. */
 function impersonatedExtra(headers: IncomingMessage["headersDistinct"]): [string, readonly string[]][] {
   const extra: [string, readonly string[]][] = [];
   for (const [header, values = []] of Object.entries(headers)) {

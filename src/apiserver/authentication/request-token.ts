@@ -1,4 +1,4 @@
-/** POST …/serviceaccounts/<name>/token (TokenRequest): a token for an account, which ends with what it is bound to. */
+/** Serves TokenRequests: issues a ServiceAccount token, optionally bound to a Pod, a Secret or a Node. */
 import { randomUUID } from "node:crypto";
 import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
@@ -69,7 +69,7 @@ export async function requestToken(
   };
 }
 
-/** The body may be absent, or lack its kind. Throws `ApiError`: 400 or 422. */
+/** Parses a TokenRequest, whose body or `kind` may be missing. Throws `ApiError`: 400 or 422. */
 function parseTokenRequest(body: unknown, { namespace, name }: ServiceAccountRef): TokenRequest {
   const kindless = body ?? {};
   const named = isPlainObject(kindless) ? { apiVersion, kind: "TokenRequest", ...kindless } : kindless;
@@ -140,7 +140,7 @@ function requireOwnPod(asker: Identity, { name }: ServiceAccountRef, { pod, node
   );
 }
 
-/** The node of a pod that has one. */
+/** Builds the token claim that names the pod's Node; empty if the pod has no Node. */
 async function nodeClaim(objects: ObjectStore, nodeName: string | undefined): Promise<BoundClaims> {
   if (nodeName === undefined) return {};
   const found = await objects.get(objectKey(nodeResource, { name: nodeName }));

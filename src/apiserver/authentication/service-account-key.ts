@@ -1,11 +1,11 @@
-/** The fleet's key that signs the tokens of ServiceAccounts: in the store, so that every voter signs and checks alike. */
+/** The key that signs ServiceAccount tokens. It is kept in the store, so that all voters use the same key. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { calculateJwkThumbprint, exportJWK, type JWK } from "jose";
 import { ApiError } from "../../api/api-error.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import { revision } from "../../store/types.ts";
 
-/** Outside `/registry/`, so no API request reaches it. */
+/** The store key of the signing key. It is outside `/registry/`, so no API request can reach it. */
 export const serviceAccountKeyKey = "/bramble/service-account-key";
 
 const retrySeconds = 1;
@@ -13,7 +13,7 @@ const retrySeconds = 1;
 export interface ServiceAccountKey {
   readonly privateKey: KeyObject;
   readonly publicKey: KeyObject;
-  /** Names the key in the tokens that it has signed (RFC 7638). */
+  /** The key ID in the header of signed tokens: the JWK thumbprint (RFC 7638). */
   readonly keyId: string;
   /** The public key, as `/openid/v1/jwks` serves it. */
   readonly jwk: JWK;
@@ -39,7 +39,7 @@ export async function ensureServiceAccountKey(
   });
 }
 
-/** Reads the key as it is in the store now. */
+/** Reads the current token signing key from the store, and caches its parsed form. */
 export class ServiceAccountKeys {
   readonly #store: Pick<ReplicatedStore, "reader">;
   #known: { readonly pem: string; readonly key: ServiceAccountKey } | undefined;
@@ -48,19 +48,19 @@ export class ServiceAccountKeys {
     this.#store = store;
   }
 
-  /** Throws `ApiError` (503) where the fleet has none yet. */
+  /** Returns the token signing key. Throws `ApiError` (503) if the leader has not created it yet. */
   async current(): Promise<ServiceAccountKey> {
     const stored = await this.#store.reader.get(serviceAccountKeyKey);
     if (stored === undefined) {
       throw ApiError.serviceUnavailable("the key that signs tokens does not exist yet; try again", retrySeconds);
     }
     if (this.#known?.pem !== stored.value)
-      this.#known = { pem: stored.value, key: await openServiceAccountKey(stored.value) };
+      this.#known = { pem: stored.value, key: await parseServiceAccountKey(stored.value) };
     return this.#known.key;
   }
 }
 
-export async function openServiceAccountKey(pem: string): Promise<ServiceAccountKey> {
+export async function parseServiceAccountKey(pem: string): Promise<ServiceAccountKey> {
   const privateKey = createPrivateKey(pem);
   const publicKey = createPublicKey(privateKey);
   const jwk = await exportJWK(publicKey);

@@ -37,12 +37,12 @@ export class ServiceAccountTokens {
     this.#clock = clock;
   }
 
-  /** Throws `ApiError` (503) in a fleet that is just being founded. */
+  /** Signs a new token. Throws `ApiError` (503) if the fleet has no signing key yet. */
   async issue(claims: TokenClaims): Promise<string> {
     return signToken(claims, await this.#keys.current(), this.#clock.nowMs());
   }
 
-  /** Undefined for a token that is not, or no longer, good for any of `audiences`, by this voter's clock. */
+  /** Verifies a token; undefined if it is invalid, expired by this voter's clock, or for none of `audiences`. */
   async read(token: string, audiences: readonly string[] = [issuer]): Promise<TokenReviewResult | undefined> {
     if (token.length > tokenLengthMax) return undefined;
     const claims = await this.#verified.read(token, await this.#keys.current(), this.#clock.nowMs());

@@ -7,7 +7,7 @@ export const issuer = "https://kubernetes.default.svc.cluster.local";
 const objectClaimSchema = z.object({ name: z.string().min(1), uid: z.string().min(1) });
 export type ObjectClaim = z.infer<typeof objectClaimSchema>;
 
-/** Kubernetes' own claims, besides the registered ones (RFC 7519, section 4.1) that verifying has checked. */
+/** The claims of a ServiceAccount token: the standard JWT claims (RFC 7519, section 4.1) and Kubernetes' own. */
 export const tokenClaimsSchema = z.object({
   sub: z.string(),
   aud: z.union([z.string().transform((audience) => [audience]), z.array(z.string())]),

@@ -1,4 +1,4 @@
-/** Checks that the account of a token and the object that it is bound to still exist: the token ends with them. */
+/** Checks that a token's ServiceAccount and bound object still exist; without them, the token is invalid. */
 import type { Identity } from "../../api/exchange.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";

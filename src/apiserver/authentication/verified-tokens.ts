@@ -14,11 +14,11 @@ const ended = "ended";
 
 /** A cache of one voter; evicted tokens are verified again. */
 export class VerifiedTokens {
-  /** By the token's hash, so that no token is kept; the one that was used longest ago is first. */
+  /** The cached claims by token hash, so that no token is kept in memory. The least recently used comes first. */
   readonly #known = new Map<string, TokenClaims | typeof ended>();
   #keyId: string | undefined;
 
-  /** As `readSignedToken`: the token's claims, unless its signature is wrong, it has expired, or it was ended. */
+  /** Returns the token's claims; undefined if its signature is wrong, it has expired, or it was marked invalid. */
   async read(token: string, key: ServiceAccountKey, nowMs: number): Promise<TokenClaims | undefined> {
     if (this.#keyId !== key.keyId) this.#known.clear();
     this.#keyId = key.keyId;
@@ -29,16 +29,16 @@ export class VerifiedTokens {
       this.#known.delete(hash);
       return undefined;
     }
-    this.#keep(hash, known);
+    this.#cacheToken(hash, known);
     return known === ended ? undefined : known;
   }
 
   /** Marks the token as invalid on this voter, so that later requests need no read barrier. */
   end(token: string): void {
-    this.#keep(hashOf(token), ended);
+    this.#cacheToken(hashOf(token), ended);
   }
 
-  #keep(hash: string, known: TokenClaims | typeof ended): void {
+  #cacheToken(hash: string, known: TokenClaims | typeof ended): void {
     this.#known.delete(hash);
     this.#known.set(hash, known);
     forgetOldest(this.#known, knownMax);

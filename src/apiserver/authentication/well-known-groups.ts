@@ -39,7 +39,7 @@ export function serviceAccountOf(user: string): ServiceAccountRef | undefined {
 const nodesGroup = "system:nodes";
 const nodePrefix = "system:node:";
 
-/** The board whose credential this is; undefined for anybody else. */
+/** Returns the board's name if the identity is that of a board; otherwise undefined. */
 export function nodeOf({ user, groups }: Identity): string | undefined {
   const name = user.startsWith(nodePrefix) && groups.includes(nodesGroup) ? user.slice(nodePrefix.length) : "";
   return name === "" ? undefined : name;

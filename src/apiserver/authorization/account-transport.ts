@@ -10,7 +10,7 @@ import {
 import { forbidden } from "./forbidden.ts";
 import { attributesOf } from "./request-attributes.ts";
 
-/** Paths are percent-encoded, as over HTTP. `fence` is the term in which its writes are valid. */
+/** Creates a client that acts as the account. Paths are percent-encoded; `fence` is the Raft term of its writes. */
 export function accountTransport(server: ApiServer, account: ServiceAccountRef, fence?: number): ApiTransport {
   const identity: Identity = {
     user: serviceAccountUser(account),

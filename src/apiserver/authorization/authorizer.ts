@@ -15,7 +15,7 @@ export interface Authorizer {
 
 const mastersGroup = "system:masters";
 
-/** The fleet's founder and its own components may do everything: no rule can lock them out. */
+/** Allows everything to the group `system:masters`, so that no rule can lock out the fleet's administrator. */
 export const mastersAuthorizer: Authorizer = {
   async authorize({ groups }) {
     return groups.includes(mastersGroup) ? { type: "allowed", reason: "" } : { type: "noOpinion", reason: "" };

@@ -29,9 +29,9 @@ export interface Access {
   readonly providerTokens: ProviderTokens;
   readonly keys: ServiceAccountKeys;
   readonly openRequests: OpenRequests;
-  /** Each stream declares the rights that its paths need. */
+  /** The streams that plugins add, each with the permissions that its paths need. */
   readonly streams: readonly PluginStream[];
-  /** Absent if auditing is off. */
+  /** The audit log; absent if auditing is off. */
   readonly audit?: AuditLog;
 }
 
@@ -40,7 +40,7 @@ export interface AccessOptions extends Pick<Access, "streams"> {
   readonly store: Pick<ReplicatedStore, "reader" | "transact">;
   /** The fleet's objects, all kinds but events. */
   readonly objects: ObjectStore;
-  /** Reaches OpenID Connect providers. */
+  /** The HTTPS client that calls OpenID Connect providers. */
   readonly extensions: Extensions;
   readonly audit?: AuditOptions | undefined;
   readonly clock: Clock;

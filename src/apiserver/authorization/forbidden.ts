@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
 import type { RequestAttributes } from "./request-attributes.ts";
 
-/** `pods is forbidden: User "jane" cannot list resource "pods" in API group "" in the namespace "default"` (403). */
+/** Builds a 403 error such as `pods is forbidden: User "jane" cannot list resource "pods" in API group ""…`. */
 export function forbidden({ user }: Identity, attributes: RequestAttributes, reason: string): ApiError {
   const why = `User ${JSON.stringify(user)} cannot ${describeAction(attributes)}${reason === "" ? "" : `: ${reason}`}`;
   if (attributes.type === "path") return ApiError.forbidden({ group: "", plural: "" }, "", why);

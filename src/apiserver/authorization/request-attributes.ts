@@ -6,7 +6,7 @@ import { parseRoute, type ResourcePath } from "../routing/route.ts";
 
 export interface ResourceAttributes {
   readonly type: "resource";
-  /** `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`, or one that only rules know. */
+  /** A request verb such as `get`, `list` or `deletecollection`, or an RBAC-only verb such as `bind`. */
   readonly verb: string;
   /** Empty for the core group. */
   readonly group: string;
@@ -19,7 +19,7 @@ export interface ResourceAttributes {
   readonly namespace: string;
   /** Empty for a collection, unless a field selector narrows it to one name. */
   readonly name: string;
-  /** The fields that a selector requires to have one value; empty where it asks for one object. */
+  /** The values that the field selector requires, by field; empty if the path names one object. */
   readonly fields: ReadonlyMap<string, string>;
 }
 
@@ -36,7 +36,7 @@ export type RequestAttributes = ResourceAttributes | PathAttributes;
 export type Rights = readonly [RequestAttributes, ...RequestAttributes[]];
 
 const noFields: ReadonlyMap<string, string> = new Map();
-/** Segments before and up to a subresource: `/api/v1/nodes/b1/proxy` has 6, `/apis/…/namespaces/…` has three more. */
+/** The possible numbers of path segments up to a subresource; `/api/v1/nodes/b1/proxy` splits into 6. */
 const subresourceSegments = [9, 8, 7, 6];
 
 /** Derives a request's attributes. `path` is decoded, without a trailing slash; the resource need not exist. */
@@ -60,7 +60,7 @@ export function attributesOf(request: Pick<ApiRequest, "method" | "path" | "quer
   };
 }
 
-/** Path segments after a subresource belong to its backend: `…/services/web/proxy/index.html`. */
+/** Parses a resource path, ignoring segments after the subresource, as in `…/services/web/proxy/index.html`. */
 function resourcePath(path: string): ResourcePath | undefined {
   const whole = parseRoute(path);
   if (whole?.type === "resource") return whole.path;
@@ -88,7 +88,7 @@ function verbOf(method: ApiRequest["method"], isNamed: boolean, isWatch: boolean
   }
 }
 
-/** A malformed selector requires nothing: it is refused later, when the kind is known. */
+/** Returns the values that a field selector requires. A malformed selector gives none, and is refused later. */
 function requiredFields(selector: string | undefined): ReadonlyMap<string, string> {
   if (selector === undefined || selector === "") return noFields;
   // The kind's fields do not matter here, so accept every field that the selector names.

@@ -1,4 +1,4 @@
-/** Checks the rules in CEL of custom kinds, on their objects and in their definitions. CEL is loaded when it is needed. */
+/** Validates CEL expressions, and checks custom resources against their CEL rules. Loads CEL only when needed. */
 import { ApiError } from "../../api/api-error.ts";
 import { hasReadableRules, hasRules, parseStructuralSchema } from "../../api/custom/structural-schema.ts";
 import type { MutatingAdmissionPolicy } from "../../api/kinds/admissionregistration/mutating-admission-policy.ts";
@@ -19,8 +19,8 @@ import type { ResultType } from "../../api-machinery/cel/expression.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { VerbRequest } from "../verbs/verb-context.ts";
 
-/** Checks the CEL in, and the CEL rules for, an object; `before` is its old state. Throws `ApiError` (422). */
-export async function requireRules(
+/** Validates an object's CEL expressions, and checks it against its kind's CEL rules. Throws `ApiError` (422). */
+export async function checkCelRules(
   { resource, warn }: Pick<VerbRequest, "resource" | "warn">,
   object: ApiObject,
   before?: ApiObject,

@@ -8,7 +8,7 @@ export interface DashboardAsset {
   readonly contentType: string;
   /** A hash of the content, for ETags. */
   readonly hash: string;
-  /** Whether its name changes with its content. */
+  /** Whether the file name contains a content hash, so that browsers may cache the file forever. */
   readonly isImmutable: boolean;
 }
 

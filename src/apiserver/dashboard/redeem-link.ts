@@ -15,7 +15,7 @@ import type { ApiServer } from "../api-server.ts";
 
 const self = { user: "system:apiserver", groups: ["system:masters"] };
 
-/** Of several requests with one code, only the one that deletes its Secret succeeds. Throws `ApiError`: 401, or 503. */
+/** Exchanges a sign-in code for its token, only once: the code's Secret is deleted. Throws `ApiError`: 401 or 503. */
 export async function redeemLink(
   { apiServer, clock }: { readonly apiServer: Pick<ApiServer, "request">; readonly clock: Clock },
   body: unknown,

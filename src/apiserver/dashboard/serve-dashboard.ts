@@ -36,7 +36,7 @@ export function redirectToDashboard(): HttpReply {
   return { status: 307, contentType: "text/plain; charset=utf-8", body: new Uint8Array(), headers };
 }
 
-/** Throws `ApiError` (404). */
+/** Serves one file of the dashboard. Throws `ApiError` (404) if there is no such file. */
 export async function dashboardReply(
   path: string,
   headers: IncomingHttpHeaders,

@@ -16,7 +16,7 @@ import type {
   WatchRequest,
 } from "../../store/types.ts";
 import type { EncryptionKey, Keyring } from "./keyring.ts";
-import { readPrimary } from "./primary-key.ts";
+import { readPrimaryKeyId } from "./primary-key.ts";
 import { decryptValue, encryptValue } from "./value-cipher.ts";
 
 /** Secrets, the key of the fleet's CA, and the key that signs tokens. */
@@ -102,11 +102,11 @@ async function findKeyForWriting(
   keyring: Keyring,
   signal: AbortSignal | undefined,
 ): Promise<EncryptionKey | undefined> {
-  let id = await readPrimary(store.reader);
+  let id = await readPrimaryKeyId(store.reader);
   if (id === undefined && keyring.newest === undefined) {
-    // A voter that has just started may not know yet what the fleet agreed on.
+    // A voter that has just started may lag, so read the primary key again after a barrier.
     await store.readBarrier(signal);
-    id = await readPrimary(store.reader);
+    id = await readPrimaryKeyId(store.reader);
   }
   if (id === undefined) return keyring.newest;
   const key = keyring.find(id);

@@ -3,7 +3,7 @@ import type { EncryptionStatus } from "../../protocol/operations-exchange.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import type { StoreKey } from "../../store/types.ts";
 import { confidentialPrefixes } from "./encrypted-store.ts";
-import { holderKey, nextKey, readPrimary } from "./primary-key.ts";
+import { holderKey, nextKey, readPrimaryKeyId } from "./primary-key.ts";
 import { keyIdOf } from "./value-cipher.ts";
 
 const pageSize = 100;
@@ -13,7 +13,7 @@ export async function encryptionStatus(
   store: Pick<ReplicatedStore, "reader" | "readBarrier" | "members">,
 ): Promise<EncryptionStatus> {
   await store.readBarrier();
-  const keyId = await readPrimary(store.reader);
+  const keyId = await readPrimaryKeyId(store.reader);
   const voters = await Promise.all(
     store.members.map(async ({ id, node }) => ({ id, node, tookOver: (await store.reader.get(holderKey(id)))?.value })),
   );

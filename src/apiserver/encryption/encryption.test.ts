@@ -8,7 +8,7 @@ import { EncryptedStore } from "./encrypted-store.ts";
 import { encryptionStatus } from "./encryption-status.ts";
 import { followKeys } from "./follow-keys.ts";
 import { Keyring, newEncryptionKey, parseKeyring } from "./keyring.ts";
-import { ensurePrimary, readPrimary } from "./primary-key.ts";
+import { ensurePrimaryKey, readPrimaryKeyId } from "./primary-key.ts";
 import { rotateKey } from "./rotate-key.ts";
 import { decryptValue, encryptValue, keyIdOf } from "./value-cipher.ts";
 
@@ -84,7 +84,7 @@ describe("the encrypted store", () => {
   });
 
   it("writes nothing in the clear on a voter that lost its keys", async () => {
-    await ensurePrimary(raw, keyringOf(key));
+    await ensurePrimaryKey(raw, keyringOf(key));
     await expect(put(new EncryptedStore(raw, keyringOf()), place, plain)).rejects.toThrow(/lacks the encryption key/);
   });
 });
@@ -103,7 +103,7 @@ it("a voter without the fleet's key is told so, at its start or when it hears of
     log: silentLogger,
   };
   const following = followKeys(options, ending.signal);
-  await ensurePrimary(raw, keyringOf(key));
+  await ensurePrimaryKey(raw, keyringOf(key));
   await eventually("it is told", () => missing.length === 1);
   expect(missing).toEqual([key.id]);
   ending.abort();
@@ -115,7 +115,7 @@ describe("a change of keys", () => {
     const clock = new VirtualClock();
     const keyring = keyringOf(key);
     const store = new EncryptedStore(raw, keyring);
-    await ensurePrimary(raw, keyring);
+    await ensurePrimaryKey(raw, keyring);
     await put(store, place, plain);
     await put(store, "/bramble/ca", "the CA's key");
     const ending = new AbortController();
@@ -139,7 +139,7 @@ describe("a change of keys", () => {
     const after = { ...before, keyId: first.keyId, voters: [{ ...voter, tookOver: first.keyId }] };
     expect(await encryptionStatus(raw)).toEqual(after);
     expect(first.rewritten).toBe(2);
-    expect(await readPrimary(raw.reader)).toBe(first.keyId);
+    expect(await readPrimaryKeyId(raw.reader)).toBe(first.keyId);
     expect(keyIdOf((await raw.reader.get(place))?.value ?? "")).toBe(first.keyId);
     expect((await store.reader.get(place))?.value).toBe(plain);
     expect(parseKeyring(file).map(({ id }) => id)).toEqual([key.id, first.keyId]);
@@ -154,7 +154,7 @@ describe("a change of keys", () => {
   it("waits for a voter that is away, and says which", async () => {
     const clock = new VirtualClock();
     const keyring = keyringOf(key);
-    await ensurePrimary(raw, keyring);
+    await ensurePrimaryKey(raw, keyring);
     let refusal = "";
     void rotateKey({ store: raw, keyring, clock }).catch((error: Error) => {
       refusal = error.message;

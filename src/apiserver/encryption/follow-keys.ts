@@ -1,6 +1,6 @@
 /**
- * A voter's part in a key rotation: it stores the next key in its own file and reports that. A voter without the
- * fleet's current key ends.
+ * A voter's part in a key rotation: it saves the next key in its own file, and confirms that in the store. A voter
+ * without the fleet's current key exits.
  */
 import { type Clock, delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -9,7 +9,7 @@ import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
 import type { StoreReader } from "../../store/types.ts";
 import { confidentialPrefixes } from "./encrypted-store.ts";
 import { type Keyring, parseEncryptionKey } from "./keyring.ts";
-import { encryptionPrefix, holderKey, nextKey, primaryKey, readPrimary } from "./primary-key.ts";
+import { encryptionPrefix, holderKey, nextKey, primaryKey, readPrimaryKeyId } from "./primary-key.ts";
 import { decryptValue, keyIdOf } from "./value-cipher.ts";
 
 const retryMs = 1_000;
@@ -32,10 +32,10 @@ export async function followKeys(options: FollowKeysOptions, signal: AbortSignal
     try {
       const after = store.reader.revision;
       await receiveNextKey(options, signal);
-      await requirePrimary(options);
+      await checkPrimaryKey(options);
       for await (const { events } of store.reader.watch({ prefix: encryptionPrefix, after, signal })) {
         if (events.some(({ key }) => key === nextKey)) await receiveNextKey(options, signal);
-        if (events.some(({ key }) => key === primaryKey)) await requirePrimary(options);
+        if (events.some(({ key }) => key === primaryKey)) await checkPrimaryKey(options);
       }
     } catch (error) {
       if (signal.aborted) return;
@@ -45,8 +45,8 @@ export async function followKeys(options: FollowKeysOptions, signal: AbortSignal
   }
 }
 
-async function requirePrimary({ store, keyring, onMissing }: FollowKeysOptions): Promise<void> {
-  const id = await readPrimary(store.reader);
+async function checkPrimaryKey({ store, keyring, onMissing }: FollowKeysOptions): Promise<void> {
+  const id = await readPrimaryKeyId(store.reader);
   if (id !== undefined && keyring.find(id) === undefined) onMissing(id);
 }
 
@@ -65,7 +65,7 @@ async function receiveNextKey({ store, self, keyring, log }: FollowKeysOptions, 
 /** The IDs of the keys still needed: the primary key, and each key that encrypts a stored value. */
 async function idsInUse(reader: StoreReader): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
-  const primary = await readPrimary(reader);
+  const primary = await readPrimaryKeyId(reader);
   if (primary !== undefined) ids.add(primary);
   for (const prefix of confidentialPrefixes) {
     for (const { value } of (await reader.range({ prefix })).items) {

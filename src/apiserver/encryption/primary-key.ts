@@ -13,8 +13,8 @@ export const holderKey = (voter: string): StoreKey => `${encryptionPrefix}holder
 
 const primarySchema = z.object({ id: z.string() });
 
-/** The key's id; undefined where the fleet does not encrypt. */
-export async function readPrimary(reader: StoreReader): Promise<string | undefined> {
+/** Reads the ID of the current encryption key; undefined if the fleet does not encrypt. */
+export async function readPrimaryKeyId(reader: StoreReader): Promise<string | undefined> {
   const found = await reader.get(primaryKey);
   return found === undefined ? undefined : primarySchema.parse(JSON.parse(found.value)).id;
 }
@@ -24,14 +24,14 @@ export function primaryText(id: string): string {
 }
 
 /** Records the newest key as primary if there is none. The leader runs this, so that even the first secret is encrypted. */
-export async function ensurePrimary(
+export async function ensurePrimaryKey(
   store: Pick<ReplicatedStore, "reader" | "readBarrier" | "transact">,
   keyring: Keyring,
 ): Promise<void> {
   const { newest } = keyring;
   if (newest === undefined) return;
   await store.readBarrier();
-  if ((await readPrimary(store.reader)) !== undefined) return;
+  if ((await readPrimaryKeyId(store.reader)) !== undefined) return;
   await store.transact({
     compares: [{ key: primaryKey, modRevision: revision(0) }],
     mutations: [{ type: "put", key: primaryKey, value: primaryText(newest.id) }],

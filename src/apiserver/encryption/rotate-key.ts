@@ -11,7 +11,7 @@ import type { ReplicatedStore } from "../../replication/ports.ts";
 import type { StoreKey, TxnResult } from "../../store/types.ts";
 import { confidentialPrefixes } from "./encrypted-store.ts";
 import { type EncryptionKey, type Keyring, newEncryptionKey, parseEncryptionKey } from "./keyring.ts";
-import { holderKey, nextKey, primaryKey, primaryText, readPrimary } from "./primary-key.ts";
+import { holderKey, nextKey, primaryKey, primaryText, readPrimaryKeyId } from "./primary-key.ts";
 import { decryptValue, encryptValue, keyIdOf } from "./value-cipher.ts";
 
 /** How long to wait for all voters to receive the key; shorter than a client's timeout. */
@@ -30,12 +30,12 @@ export interface RotateKeyOptions {
 export async function rotateKey(options: RotateKeyOptions): Promise<Rotation> {
   const { store, keyring } = options;
   await store.readBarrier();
-  const id = await readPrimary(store.reader);
+  const id = await readPrimaryKeyId(store.reader);
   const primary = id === undefined ? undefined : keyring.find(id);
   if (primary === undefined)
     throw ApiError.serviceUnavailable("this fleet has no encryption key: create a new fleet with `bramble init`");
   const next = await publishNextKey(options, primary);
-  await waitForHolders(options, next.id);
+  await waitUntilAllHaveKey(options, next.id);
   const mutations = [
     { type: "put", key: primaryKey, value: primaryText(next.id) },
     { type: "delete", key: nextKey },
@@ -55,7 +55,7 @@ async function publishNextKey({ store, keyring }: RotateKeyOptions, primary: Enc
   return next;
 }
 
-async function waitForHolders({ store, clock }: RotateKeyOptions, keyId: string): Promise<void> {
+async function waitUntilAllHaveKey({ store, clock }: RotateKeyOptions, keyId: string): Promise<void> {
   const endMs = clock.monotonicMs() + handOverMsMax;
   for (;;) {
     const held = await Promise.all(

@@ -1,4 +1,4 @@
-/** One value as it is kept: `encrypted:v1:<key id>:<base64 of nonce, tag and ciphertext>`, AES-256-GCM. */
+/** Encrypts values with AES-256-GCM, as `encrypted:v1:<key id>:<base64 of nonce, tag and ciphertext>`. */
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { OperationalError } from "../../lib/errors.ts";
 import type { EncryptionKey, Keyring } from "./keyring.ts";
@@ -23,7 +23,7 @@ export function keyIdOf(value: string): string | undefined {
   return value.startsWith(prefix) ? value.slice(prefix.length, prefix.length + idLength) : undefined;
 }
 
-/** Values from before the fleet had keys are plain text. Throws `OperationalError` without the key. */
+/** Decrypts a value; old plain-text values pass unchanged. Throws `OperationalError` if the key is missing. */
 export function decryptValue(storeKey: string, value: string, keyring: Pick<Keyring, "find">): string {
   const id = keyIdOf(value);
   if (id === undefined) return value;

@@ -1,4 +1,4 @@
-/** An event as voters pass it on to each other, and which of two copies is the newer one. */
+/** The form in which voters send events to each other, and the rule for which of two versions is newer. */
 import { z } from "zod";
 import { type Event, eventResource } from "../../api/kinds/event.ts";
 import { parseTime } from "../../api/meta/time.ts";

@@ -23,7 +23,7 @@ export interface ExchangeOptions {
 
 /** Changes within this time are sent in one message. */
 const gatherMs = 100;
-/** The backoff of comparisons, because a link may not be up yet when a leader is found. */
+/** The backoff for repeating the comparison of events, because a link may still be down after an election. */
 const retry = { delayMsMin: 1_000, delayMsMax: 16_000 };
 const attemptsMax = 6;
 
@@ -46,7 +46,7 @@ export class EventExchange {
       const message = decodeEventMessage(payload);
       if (message !== undefined) this.#receive(from, message);
     });
-    // All other voters ask the leader, and send it the events that it lacks.
+    // Only followers start a comparison. The leader gets its missing events from them.
     this.#unsubscribe = options.fleet.onLeadership((leadership) => {
       if (leadership.role === "follower" && leadership.leader !== undefined) this.#compareWithAll();
     });

@@ -36,10 +36,10 @@ const defaultLimits: EventLimits = {
 
 /** Expired events are removed in batches at least this far apart. */
 const sweepMsMin = 60_000;
-/** 2^19 places to begin at, 2^30 revisions apart: resource versions of at most 15 digits. */
+/** The first revision is one of about 2^19 values, 2^30 apart, so resource versions have at most 15 digits. */
 const starts = 0x8_0000 - 1;
 const revisionsAStart = 0x4000_0000;
-/** A constant term, because events are not fenced: those of a deposed leader are still true. */
+/** A constant Raft term, because events from a former leader are still valid and need no fencing. */
 const term = 0;
 
 interface Kept {
@@ -116,7 +116,7 @@ export class EventStore {
     this.#scheduleSweep();
   }
 
-  /** Forgets what was deleted at another voter. */
+  /** Removes events by key, such as those deleted at another voter. */
   remove(keys: readonly StoreKey[]): void {
     this.#apply({ compares: [], mutations: keys.map((key) => ({ type: "delete", key })) }, 0);
   }
@@ -131,7 +131,7 @@ export class EventStore {
     const result = this.#machine.apply(this.#machine.appliedIndex + 1, term, { type: "txn", txn });
     if (result.kind !== "committed") return result;
     for (const mutation of txn.mutations) this.#trackMutation(mutation, ageMs);
-    this.#forget(this.#findExcessKeys());
+    this.#removeIfAny(this.#findExcessKeys());
     this.#compactIfDue();
     this.#scheduleSweep();
     return result;
@@ -159,7 +159,7 @@ export class EventStore {
     return keys;
   }
 
-  #forget(keys: readonly StoreKey[]): void {
+  #removeIfAny(keys: readonly StoreKey[]): void {
     if (keys.length > 0) this.remove(keys);
   }
 
@@ -182,14 +182,14 @@ export class EventStore {
     const dueMs = oldestMs + this.#limits.ageMsMax - this.#clock.monotonicMs();
     this.#cancelSweep = this.#clock.after(Math.max(dueMs, sweepMsMin), () => {
       this.#cancelSweep = undefined;
-      this.#sweep();
+      this.#removeExpired();
     });
   }
 
-  #sweep(): void {
+  #removeExpired(): void {
     const bornMs = this.#clock.monotonicMs() - this.#limits.ageMsMax;
     const old = Array.from(this.#kept).filter(([, { touchedMs }]) => touchedMs <= bornMs);
-    this.#forget(old.map(([key]) => key));
+    this.#removeIfAny(old.map(([key]) => key));
     this.#scheduleSweep();
   }
 }

@@ -1,8 +1,8 @@
-/** An extension as the API's objects name it: a Service of the fleet, or a URL. */
+/** The address of a webhook or an aggregated API: a Service of the fleet, or a URL. */
 
 export type ExtensionPlace =
   | { readonly type: "service"; readonly namespace: string; readonly name: string; readonly port: number }
-  /** `https://hooks.example.com/check`; the path of a request follows the URL's own. */
+  /** A URL such as `https://hooks.example.com/check`. A request's path is appended to it. */
   | { readonly type: "url"; readonly url: string };
 
 export interface Extension {
@@ -12,7 +12,7 @@ export interface Extension {
   readonly insecureSkipTLSVerify?: boolean | undefined;
   /** Allows loopback, link-local and metadata addresses. Set it only if the URL's author may impersonate any user. */
   readonly isAnywhere?: boolean | undefined;
-  /** The certificate with which the API server signs in. */
+  /** The client certificate with which the API server authenticates to the extension. */
   readonly client?: { readonly certificatePem: string; readonly keyPem: string } | undefined;
 }
 
@@ -30,7 +30,7 @@ export class ExtensionError extends Error {
   }
 }
 
-/** The root of the extension's paths, which also names it in the `Host` header. Throws for a URL that is not HTTPS. */
+/** Returns the extension's base URL, also used for the `Host` header. Throws for a URL that is not HTTPS. */
 export function extensionBaseUrl(place: ExtensionPlace): URL {
   if (place.type === "service") return new URL(`https://${place.name}.${place.namespace}.svc:${place.port}`);
   const url = URL.canParse(place.url) ? new URL(place.url) : undefined;

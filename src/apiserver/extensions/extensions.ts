@@ -82,9 +82,9 @@ export class Extensions {
   }
 
   /**
-   * Begins a request whose body the caller writes and whose answer it reads as it comes; `begin` returns when the answer
-   * has begun, and until then the request counts. Throws `ExtensionError`, and what `begin` throws. For a request without
-   * a body, `begin` may be called again.
+   * Starts a streaming request. `begin` writes the body and returns when the response starts; until then the request
+   * counts against the concurrency limit. Without a body, `begin` may be called again. Throws `ExtensionError`, or the
+   * error of `begin`.
    */
   stream<T>(
     extension: Extension,
@@ -109,19 +109,19 @@ export class Extensions {
     isRepeatable: boolean,
   ): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
-      const outgoing = await this.#open(extension, call, signal);
+      const outgoing = await this.#openRequest(extension, call, signal);
       try {
         return await begin(outgoing);
       } catch (cause) {
-        // The extension closed a kept connection before it saw this request.
+        // The extension closed a reused keep-alive connection before it saw this request.
         const isStale = outgoing.reusedSocket && codeOf(cause) === "ECONNRESET";
         if (!isRepeatable || !isStale || attempt > staleConnectionsMax) throw cause;
       }
     }
   }
 
-  /** Throws `ExtensionError` where there is nothing to connect to. */
-  async #open(
+  /** Opens an HTTPS request to the extension. Throws `ExtensionError` if it has no usable address. */
+  async #openRequest(
     { place, caBundle = "", insecureSkipTLSVerify = false, isAnywhere = false, client }: Extension,
     { method, path, headers }: Pick<ExtensionCall, "method" | "path" | "headers">,
     signal: AbortSignal,

@@ -1,7 +1,7 @@
 /** How many characters of an invalid response an error message shows. */
 const shownMax = 60;
 
-/** The JSON that a webhook has answered. Throws an error that shows what it answered instead, such as a web page. */
+/** Parses a webhook's JSON response. If it is not JSON, throws an error that quotes its beginning. */
 export function parseAnswer(text: string): unknown {
   try {
     return JSON.parse(text);

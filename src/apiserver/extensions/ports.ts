@@ -9,7 +9,7 @@ export interface ExtensionRequest {
   /** A pod's address, or the host of a URL: a name or an address. */
   readonly host: string;
   readonly port: number;
-  /** The pod at `host`, for an adapter outside the pods' network. */
+  /** The pod that has the address `host`. Adapters outside the pod network need it to connect. */
   readonly pod?: { readonly board: string; readonly namespace: string; readonly pod: string; readonly uid: string };
   /** The name that the certificate must be valid for; `host` unless given. */
   readonly serverName?: string;

@@ -1,4 +1,4 @@
-/** The address behind a Service that the next request goes to, read from this voter's own state. */
+/** Chooses the endpoint of a Service for the next request, from this voter's local store. */
 import { endpointsResource } from "../../api/kinds/endpoints.ts";
 import { isEndpoints, isService } from "../../api/kinds/kind-guards.ts";
 import { serviceResource } from "../../api/kinds/service.ts";

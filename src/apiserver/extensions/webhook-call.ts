@@ -15,12 +15,12 @@ export interface WebhookCall {
   readonly answerBytesMax?: number;
 }
 
-/** The webhook has not answered, or with a status that is no success. The message is Kubernetes' own. */
+/** A webhook call failed or returned an error status. The message is the same as in Kubernetes. */
 export class WebhookCallError extends Error {
   override readonly name = "WebhookCallError";
 }
 
-/** Throws `WebhookCallError`, or the signal's reason. */
+/** POSTs a review and returns the response text. Throws `WebhookCallError`, or the signal's abort reason. */
 export async function callWebhook(
   extensions: Extensions,
   clientConfig: WebhookClientConfig,
@@ -58,7 +58,7 @@ function targetOf({ url, service, caBundle }: WebhookClientConfig): {
     return { extension: { place: { type: "service", namespace, name, port }, caBundle }, path: path || "/" };
   }
   const place = { type: "url", url: url ?? "" } as const;
-  // A request follows the URL's own path.
+  // The request path is appended to the URL, so add "/" only if the URL has no path.
   const hasPath = /^https:\/\/[^/]+\/./iu.test(place.url);
   return { extension: { place, caBundle }, path: hasPath ? "" : "/" };
 }

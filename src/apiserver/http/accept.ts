@@ -11,8 +11,8 @@ const plain: ResponseForm = { form: "plain" };
 const jsonTypes = new Set(["application/json", "application/*", "*/*"]);
 
 /**
- * The first form of the list that the server has; undefined where it has none of them. Only objects that are stored have
- * other forms than the plain one.
+ * Picks the first supported response form from an Accept header; undefined if there is none. Only stored objects have
+ * the table and metadata forms.
  */
 export function negotiateForm(accept: string | undefined, isStored = true): ResponseForm | undefined {
   if (accept === undefined || accept.trim() === "") return plain;
@@ -29,12 +29,12 @@ export function negotiateForm(accept: string | undefined, isStored = true): Resp
   return undefined;
 }
 
-/** Whether the list prefers YAML to every form of JSON. */
+/** Whether the Accept header lists YAML before any JSON type. */
 export function prefersYaml(accept = ""): boolean {
   return mediaTypes(accept).find(({ type }) => type === yamlType || jsonTypes.has(type))?.type === yamlType;
 }
 
-/** Whether the list names `type` itself, as clients of OpenAPI do. */
+/** Whether the Accept header lists exactly `type`; wildcards do not count. */
 export function acceptsType(accept: string | undefined, type: string): boolean {
   return accept !== undefined && mediaTypes(accept).some((clause) => clause.type === type);
 }
@@ -52,7 +52,7 @@ interface MediaType {
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** Cached, because a client sends the same headers with every request. */
+/** Parses an Accept header. The result is cached, because a client sends the same header with every request. */
 const mediaTypes = remembered((list): readonly MediaType[] => list.split(",").map((clause) => parseMediaType(clause)));
 
 export const parseMediaType = remembered((text): MediaType => {

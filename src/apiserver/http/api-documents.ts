@@ -5,7 +5,7 @@ import type { DiscoveredApi, DiscoveredApis } from "../aggregation/discovered-ap
 import { createOpenApiDocuments, type OpenApiDocuments } from "../openapi/openapi-documents.ts";
 import { type AggregatedVersion, aggregatedDiscovery } from "../routing/aggregated-discovery.ts";
 import { parseMediaType } from "./accept.ts";
-import { documentReply, type KeptDocument, keepDocument } from "./kept-document.ts";
+import { compressDocument, documentReply, type KeptDocument } from "./kept-document.ts";
 import type { RequestTarget } from "./request-target.ts";
 import type { HttpReply } from "./send-reply.ts";
 
@@ -33,7 +33,7 @@ export function createApiDocuments(
     const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
     const kept = discovery.get(`${root} ${version}`);
     const document =
-      kept ?? keepDocument(contentType, JSON.stringify(aggregatedDiscovery(all, extensions, root, version)));
+      kept ?? compressDocument(contentType, JSON.stringify(aggregatedDiscovery(all, extensions, root, version)));
     discovery.set(`${root} ${version}`, document);
     return document;
   }

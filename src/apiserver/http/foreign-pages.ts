@@ -12,7 +12,7 @@ import { ApiError } from "../../api/api-error.ts";
 
 const harmless = new Set(["GET", "HEAD", "OPTIONS"]);
 
-/** Throws `ApiError` (403). */
+/** Throws `ApiError` (403) for a browser request that writes from another site, or has a foreign Host header. */
 export function refuseForeignPages(
   { method = "GET", headers }: IncomingMessage,
   isOwnHost: (host: string) => boolean,
@@ -21,14 +21,16 @@ export function refuseForeignPages(
   if (site === undefined) return;
   const { host = "" } = headers;
   if (!isOwnHost(host)) {
-    throw refusal(`${host} is not a name of this voter: use the voter's address, or add the name with --server-name`);
+    throw forbiddenError(
+      `${host} is not a name of this voter: use the voter's address, or add the name with --server-name`,
+    );
   }
   if (!harmless.has(method) && (site === "cross-site" || site === "same-site")) {
-    throw refusal("web pages from other sites may not change anything on this server");
+    throw forbiddenError("web pages from other sites may not change anything on this server");
   }
 }
 
-function refusal(words: string): ApiError {
+function forbiddenError(words: string): ApiError {
   return ApiError.forbidden({ group: "", plural: "pages" }, "", words);
 }
 

@@ -6,7 +6,7 @@ import { ApiError } from "../../api/api-error.ts";
 
 /** The same limit as in Kubernetes: `kubectl exec` puts the whole command into the URL. */
 const largeLimitBytes = 1 << 20;
-/** A lower limit for the many connections that anybody may open, because each could use all of its limit. */
+/** The header limit for further connections without a certificate, so that they cannot use up the memory. */
 const smallLimitBytes = 64 << 10;
 /** How many connections without a certificate of the fleet may have the higher limit at a time. */
 const largeAnonymousMax = 32;

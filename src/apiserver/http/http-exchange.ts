@@ -34,7 +34,7 @@ export interface HttpServices {
   readonly version: unknown;
   /** Answers the body of a join request; throws `ApiError`. */
   readonly join: (body: unknown) => Promise<unknown>;
-  /** Reads the answer for the laptop that prepared this voter's card, if there is one. */
+  /** Reads the first sign-in data for the laptop that prepared this voter's SD card, if there is any. */
   readonly firstSignIn?: () => Promise<unknown>;
   /** Answers `/bramble/v1/…`: voters, snapshots, encryption keys and certificates. */
   readonly operations: Operations;

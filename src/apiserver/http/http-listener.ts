@@ -12,7 +12,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import { distrust } from "../authentication/authenticate.ts";
+import { distrustCertificate } from "../authentication/authenticate.ts";
 import { isOfBoard, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
 import { upgradeProtocol } from "../streams/upgrade.ts";
 import { limitHeaders } from "./header-limit.ts";
@@ -26,18 +26,18 @@ export interface TlsFiles {
   readonly caPem: string;
 }
 
-/** Other certificates for some of the listener's own addresses. */
+/** Supplies separate TLS certificates for some of the listener's local addresses. */
 export interface TlsByAddress {
   applies(localAddress: string): boolean;
-  /** Called once for each address, and again after a failure. */
+  /** Returns the certificate for an address. Called once per address, and again after a failure. */
   filesFor(localAddress: string): Promise<TlsFiles>;
 }
 
 export interface HttpListenerOptions {
   readonly tls: TlsFiles;
-  /** `0.0.0.0` for every interface. */
+  /** The address to listen on; `0.0.0.0` for every interface. */
   readonly address: string;
-  /** 0 for any free one. */
+  /** The port to listen on; 0 for any free port. */
   readonly port: number;
   /** The clock for certificate expiry, which may be more accurate than the system clock. */
   readonly clock?: Clock;
@@ -62,7 +62,7 @@ export interface HttpListener {
   close(): Promise<void>;
   /** Uses a renewed certificate for new connections only. If it is unusable, throws and keeps the old one. */
   setTls(tls: TlsFiles): void;
-  /** Takes effect for new connections. Call it only once. */
+  /** Sets separate certificates for some local addresses, for new connections. Call it only once. */
   setTlsByAddress(choice: TlsByAddress): void;
   readonly port: number;
 }
@@ -78,11 +78,11 @@ const keepAliveProbeMs = 30_000;
 
 /** The delay before a removed board's open connections are closed. */
 const leavingMs = 3_000;
-/** The same for a revoked certificate. */
+/** The delay before the open connections of a revoked certificate are closed. */
 const revokingMs = 1_000;
 
 const retrySeconds = 1;
-/** Answers until the voter is ready: clients repeat requests that get a 503. */
+/** The handlers used while the voter starts. They answer 503, so that clients retry. */
 const starting: HttpHandlers = {
   async handle(request, response) {
     response.setHeader("connection", "close");
@@ -103,8 +103,8 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
   limitHeaders(server);
   server.on("secureConnection", (socket) => {
     const end = socket.getPeerX509Certificate()?.validTo;
-    if (clock !== undefined && end !== undefined && Date.parse(end) < clock.nowMs()) distrust(socket);
-    const refuse = () => distrust(socket, isOfBoard(socket) ? removedReason : revokedReason);
+    if (clock !== undefined && end !== undefined && Date.parse(end) < clock.nowMs()) distrustCertificate(socket);
+    const refuse = () => distrustCertificate(socket, isOfBoard(socket) ? removedReason : revokedReason);
     const onRemoved = () => {
       refuse();
       // Close after a delay, because the client may be waiting for the reply to the very request that ended its access.
@@ -141,7 +141,7 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
       await closed;
     },
     setTls(renewed) {
-      requireUsable(renewed);
+      validateTlsFiles(renewed);
       server.setSecureContext(secureContext(renewed));
     },
     setTlsByAddress: (choice) => divertHandshakes(server, choice, log),
@@ -208,7 +208,7 @@ function secureContext({ certPem, keyPem, caPem }: TlsFiles) {
 }
 
 /** Validates the files first, because TLS would trust all public authorities if the CA were empty. */
-function requireUsable({ certPem, keyPem, caPem }: TlsFiles): void {
+function validateTlsFiles({ certPem, keyPem, caPem }: TlsFiles): void {
   new X509Certificate(caPem);
   if (new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem))) return;
   throw new Error("the private key does not match the certificate");

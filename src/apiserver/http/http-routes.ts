@@ -19,7 +19,7 @@ import {
   redirectToDashboard,
   wantsPage,
 } from "../dashboard/serve-dashboard.ts";
-import { streamPlace } from "../streams/stream-place.ts";
+import { parseStreamPlace } from "../streams/stream-place.ts";
 import type { HttpExchange, HttpServices } from "./http-exchange.ts";
 import { issuerPaths, issuerReply } from "./issuer-endpoints.ts";
 import { readBody } from "./read-body.ts";
@@ -28,16 +28,16 @@ import { apiReply, type HttpReply, textReply } from "./send-reply.ts";
 import { serveApi } from "./serve-api.ts";
 import { renewCertificate, serveOperations, serveShare } from "./serve-operations.ts";
 
-/** A reply to send, a function that streams one and counts as a stream, or undefined where the reply has been sent. */
+/** A route's result: a reply to send, a function that streams the reply, or undefined if it was already sent. */
 export type Answer = HttpReply | (() => Promise<void>) | undefined;
 
 export interface Route<Access extends keyof Callers = keyof Callers> {
   match(exchange: HttpExchange): boolean;
   /** The authentication that the route needs; it also determines what the audit log records. */
   readonly access: Access;
-  /** `joins` is a small limit of its own; with `none` a busy server still answers. */
+  /** The concurrency limit that applies. `joins` is a small separate one; with `none`, a busy server still answers. */
   readonly limit: "joins" | "none" | "requests";
-  /** Throws `ApiError`, and what the API server throws. */
+  /** Handles the request. Throws `ApiError`, or the API server's errors. */
   serve(exchange: HttpExchange, caller: Callers[Access]): Answer | Promise<Answer>;
 }
 type SomeRoute = { [Access in keyof Callers]: Route<Access> }[keyof Callers];
@@ -125,7 +125,7 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
       access: "authorized",
       limit: "requests",
       async serve(exchange, { identity, attributes }) {
-        const place = streamPlace(attributes, exchange.request.url ?? "");
+        const place = parseStreamPlace(attributes, exchange.request.url ?? "");
         if (place !== undefined) return streams.respond(exchange, place, identity);
         const { aggregator } = apiServer;
         const { path, sentPath = path } = exchange.target;

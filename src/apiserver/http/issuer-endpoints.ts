@@ -11,7 +11,7 @@ const keysPath = "/openid/v1/jwks";
 
 export const issuerPaths: readonly string[] = [configurationPath, keysPath];
 
-/** Throws `ApiError` (503) in a fleet that is just being founded. */
+/** Serves the OIDC discovery document or the public key. Throws `ApiError` (503) if the key does not exist yet. */
 export async function issuerReply(
   request: IncomingMessage,
   path: string,

@@ -6,7 +6,7 @@
 import type { DuplicateField } from "../../api/exchange.ts";
 import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
 
-/** Each JSON value costs 25 µs and a kilobyte until it is stored; the largest known definitions have 22,000. */
+/** The most JSON values in a body. Each costs 25 µs and a kilobyte; the largest known CRDs have 22,000. */
 const objectValuesMax = 32_000;
 /** Enough values for the 10,000 operations that a JSON patch may have; these are not stored themselves. */
 export const patchValuesMax = 50_000;
@@ -24,21 +24,21 @@ interface JsonBody {
   readonly duplicateFields: readonly DuplicateField[];
 }
 
-/** Throws `MalformedTextError`, whose message names line and column. */
+/** Parses JSON and finds duplicate fields. Throws `MalformedTextError` with the line and column. */
 export function parseJsonBody(text: string, valuesMax = objectValuesMax): JsonBody {
-  const names = checkShape(text, valuesMax);
-  const body = parseChecked(text);
-  // Parsing keeps each name of an object once, so that most texts need not be searched.
+  const names = checkJsonLimits(text, valuesMax);
+  const body = parseWithPosition(text);
+  // Search for duplicates only if the parsed value has fewer fields than the text.
   return { body, duplicateFields: countFields(body) === names ? [] : duplicateFields(text) };
 }
 
-/** As `parseJsonBody`, for a text without duplicate fields. */
+/** Parses JSON within the usual limits, without searching for duplicate fields. */
 export function parseJsonText(text: string): unknown {
-  checkShape(text, objectValuesMax);
-  return parseChecked(text);
+  checkJsonLimits(text, objectValuesMax);
+  return parseWithPosition(text);
 }
 
-function parseChecked(text: string): unknown {
+function parseWithPosition(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (thrown) {
@@ -53,10 +53,10 @@ function parseChecked(text: string): unknown {
 }
 
 /**
- * Code that walks over parsed values, recursively or not, may rely on these bounds. Returns how often the text names a
- * field.
+ * Throws if the text is nested too deeply or has too many values, so that later code can walk it safely. Returns the
+ * number of field names in the text.
  */
-function checkShape(text: string, valuesMax: number): number {
+function checkJsonLimits(text: string, valuesMax: number): number {
   let depth = 0;
   let values = 1;
   let names = 0;
@@ -100,7 +100,7 @@ function countFields(value: unknown): number {
   return names;
 }
 
-/** Bisects for the shortest prefix that is refused for more than being incomplete; it ends with the culprit. */
+/** Finds the offset of the syntax error by a binary search over the prefixes of the text. */
 function offsetOfUnexpectedToken(text: string): number {
   let incomplete = 0;
   let refused = text.length;

@@ -15,7 +15,7 @@ export interface KeptDocument {
 export type CachingHeaders = Pick<IncomingHttpHeaders, "accept-encoding" | "if-none-match">;
 
 /** Hashes a document and compresses it at the best level, since this is done only once. */
-export async function keepDocument(contentType: string, body: Uint8Array | string): Promise<KeptDocument> {
+export async function compressDocument(contentType: string, body: Uint8Array | string): Promise<KeptDocument> {
   const bytes = Buffer.from(body);
   const hash = createHash("sha256").update(bytes).digest("hex").toUpperCase();
   return { hash, contentType, packed: await compress(bytes, constants.Z_BEST_COMPRESSION) };

@@ -37,7 +37,7 @@ export async function parseRequestBody(request: IncomingMessage, bytes: Buffer):
   }
 }
 
-/** The rest of a body that is too large is left unread. Throws `ApiError` (413), or the request's own error. */
+/** Reads the body, stopping at `bytesMax`. Throws `ApiError` (413) if it is larger, or the request's own error. */
 export async function readBytes(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const declaredBytes = Number(request.headers["content-length"] ?? 0);
   if (declaredBytes > bytesMax) throw ApiError.tooLarge(bytesMax);
@@ -64,7 +64,7 @@ export async function readBytes(request: IncomingMessage, bytesMax: number): Pro
 
 function parseText(type: string, text: string): Submission | Promise<Submission> {
   if (isYaml(type)) return startsObject(text) ? parseJsonOrYaml(text) : parseYamlText(text);
-  // kubectl sends some bodies without a content type; they are JSON, a person's may be YAML.
+  // Without a content type, guess: kubectl sends JSON that way, and people may send YAML.
   if (type === "") return /^\s*[[{]/u.test(text) ? parseJsonBody(text) : parseYamlText(text);
   if (type === "application/json-patch+json") return parseJsonBody(text, patchValuesMax);
   if (type === "application/json" || type.endsWith("+json")) return parseJsonBody(text);

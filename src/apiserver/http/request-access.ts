@@ -40,7 +40,7 @@ export interface OperationsCaller {
   readonly certificate?: Uint8Array | undefined;
 }
 
-/** The kinds of access that a route may demand, with the caller that each of them finds. */
+/** The access levels that a route may require, each with the type of caller that its check returns. */
 export interface Callers {
   /** No credentials are read. */
   readonly anybody: undefined;
@@ -68,8 +68,8 @@ const methods: ReadonlyMap<string | undefined, ApiRequest["method"]> = new Map([
   ["DELETE", "DELETE"],
 ]);
 
-/** Throws `ApiError` (400). */
-export function requestLine(request: IncomingMessage): RequestLine {
+/** Parses the method and the URL of a request. Throws `ApiError` (400) if either is invalid. */
+export function parseRequestLine(request: IncomingMessage): RequestLine {
   const target = parseRequestTarget(request.url ?? "");
   if (target === undefined) throw ApiError.badRequest("the path is malformed");
   const method = methods.get(request.method);
@@ -78,7 +78,7 @@ export function requestLine(request: IncomingMessage): RequestLine {
   return { target: watch === undefined ? target : { ...watch, sentPath: target.path }, method };
 }
 
-/** Returns who asks, and the user that the request runs as. Throws `ApiError`: 400, 401, or 403 for forbidden impersonation. */
+/** Returns the authenticated user and the effective one after impersonation. Throws `ApiError`: 400, 401 or 403. */
 async function resolveIdentity(request: IncomingMessage, access: Access): Promise<RequestUsers> {
   const asker = await authenticate(request, access.readToken);
   const target = readImpersonatedUser(request);
@@ -88,14 +88,14 @@ async function resolveIdentity(request: IncomingMessage, access: Access): Promis
   return { asker, identity: target };
 }
 
-/** Revoked certificates need no check here, because the listener closes their connections. */
+/** Checks an open request's token and rights again. The listener itself handles revoked certificates. */
 async function isStillAllowed(
   request: IncomingMessage,
   { asker, identity }: RequestUsers,
   rights: Rights,
   { tokens, authorizer }: Access,
 ): Promise<boolean> {
-  // Of all credentials, only the token of a ServiceAccount gives both such a name and a uid.
+  // Only a ServiceAccount token gives both this name prefix and a UID.
   const token = asker.uid !== undefined && asker.user.startsWith(accountUserPrefix) ? bearerToken(request) : undefined;
   if (token !== undefined && (await tokens.isRevoked(token))) return false;
   try {
@@ -112,7 +112,7 @@ async function isStillAllowed(
  * too. Throws `ApiError`: 400, 401 or 403.
  */
 export async function admitRequest(request: IncomingMessage, access: Access): Promise<AdmittedRequest> {
-  const line = requestLine(request);
+  const line = parseRequestLine(request);
   const { target, method } = line;
   const rights = rightsNeeded(line, access);
   const [attributes] = rights;
@@ -125,7 +125,7 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
     const { needed, decision } = await authorizeAll(identity, rights, access.authorizer);
     trail?.decided(decision, isUpgrade || attributes.verb === "watch");
     if (decision.type !== "allowed") throw forbidden(identity, needed, decision.reason);
-    // A plain answer has completed its audit entry before the connection closes.
+    // Upgraded connections complete their audit entry on close; plain responses do that earlier.
     if (isUpgrade) request.socket.once("close", () => trail?.complete(switchingProtocols));
     return {
       target,
@@ -187,7 +187,7 @@ async function admitOperations(request: IncomingMessage, access: Access): Promis
   return { isAdministrator, certificate, ...(board !== undefined && { board }) };
 }
 
-/** A board is named by its connection's certificate, also where the request impersonates somebody. */
+/** Identifies a board by the connection's certificate, even if the request impersonates another user. */
 function boardCaller(socket: TLSSocket): BoardCaller | undefined {
   const { user, groups } = clientIdentity(socket) ?? anonymous;
   if (!groups.includes("system:nodes") || !user.startsWith(boardUserPrefix)) return undefined;
@@ -195,11 +195,11 @@ function boardCaller(socket: TLSSocket): BoardCaller | undefined {
 }
 
 function attributesOfRequest(request: IncomingMessage): RequestAttributes {
-  const { method, target } = requestLine(request);
+  const { method, target } = parseRequestLine(request);
   return attributesOf({ method, ...target });
 }
 
-/** The decision on the last right that is needed, or on the first one that is missing. */
+/** Checks the rights in order. Returns the first one that is refused, or else the last one, with its decision. */
 async function authorizeAll(identity: Identity, [first, ...more]: Rights, authorizer: Authorizer) {
   let needed = first;
   let decision = await authorizer.authorize(identity, needed);

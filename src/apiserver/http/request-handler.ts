@@ -1,29 +1,29 @@
 /** Serves one HTTPS request: finds its route, applies the limits, checks access, and sends the response. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { assert } from "../../lib/assert.ts";
-import { refusalOf } from "../error-reply.ts";
+import { toErrorStatus } from "../error-reply.ts";
 import { RequestMeters } from "../metrics/request-meters.ts";
 import { refuseForeignPages } from "./foreign-pages.ts";
 import type { HttpExchange, HttpServices } from "./http-exchange.ts";
 import { type Answer, httpRoutes, type Route } from "./http-routes.ts";
 import { refuseUpload } from "./refuse-upload.ts";
-import { admissions, requestLine } from "./request-access.ts";
-import { createInFlightLimit, type InFlight, LargeBodies, releasable, runWithinLimits } from "./request-limits.ts";
+import { admissions, parseRequestLine } from "./request-access.ts";
+import { createInFlightLimit, type InFlight, LargeBodies, makeReleasable, runWithinLimits } from "./request-limits.ts";
 import { ResponseBudgets } from "./send-pieces.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
 import { asksForList } from "./serve-api.ts";
 
 const requestsMax = 200;
 const streamsMax = 1000;
-/** Lists wait for one another, and must leave capacity for requests that are answered at once. */
+/** The most concurrent lists. They wait for one another, and must leave capacity for quick requests. */
 const listsMax = 100;
-/** Anybody may send join requests, however slowly. They must leave capacity for authorized clients. */
+/** The most concurrent join requests. Anybody may send them, so they must leave capacity for other clients. */
 const joinsMax = 20;
 
-/** Shared: an error with its own stack would cost every request a fortieth of its time. */
+/** One shared error object, because creating a stack trace would cost each request 2.5 % of its time. */
 const clientGone = new Error("the client is gone");
 
-/** The handler never rejects: an error becomes the client's answer, or ends the connection. */
+/** Creates the handler of HTTPS requests. It never rejects: an error is sent to the client, or ends the connection. */
 export function createRequestHandler(options: HttpServices) {
   const requests = createInFlightLimit(requestsMax);
   const streams = createInFlightLimit(streamsMax);
@@ -66,13 +66,13 @@ export function createRequestHandler(options: HttpServices) {
       trail?.complete(response.headersSent ? response.statusCode : undefined);
     });
     try {
-      const place = releasable(requests);
-      const listPlace = releasable(lists);
+      const place = makeReleasable(requests);
+      const listPlace = makeReleasable(lists);
       const stepAside = () => {
         place.leave();
         listPlace.leave();
       };
-      const { target, method } = requestLine(request);
+      const { target, method } = parseRequestLine(request);
       const exchange = { request, response, target, method, signal: gone.signal, stepAside, largeBodies, budgets };
       const route = routes.find(({ match }) => match(exchange));
       assert(route !== undefined, "the last route matches every request");
@@ -111,13 +111,13 @@ async function sendRefusal(
   thrown: unknown,
   { log, clock }: HttpServices,
 ): Promise<void> {
-  const { code, status } = refusalOf(thrown, log);
+  const { code, status } = toErrorStatus(thrown, log);
   if (response.headersSent) {
     response.destroy();
     return;
   }
   if (code === 413 && !request.complete) return refuseUpload(request, response, apiReply(code, status), clock);
-  // The rest of any other refused body is not read.
+  // Close the connection, because the rest of the refused body is not read.
   if (!request.complete) response.setHeader("connection", "close");
   await sendReply(request, response, apiReply(code, status));
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { createInFlightLimit, releasable } from "./request-limits.ts";
+import { createInFlightLimit, makeReleasable } from "./request-limits.ts";
 
 it("lets in as many as have left, each of whom leaves once", () => {
   const bound = createInFlightLimit(2);
@@ -14,7 +14,7 @@ it("lets in as many as have left, each of whom leaves once", () => {
 
 it("lets another in where a request has given up its place, and only one", () => {
   const bound = createInFlightLimit(1);
-  const place = releasable(bound);
+  const place = makeReleasable(bound);
   const leave = place.enter();
   place.leave();
   expect(bound.enter()).toBeDefined();

@@ -6,7 +6,7 @@ import { KeyedMutex } from "../../lib/keyed-mutex.ts";
 const retrySeconds = 1;
 
 export interface InFlight {
-  /** Returns a function to call once when the request has been answered; undefined at the limit. */
+  /** Takes a slot, and returns the function that releases it; undefined if no slot is free. */
   enter(): (() => void) | undefined;
 }
 
@@ -26,7 +26,7 @@ export function createInFlightLimit(inFlightMax: number): InFlight {
 }
 
 /** Wraps a limit so that a request can release its slot before it has been answered. */
-export function releasable(bound: InFlight): InFlight & { leave(): void } {
+export function makeReleasable(bound: InFlight): InFlight & { leave(): void } {
   let leave: (() => void) | undefined;
   return {
     enter() {
@@ -54,7 +54,7 @@ export async function runWithinLimits<T>(bounds: readonly InFlight[], action: ()
 
 /** The largest body that is read. */
 export const bodyBytesMax = 3 * 1024 * 1024;
-/** Bodies of this size and more are limited together. */
+/** Bodies of at least this size count towards one shared memory limit. */
 export const largeBytesMin = 64 * 1024;
 /** The limit for all large bodies together. Until a body is parsed, it takes ten times its size. */
 const largeBytesMax = 4 * bodyBytesMax;

@@ -2,7 +2,7 @@
 import { remembered } from "../../lib/remembered.ts";
 
 export interface RequestTarget {
-  /** Decoded, without a trailing slash: `/api/v1/namespaces/default/pods/web-0`. */
+  /** The decoded path, without a trailing slash: `/api/v1/namespaces/default/pods/web-0`. */
   readonly path: string;
   /** The first value of each parameter. */
   readonly query: Readonly<Record<string, string>>;

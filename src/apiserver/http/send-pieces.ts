@@ -8,9 +8,7 @@ import type { Piece, WrittenJson } from "../rendering/written-json.ts";
 import { gzipBytesMin, gzipLevel, type HttpReply, replyHeaders, sendReply, takesGzip } from "./send-reply.ts";
 import { drainsWithin, writeBytesMax, writeParts } from "./write-parts.ts";
 
-/**
- * A client that takes nothing for this long is disconnected if others wait, and otherwise after three times as long.
- */
+/** A client that reads nothing for this long is disconnected if others wait; otherwise after three times as long. */
 const timeoutMs = 10_000;
 const timeoutTimes = 3;
 
@@ -63,7 +61,7 @@ export class ResponseBudget {
   }
 }
 
-/** Single objects have a budget of their own, so that they do not wait for lists. */
+/** Separate memory budgets for lists and for single objects, so that single objects do not wait for lists. */
 export class ResponseBudgets {
   readonly lists = new ResponseBudget(2);
   readonly objects = new ResponseBudget(16);
@@ -72,7 +70,7 @@ export class ResponseBudgets {
 export interface Outgoing {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** All of the reply but its body. */
+  /** The status and headers of the reply. */
   readonly head: Omit<HttpReply, "body">;
   readonly budget: ResponseBudget;
   readonly clock: Clock;
@@ -89,7 +87,7 @@ export async function sendPieces(to: Outgoing, { pieces }: WrittenJson): Promise
   if (response.destroyed) budget.release(first);
   if (!isLast || bytes.length > writeBytesMax) {
     const isPacked = (!isLast || bytes.length >= gzipBytesMin) && takesGzip(request);
-    return () => sendLong(first, reading, isPacked, to);
+    return () => sendAll(first, reading, isPacked, to);
   }
   budget.release(first);
   await sendReply(request, response, { ...head, body: bytes });
@@ -103,7 +101,7 @@ async function readNextPiece(reading: AsyncIterator<Piece>, sink: Writable): Pro
   return value;
 }
 
-async function sendLong(first: Piece, reading: AsyncIterator<Piece>, isPacked: boolean, to: Outgoing): Promise<void> {
+async function sendAll(first: Piece, reading: AsyncIterator<Piece>, isPacked: boolean, to: Outgoing): Promise<void> {
   const { response, head, budget } = to;
   if (!response.destroyed)
     response.writeHead(head.status, { ...replyHeaders(head), ...(isPacked && { "content-encoding": "gzip" }) });

@@ -4,9 +4,9 @@ import { constants, gzip } from "node:zlib";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { textOfWritten } from "../storage/object-codec.ts";
 import { acceptsGzip } from "./accept.ts";
-import { moves, writeBytesMax, writeParts } from "./write-parts.ts";
+import { waitForDrain, writeBytesMax, writeParts } from "./write-parts.ts";
 
-/** Below this, compression costs more than the link; Kubernetes uses the same bound. */
+/** The smallest body that is compressed, as in Kubernetes. For smaller ones, compressing costs more than it saves. */
 export const gzipBytesMin = 128 * 1024;
 export const gzipLevel = constants.Z_BEST_SPEED;
 
@@ -26,7 +26,7 @@ export interface HttpReply {
   readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
-/** `body` as JSON. A `Status` with a retry time also sets the `Retry-After` header, which clients follow. */
+/** Builds a JSON reply. A `Status` with a retry time also sets the `Retry-After` header. */
 export function apiReply(status: number, body: unknown): HttpReply {
   const retryAfter = retryAfterSeconds(body);
   return {
@@ -52,7 +52,7 @@ export function withWarnings<Reply extends Omit<HttpReply, "body">>(
   warnings: readonly string[] = [],
 ): Reply {
   if (warnings.length === 0) return reply;
-  const warning = truncateWarnings(warnings).map((text) => `299 - "${headerText(text)}"`);
+  const warning = truncateWarnings(warnings).map((text) => `299 - "${escapeHeaderText(text)}"`);
   return { ...reply, headers: { ...reply.headers, warning } };
 }
 
@@ -64,7 +64,7 @@ function truncateWarnings(texts: readonly string[]): readonly string[] {
 }
 
 /** Escapes text for a quoted header value, which cannot contain line breaks. */
-function headerText(text: string): string {
+function escapeHeaderText(text: string): string {
   return text.replace(/[^\x20-\x7e]+/g, " ").replace(/["\\]/g, "\\$&");
 }
 
@@ -86,7 +86,7 @@ export async function sendReply(request: IncomingMessage, response: ServerRespon
   else if (body.length <= writeBytesMax) response.end(body);
   else {
     response.setTimeout(stallMsMax, () => response.destroy());
-    await writeParts(response, body, () => moves(response));
+    await writeParts(response, body, () => waitForDrain(response));
     response.end();
   }
 }

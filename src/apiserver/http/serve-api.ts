@@ -8,7 +8,7 @@ import type { AnyResource } from "../../api/resource.ts";
 import type { ServedKinds } from "../custom-kinds/served-kinds.ts";
 import { type Rendering, renderBody, renderEvents } from "../rendering/render-body.ts";
 import { WrittenJson } from "../rendering/written-json.ts";
-import { yamlOfJson, yamlOfWritten } from "../rendering/yaml-answer.ts";
+import { streamAsYaml, yamlOfJson } from "../rendering/yaml-answer.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import { parseRoute } from "../routing/route.ts";
 import { negotiateForm, parseMediaType, prefersYaml, yamlType } from "./accept.ts";
@@ -71,7 +71,7 @@ async function serveRequest(
   if (body instanceof WrittenJson) {
     const head = withWarnings({ status, contentType: isYaml ? yamlType : jsonType }, warnings);
     const budget = asksForList(method, target) ? budgets.lists : budgets.objects;
-    return sendPieces({ request, response, head, budget, clock }, isYaml ? yamlOfWritten(body) : body);
+    return sendPieces({ request, response, head, budget, clock }, isYaml ? streamAsYaml(body) : body);
   }
   const shown = renderBody(resource, body, rendering, clock.nowMs());
   const inJson = apiReply(status, shown);
@@ -81,7 +81,7 @@ async function serveRequest(
 
 const asItself: Rendering = { form: { form: "plain" }, included: "Metadata" };
 
-/** A long reply to a slow client counts as a stream, not as a request. */
+/** Sends a short reply at once. For a long one, returns a function that sends it under the limit for streams. */
 async function sendOrStream(
   request: IncomingMessage,
   response: ServerResponse,

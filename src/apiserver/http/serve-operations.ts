@@ -12,14 +12,14 @@ import { apiReply, type HttpReply } from "./send-reply.ts";
 
 const bodyBytesMax = 16 * 1024;
 
-/** The certificate of the connection is the credential, also one that has expired. Throws `ApiError`. */
+/** Renews the connection's client certificate, even an expired one. Throws `ApiError`. */
 export async function renewCertificate(request: IncomingMessage, operations: Operations): Promise<HttpReply> {
   const certificate = request.socket instanceof TLSSocket ? request.socket.getPeerX509Certificate()?.raw : undefined;
   if (certificate === undefined) throw ApiError.unauthorized("to renew a certificate, connect with the current one");
   return apiReply(200, await operations.renew(certificate, () => readBody(request, bodyBytesMax)));
 }
 
-/** Throws `ApiError`. */
+/** Serves a request under `/bramble/v1/`, with a JSON or a binary response. Throws `ApiError`. */
 export async function serveOperations(
   { request, response, target, method }: HttpExchange,
   caller: OperationsCaller,
@@ -35,7 +35,7 @@ export async function serveOperations(
   return undefined;
 }
 
-/** Serves an authorized request for a namespace's share of the fleet. Throws `ApiError`. */
+/** Serves an authorized request for one namespace's part of fleet-wide data. Throws `ApiError`. */
 export async function serveShare(
   { request, target, method }: HttpExchange,
   operations: Operations,

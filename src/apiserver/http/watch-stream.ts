@@ -16,7 +16,7 @@ export interface EventLine {
 
 /** Watch events as lines of JSON, cached because many clients get the same change within moments. */
 export class EventLines {
-  /** By object and type, oldest first. */
+  /** The cached lines by object and event type, oldest first. */
   readonly #kept = new Map<unknown, Map<ApiWatchEvent["type"], EventLine>>();
   #keptBytes = 0;
 
@@ -25,11 +25,11 @@ export class EventLines {
     const known = this.#kept.get(object)?.get(type);
     if (known !== undefined) return known;
     const line = lineOfText(`${JSON.stringify(event)}\n`);
-    this.#keep(object, type, line);
+    this.#cacheLine(object, type, line);
     return line;
   }
 
-  #keep(object: unknown, type: ApiWatchEvent["type"], line: EventLine): void {
+  #cacheLine(object: unknown, type: ApiWatchEvent["type"], line: EventLine): void {
     const lines = this.#kept.get(object) ?? new Map<ApiWatchEvent["type"], EventLine>();
     lines.set(type, line);
     this.#kept.set(object, lines);
@@ -53,8 +53,8 @@ const lines = new EventLines();
 const lastChunk = "0\r\n\r\n";
 
 /**
- * Ends when the events do, or when the client is gone or stuck. The response buffers at most its high-water mark and
- * one event; what the client is behind by waits in the store, which bounds it.
+ * Streams watch events until they end, or the client is gone or stuck. The response buffers at most its high-water mark
+ * and one event; further events wait in the store, which limits their number.
  */
 export async function writeWatchStream(
   response: ServerResponse,
@@ -63,7 +63,7 @@ export async function writeWatchStream(
 ): Promise<void> {
   response.writeHead(200, { "content-type": "application/json", "cache-control": "no-cache, private" });
   response.flushHeaders();
-  // Chunks are made once for all clients, and each goes to a socket in one piece. HTTP 1.0 has none.
+  // Write ready-made HTTP chunks, which all clients share, instead of Node's own. HTTP 1.0 has no chunks.
   const { chunkedEncoding } = response;
   response.chunkedEncoding = false;
   for await (const event of events) {

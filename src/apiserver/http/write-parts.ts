@@ -4,7 +4,7 @@ import type { Clock } from "../../lib/clock.ts";
 /** The largest single write. Node's TLS keeps as much memory per connection as its largest write took. */
 export const writeBytesMax = 64 * 1024;
 
-/** Resolves when all is written, or `sink` is closed. `moves` resolves when it takes more. */
+/** Writes bytes in parts, until done or `sink` is closed. Awaits `moves` whenever the buffer is full. */
 export async function writeParts(sink: Writable, bytes: Uint8Array, moves: () => Promise<unknown>): Promise<void> {
   for (let at = 0; at < bytes.length && !sink.destroyed; at += writeBytesMax) {
     if (!sink.write(bytes.subarray(at, at + writeBytesMax))) await moves();
@@ -23,7 +23,7 @@ export async function drainOrDestroy(sink: Writable, clock: Clock): Promise<void
 export function drainsWithin(sink: Writable, ms: number, clock: Clock): Promise<boolean> {
   const { promise: late, resolve } = Promise.withResolvers<false>();
   const cancel = clock.after(ms, () => resolve(false));
-  const moving = moves(sink).then(() => {
+  const moving = waitForDrain(sink).then(() => {
     cancel();
     return true;
   });
@@ -31,7 +31,7 @@ export function drainsWithin(sink: Writable, ms: number, clock: Clock): Promise<
 }
 
 /** Resolves once `sink` drains, finishes or closes. */
-export function moves(sink: Writable): Promise<void> {
+export function waitForDrain(sink: Writable): Promise<void> {
   if (sink.destroyed) return Promise.resolve();
   return new Promise((resolve) => {
     const end = () => {

@@ -4,9 +4,9 @@ import type { YamlDocument } from "../../api-machinery/yaml/yaml-document.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { MalformedTextError, parseJsonText } from "./json-text.ts";
 
-/** Allows a few thousand fields. Each costs kilobytes and dozens of microseconds; larger objects can use JSON. */
+/** The most YAML tokens in a body, enough for a few thousand fields. Parsing is costly; larger objects can use JSON. */
 const tokensMax = 25_000;
-/** As many repeated keys as Kubernetes names. */
+/** The most duplicate keys to report, as in Kubernetes. */
 const faultsMax = 100;
 
 /** A parsed YAML body. If a key is repeated, the last value wins, as in JSON. */
@@ -15,9 +15,9 @@ export interface YamlBody {
   readonly duplicateFields: readonly DuplicateField[];
 }
 
-/** Throws `MalformedTextError`, whose message names line and column. Loads the parser at its first use. */
+/** Parses one YAML document, loading the parser on first use. Throws `MalformedTextError` with line and column. */
 export async function parseYamlText(text: string): Promise<YamlBody> {
-  // CommonJS: a bundle has its exports under `default` only.
+  // The package is CommonJS, so in the bundle its exports are only under `default`.
   const { default: yaml } = await import("yaml");
   const { parseYaml } = await import("../../api-machinery/yaml/yaml-document.ts");
   const { yamlValue } = await import("../../api-machinery/yaml/yaml-value.ts");

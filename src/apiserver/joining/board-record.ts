@@ -13,7 +13,6 @@ export function boardRecordKey(node: string): StoreKey {
   return `/bramble/boards/${node}`;
 }
 
-/** `value` is what the store keeps at the record's key. */
 export function parseBoardRecord(value: string): BoardRecord {
   return boardRecordSchema.parse(JSON.parse(value));
 }

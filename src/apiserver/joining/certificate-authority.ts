@@ -2,12 +2,12 @@ import { ApiError } from "../../api/api-error.ts";
 import { TerminalError } from "../../lib/errors.ts";
 import type { VoterId } from "../../replication/ports.ts";
 
-/** The fleet's certificate authority, as joining needs it. */
+/** The fleet's certificate authority, which signs the certificates of joining boards. */
 export interface CertificateAuthority {
   readonly caPem: string;
   /**
-   * Certifies the request's key for exactly the given names, whatever the request asks for.
-   * Throws `TerminalError` where `csrPem` is no request that its own key has signed.
+   * Signs a certificate for the CSR's key with exactly the given names, ignoring those in the CSR. Throws
+   * `TerminalError` if the CSR is malformed or its signature is wrong.
    */
   signBoard(request: {
     readonly csrPem: string;

@@ -10,7 +10,7 @@ export interface CertifiedBoard {
   /** The voter ID in the certificate, if it has one. */
   readonly voterId?: VoterId;
   readonly certificate: X509Certificate;
-  /** The fleet's present CA has not signed the certificate: only its key counts. */
+  /** True if the current CA did not sign the certificate, and the board was recognized only by its key. */
   readonly isKnownByKey?: boolean;
 }
 
@@ -19,11 +19,11 @@ const boardPattern = /^CN=system:node:([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)$/;
 const voterPattern = /^URI:bramble:\/\/[a-z0-9-]+\/voter\/([a-z0-9-]+)\.([0-9a-f]{8})$/;
 
 /**
- * The board that the CA has certified, whether the certificate has ended or not; undefined for any other certificate.
- * The CA signs every certificate itself, so its one signature is the whole chain. That the peer holds the key, the
- * handshake has shown.
+ * Returns the board that a certificate identifies if the CA signed it, even if it has expired; otherwise undefined.
+ * There are no intermediate CAs, so one signature is checked. The TLS handshake has already proved that the peer has
+ * the key.
  */
-export function certifiedBoard(der: Uint8Array, caPem: string): CertifiedBoard | undefined {
+export function verifyBoardCertificate(der: Uint8Array, caPem: string): CertifiedBoard | undefined {
   const certificate = new X509Certificate(der);
   const authority = new X509Certificate(caPem);
   if (certificate.ca || !certificate.checkIssued(authority) || !certificate.verify(authority.publicKey))
@@ -40,10 +40,10 @@ export function certifiedBoard(der: Uint8Array, caPem: string): CertifiedBoard |
 }
 
 /**
- * In a rekeyed fleet, the board whose recorded key is in the certificate. A thief may have a former CA's key, so the
- * signature and the role in the certificate prove nothing, and its name only selects the record.
+ * After a rekey, finds the board whose recorded key is in the certificate. A thief may have the old CA's key, so the
+ * signature and the role are ignored, and the name only selects the record.
  */
-export async function boardKnownByKey(
+export async function findBoardByKey(
   der: Uint8Array,
   { reader, members }: Pick<ReplicatedStore, "reader" | "members">,
 ): Promise<CertifiedBoard | undefined> {

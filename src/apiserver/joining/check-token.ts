@@ -21,8 +21,8 @@ export function parseJoinTokenOrRefuse(token: string): TokenCredential {
 }
 
 /**
- * Throws `ApiError`: 401, the same for a token that is wrong, expired or deleted, so that guessing learns nothing;
- * 403 for a good one that is for another role. `secret` is the one named by the token's id, if there is one.
+ * Checks a join token against its Secret. Throws `ApiError`: the same 401 for a wrong, expired or deleted token, so
+ * that guessing reveals nothing; 403 for a valid token of another role.
  */
 export function checkToken(
   credential: TokenCredential,
@@ -49,7 +49,6 @@ function invalidTokenError(): ApiError {
   );
 }
 
-/** Compares two strings in constant time. */
 function equalInConstantTime(a: string, b: string): boolean {
   const digest = (text: string) => createHash("sha256").update(text).digest();
   return timingSafeEqual(digest(a), digest(b));

@@ -27,7 +27,7 @@ import { readVoterOnly } from "./read-voter-only.ts";
 
 export interface JoinServiceOptions {
   readonly store: ReplicatedStore;
-  /** Called at each join; the key is only in memory while it is needed. */
+  /** Loads the CA. It is called for each join, so that the CA's key is in memory only while needed. */
   readonly openAuthority: () => Promise<CertificateAuthority>;
   readonly fleet: string;
   /** The address range of pods, such as `10.42.0.0/16`. */
@@ -60,7 +60,7 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
       await objects.barrier(undefined);
       await requireToken(objects, request, clock.nowMs());
       const authority = await options.openAuthority();
-      const certificatePem = await certify(authority, fleet, request);
+      const certificatePem = await signCsr(authority, fleet, request);
       await protectVoterOnlyName(store, request);
       await claimName(objects, request.node, certificatePem);
       const { node, role, address } = request;
@@ -84,7 +84,6 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
   };
 }
 
-/** Throws `ApiError` (400). */
 function parseJoinRequest(body: unknown): JoinRequest {
   const parsed = parseBody(joinRequestSchema, body);
   if (!parsed.ok) throw ApiError.badRequest(`the join request is malformed: ${causesText(parsed.causes)}`);
@@ -95,7 +94,7 @@ function parseJoinRequest(body: unknown): JoinRequest {
   return value;
 }
 
-/** Throws `ApiError`, see `checkToken`. */
+/** Checks the request's join token. Throws `ApiError`: 401 if it is invalid, 403 if it is for another role. */
 async function requireToken(objects: ObjectStore, { token, role }: JoinRequest, nowMs: number): Promise<void> {
   const credential = parseJoinTokenOrRefuse(token);
   const name = tokenSecretName(credential.id);
@@ -104,7 +103,7 @@ async function requireToken(objects: ObjectStore, { token, role }: JoinRequest, 
 }
 
 /** Signs the board's certificate. Throws `ApiError` (400) if the CSR is invalid. */
-async function certify(authority: CertificateAuthority, fleet: string, request: JoinRequest): Promise<string> {
+async function signCsr(authority: CertificateAuthority, fleet: string, request: JoinRequest): Promise<string> {
   const { csrPem, node, address } = request;
   const voter = request.role === "voter" ? { voter: voterIdOf(request) } : {};
   try {
@@ -131,8 +130,8 @@ async function protectVoterOnlyName({ members, reader }: ReplicatedStore, { node
 }
 
 /**
- * A name belongs to the key it was first certified for, as long as its Node is there. Throws `ApiError` (409) where
- * another board has it.
+ * Reserves the Node name for the certificate's key. Throws `ApiError` (409) if a Node of that name exists and belongs
+ * to another key.
  */
 async function claimName(objects: ObjectStore, node: string, certificatePem: string): Promise<void> {
   const record = recordOf(certificatePem);

@@ -18,15 +18,15 @@ import { signOrRefuse } from "./certificate-authority.ts";
 import type { JoinServiceOptions } from "./join-service.ts";
 import { invitationKey } from "./voter-invitation.ts";
 
-/** The board, by the certificate of its TLS connection. */
+/** A board that sends a request, identified by its TLS client certificate. */
 export interface BoardCaller {
   readonly node: string;
-  /** The certificate it showed, in DER. */
+  /** The client certificate, in DER. */
   readonly certificate: Uint8Array;
 }
 
 export interface RejoinOptions extends JoinServiceOptions {
-  /** Lets a board see whether it is invited; see `inviteVoter`. */
+  /** Sets or clears the mark on a board's Node that invites it to become a voter. */
   readonly tellInvited: (node: string, isInvited: boolean) => Promise<void>;
 }
 

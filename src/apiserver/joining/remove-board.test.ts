@@ -10,7 +10,7 @@ import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fle
 import type { VoterId } from "../../replication/ports.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { boardRecordKey, recordOf } from "./board-record.ts";
-import { leave, removeBoard } from "./remove-board.ts";
+import { leaveFleet, removeBoard } from "./remove-board.ts";
 import { removedBoardKey } from "./removed-boards.ts";
 
 const authority = openFleetAuthority(await createFleetAuthority("test"));
@@ -56,7 +56,7 @@ describe("a board that is removed", () => {
   it("loses its Node before it is refused, if it leaves by itself: it could ask no other voter to finish", async () => {
     const { isRefused, options } = await fleet();
     const refused: boolean[] = [];
-    await leave({ ...options, deleteNode: async () => void refused.push(await isRefused()) }, caller);
+    await leaveFleet({ ...options, deleteNode: async () => void refused.push(await isRefused()) }, caller);
     expect(refused).toEqual([false, true]);
   });
 
@@ -67,7 +67,7 @@ describe("a board that is removed", () => {
       code: 409,
       message: expect.stringContaining("bramble voters remove b2"),
     });
-    await expect(leave(options, caller)).rejects.toMatchObject({ code: 409 });
+    await expect(leaveFleet(options, caller)).rejects.toMatchObject({ code: 409 });
     expect([await isRefused(), deleted]).toEqual([false, []]);
   });
 
@@ -86,7 +86,7 @@ describe("a board that is removed", () => {
     const { put, deleted, isRefused, options } = await fleet();
     const successor = recordOf(await certify());
     await put(boardRecordKey("b2"), JSON.stringify(successor));
-    await leave(options, caller);
+    await leaveFleet(options, caller);
     expect([await isRefused(), await isRefused(successor.publicKeySha256)]).toEqual([true, false]);
     expect(deleted).toEqual([]);
   });

@@ -14,7 +14,7 @@ import { removedBoardKey } from "./removed-boards.ts";
 import { invitationKey } from "./voter-invitation.ts";
 
 export interface RemoveBoardOptions extends Pick<JoinServiceOptions, "store" | "clock" | "log"> {
-  /** Does nothing if the Node does not exist. */
+  /** Deletes a Node; does nothing if it does not exist. */
   readonly deleteNode: (node: string) => Promise<void>;
 }
 
@@ -22,7 +22,7 @@ export interface RemovedBoard {
   readonly node: string;
 }
 
-/** Within this time every voter has ended its connections with the board, which could otherwise register again. */
+/** The time that all voters need to disconnect a removed board. Until then it could register its Node again. */
 const disconnectedMs = 1_500;
 
 /** Removes a board at an administrator's request. Throws `ApiError`. */
@@ -48,7 +48,10 @@ export async function removeBoard(options: RemoveBoardOptions, body: unknown): P
 }
 
 /** Removes the calling board, identified by its connection's certificate. Throws `ApiError`. */
-export async function leave(options: RemoveBoardOptions, { node, certificate }: BoardCaller): Promise<RemovedBoard> {
+export async function leaveFleet(
+  options: RemoveBoardOptions,
+  { node, certificate }: BoardCaller,
+): Promise<RemovedBoard> {
   await options.store.readBarrier();
   return revokeBoard(options, node, publicKeySha256(new X509Certificate(certificate)), true);
 }
@@ -61,7 +64,7 @@ async function revokeBoard(
   isStopped = false,
 ): Promise<RemovedBoard> {
   const record = await store.reader.get(boardRecordKey(node));
-  // The name may belong to another board by now, whose Node and vote stay.
+  // Another board may have this name by now; its Node and its voter membership must stay.
   const ownsName = record === undefined || parseBoardRecord(record.value).publicKeySha256 === publicKeySha256;
   if (ownsName && store.members.some((member) => member.node === node)) {
     throw ApiError.conflict(nodeResource, node, `it is a voter: run \`bramble voters remove ${node}\` first`);

@@ -72,9 +72,9 @@ export class RemovedBoards {
     for (const onRemoved of this.#connections.get(key)?.values() ?? []) onRemoved();
   }
 
-  /** Adds the boards that the store has now. */
+  /** Loads the keys of the removed boards from the store. */
   async read(reader: StoreReader): Promise<void> {
-    for (const { key } of (await reader.range({ prefix: removedPrefix })).items) this.add(keyIn(key));
+    for (const { key } of (await reader.range({ prefix: removedPrefix })).items) this.add(parseKeyHash(key));
   }
 
   /** Adds boards as they are removed, until the signal aborts. Never rejects. */
@@ -83,6 +83,6 @@ export class RemovedBoards {
   }
 }
 
-function keyIn(storeKey: StoreKey): string {
+function parseKeyHash(storeKey: StoreKey): string {
   return storeKey.slice(removedPrefix.length);
 }

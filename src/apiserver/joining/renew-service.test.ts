@@ -6,8 +6,8 @@ import { createCsrForKey, createKeyAndCsr } from "../../platform/pki/board-key.t
 import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import { boardRecordKey, recordOf } from "./board-record.ts";
-import { certifiedBoard } from "./certified-board.ts";
-import { renew } from "./renew-service.ts";
+import { verifyBoardCertificate } from "./certified-board.ts";
+import { renewCert } from "./renew-service.ts";
 
 const pems = await createFleetAuthority("test");
 const authority = openFleetAuthority(pems);
@@ -29,9 +29,9 @@ async function fleet({ knowsNode = true } = {}) {
   const clock = { nowMs: () => Date.now(), monotonicMs: () => 0, after: () => () => {} };
   const options = { store, openAuthority: async () => authority, fleet: "test", clock, log: silentLogger };
   const ask = async (certificatePem: string, change: object = {}) => {
-    const board = certifiedBoard(derOf(certificatePem), pems.caPem);
+    const board = verifyBoardCertificate(derOf(certificatePem), pems.caPem);
     if (board === undefined) throw new Error("no board's certificate");
-    const answer = await renew(options, board, { ...request, ...change });
+    const answer = await renewCert(options, board, { ...request, ...change });
     return new X509Certificate(answer.certificatePem);
   };
   return { store, put, ask };
@@ -91,6 +91,6 @@ describe("a certificate that proves no board", () => {
     ["of the administrator", async () => (await authority.signAdmin()).certificatePem],
     ["of the CA itself", async () => pems.caPem],
   ])("%s", async (_, certificate) => {
-    expect(certifiedBoard(derOf(await certificate()), pems.caPem)).toBeUndefined();
+    expect(verifyBoardCertificate(derOf(await certificate()), pems.caPem)).toBeUndefined();
   });
 });

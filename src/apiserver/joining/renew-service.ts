@@ -19,12 +19,12 @@ const forbiddenTo = { group: "", plural: "boards" };
  * An expired certificate, or one of a former CA, may be used for renewal only, and only while the fleet has the board's
  * Node with the same key. A voter stays a voter unless it was removed. Throws `ApiError`.
  */
-export async function renew(options: RenewOptions, board: CertifiedBoard, body: unknown): Promise<RenewAnswer> {
+export async function renewCert(options: RenewOptions, board: CertifiedBoard, body: unknown): Promise<RenewAnswer> {
   const { store, fleet, clock, log } = options;
   const { node, voterId, certificate } = board;
   const request = parseRequest(body);
   await store.readBarrier();
-  await requireKnown(options, board, board.isKnownByKey ?? Date.parse(certificate.validTo) < clock.nowMs());
+  await requireKnownBoard(options, board, board.isKnownByKey ?? Date.parse(certificate.validTo) < clock.nowMs());
   const isStillVoter = store.members.some(({ id }) => id === voterId);
   const authority = await options.openAuthority();
   const certificatePem = await signOrRefuse(() =>
@@ -49,7 +49,7 @@ function parseRequest(body: unknown): RenewRequest {
   throw ApiError.badRequest(`the request is malformed: ${causesText(parsed.causes)}`);
 }
 
-async function requireKnown(
+async function requireKnownBoard(
   { store: { reader } }: RenewOptions,
   { node, certificate, isKnownByKey }: CertifiedBoard,
   hasEnded: boolean,

@@ -5,7 +5,7 @@ import type { Counter, Histogram, MetricRegistry } from "../../lib/metrics.ts";
 
 /** The histogram's bucket bounds, in seconds. */
 const bounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-/** Unknown values are counted as one, so that clients cannot create series without limit. */
+/** The HTTP methods with their own label. All others count as OTHER, so that clients cannot create endless series. */
 const methods: ReadonlySet<string> = new Set(["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"]);
 
 export class RequestMeters {

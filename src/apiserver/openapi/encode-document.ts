@@ -19,11 +19,11 @@ import {
 } from "./field-encoder.ts";
 import type { Encoded } from "./protobuf-writer.ts";
 
-/** The media type as kubectl asks for it, and as it must be answered: a media type has no `@` (RFC 6838 §4.2). */
+/** The media type that kubectl requests. The response uses the next one, because `@` is not valid (RFC 6838 §4.2). */
 export const openApiAcceptedType = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 export const openApiContentType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
-/** `document` is an OpenAPI 2.0 document as JSON. */
+/** Encodes an OpenAPI 2.0 document, given as JSON, in Protocol Buffers. */
 export function encodeOpenApiDocument(document: unknown): Encoded {
   return encodeMessage(documentFields, 16, document);
 }

@@ -3,7 +3,7 @@
 import { concatenate } from "../../lib/byte-arrays.ts";
 import { boolField, bytesField, doubleField, type Encoded, integerField, stringField } from "./protobuf-writer.ts";
 
-/** Encodes `value` as the field with number `field`. A value of another type than the field's is a bug of the document. */
+/** Encodes `value` as the Protocol Buffers field with number `field`. The value must have the field's type. */
 export type FieldEncoder = (field: number, value: unknown) => Encoded;
 
 export interface MessageFields {
@@ -17,16 +17,16 @@ export const bool: FieldEncoder = (field, value) => boolField(field, value === t
 export const integer: FieldEncoder = (field, value) => integerField(field, Number(value));
 export const double: FieldEncoder = (field, value) => doubleField(field, Number(value));
 
-/** gnostic's `Any { yaml = 2 }`: JSON is YAML. */
+/** Encodes any value as gnostic's `Any { yaml = 2 }`. It writes JSON, which is valid YAML. */
 export const any: FieldEncoder = (field, value) => bytesField(field, stringField(2, JSON.stringify(value)));
 
-/** One field for each element of a list. */
+/** Returns an encoder that writes one field for each element of a list. */
 export function repeated(encode: FieldEncoder): FieldEncoder {
   return (field, value) =>
     Array.isArray(value) ? concatenate(value.map((element) => encode(field, element))) : encode(field, value);
 }
 
-/** One `Named… { name = 1, value = 2 }` for each key of an object. */
+/** Returns an encoder that writes a message `{ name = 1, value = 2 }` for each key of an object. */
 export function entries(encode: FieldEncoder): FieldEncoder {
   return (field, value) =>
     concatenate(
@@ -34,7 +34,7 @@ export function entries(encode: FieldEncoder): FieldEncoder {
     );
 }
 
-/** A message around one field, which a `oneof` chooses by looking at the value. */
+/** Returns an encoder for a message with a single field (a `oneof`); `choose` picks the field from the value. */
 export function wrapped(choose: (value: unknown) => readonly [field: number, encode: FieldEncoder]): FieldEncoder {
   return (field, value) => {
     const [inner, encode] = choose(value);
@@ -42,7 +42,7 @@ export function wrapped(choose: (value: unknown) => readonly [field: number, enc
   };
 }
 
-/** A message whose `x-…` keys go to the field `extensions`. Keys it does not name are left out. */
+/** Returns an encoder for a message. `x-…` keys go to the field `extensions`; unknown keys are left out. */
 export function message(fields: () => MessageFields, extensions?: number): FieldEncoder {
   return (field, value) => bytesField(field, encodeMessage(fields(), extensions, value));
 }

@@ -6,7 +6,7 @@ import { buildOpenApiDocument } from "../../api-machinery/openapi/build-document
 import { buildOpenApiV3 } from "../../api-machinery/openapi/build-v3.ts";
 import { mergeOpenApi } from "../aggregation/merge-openapi.ts";
 import { acceptsType, negotiateForm } from "../http/accept.ts";
-import { documentReply, documentText, type KeptDocument, keepDocument } from "../http/kept-document.ts";
+import { compressDocument, documentReply, documentText, type KeptDocument } from "../http/kept-document.ts";
 import { type HttpReply, textReply } from "../http/send-reply.ts";
 import { encodeOpenApiDocument, openApiAcceptedType, openApiContentType } from "./encode-document.ts";
 
@@ -21,7 +21,7 @@ const json = "application/json";
 const root = "/openapi/v3";
 const forGood = "public, immutable, max-age=31536000";
 
-/** `further` are the documents of extensions. */
+/** Creates the OpenAPI documents for the served kinds, merged with those of aggregated APIs (`further`). */
 export function createOpenApiDocuments(
   resources: readonly AnyResource[],
   further: readonly KeptDocument[],
@@ -30,15 +30,15 @@ export function createOpenApiDocuments(
     const parts = await Promise.all(further.map(async (document) => JSON.parse(await documentText(document))));
     return mergeOpenApi(buildOpenApiDocument(resources.filter(({ isHidden }) => !isHidden)), parts);
   };
-  // kubectl fetches it at every command, the older ones in Protocol Buffers.
-  const protobuf = once(async () => keepDocument(openApiContentType, encodeOpenApiDocument(await build())));
-  const v2 = once(async () => keepDocument(json, JSON.stringify(await build())));
+  // Cache the documents, because kubectl fetches one for every command; old versions use Protocol Buffers.
+  const protobuf = once(async () => compressDocument(openApiContentType, encodeOpenApiDocument(await build())));
+  const v2 = once(async () => compressDocument(json, JSON.stringify(await build())));
   const v3 = once(async () => {
     const documents = new Map<string, KeptDocument>();
     for (const [place, document] of buildOpenApiV3(await build())) {
-      documents.set(place, await keepDocument(json, JSON.stringify(document)));
+      documents.set(place, await compressDocument(json, JSON.stringify(document)));
     }
-    return { documents, index: await keepDocument(json, JSON.stringify(indexOf(documents))) };
+    return { documents, index: await compressDocument(json, JSON.stringify(indexOf(documents))) };
   });
 
   return {

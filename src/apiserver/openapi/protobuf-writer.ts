@@ -1,4 +1,4 @@
-/** The four ways in which Protocol Buffers put a field on the wire, as far as an OpenAPI document needs them. */
+/** Encodes the Protocol Buffers field types that an OpenAPI document needs. */
 import { concatenate } from "../../lib/byte-arrays.ts";
 
 /** One encoded field or a run of them. */
@@ -12,7 +12,7 @@ const text = new TextEncoder();
 
 /** A length-delimited field: a message that is already encoded, or bytes. */
 export function bytesField(field: number, bytes: Encoded): Encoded {
-  return concatenate([tag(field, lengthDelimited), encodeVarint(bytes.length), bytes]);
+  return concatenate([encodeTag(field, lengthDelimited), encodeVarint(bytes.length), bytes]);
 }
 
 export function stringField(field: number, value: string): Encoded {
@@ -20,21 +20,21 @@ export function stringField(field: number, value: string): Encoded {
 }
 
 export function boolField(field: number, value: boolean): Encoded {
-  return concatenate([tag(field, varint), encodeVarint(value ? 1 : 0)]);
+  return concatenate([encodeTag(field, varint), encodeVarint(value ? 1 : 0)]);
 }
 
-/** `value` is a nonnegative safe integer: lengths and counts are all that OpenAPI has. */
+/** Encodes a nonnegative safe integer. That is enough, because OpenAPI has only lengths and counts. */
 export function integerField(field: number, value: number): Encoded {
-  return concatenate([tag(field, varint), encodeVarint(value)]);
+  return concatenate([encodeTag(field, varint), encodeVarint(value)]);
 }
 
 export function doubleField(field: number, value: number): Encoded {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setFloat64(0, value, true);
-  return concatenate([tag(field, fixed64), bytes]);
+  return concatenate([encodeTag(field, fixed64), bytes]);
 }
 
-function tag(field: number, wireType: number): Encoded {
+function encodeTag(field: number, wireType: number): Encoded {
   return encodeVarint(field * 8 + wireType);
 }
 

@@ -1,10 +1,10 @@
-/** Serves a namespace's share of the fleet (`protocol/namespace-share.ts`), from the routes of plugins. */
+/** Serves one namespace's part of fleet-wide data (its "share"), through the routes of plugins. */
 import { ApiError } from "../../api/api-error.ts";
 import type { OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import type { RequestAttributes, Rights } from "../authorization/request-attributes.ts";
 import { nameAfter } from "../streams/plugin-stream.ts";
 
-/** To read the share, a user must see the namespace's claims and pods. To change it, the user must be able to mount claims. */
+/** The rights needed for a namespace's data: listing claims and pods to read, mounting claims to change. */
 export function shareRights(namespace: string, purpose: "read" | "change"): Rights {
   const right = (verb: string, resource: string): RequestAttributes => ({
     type: "resource",
@@ -22,7 +22,7 @@ export function shareRights(namespace: string, purpose: "read" | "change"): Righ
     : [right("patch", "persistentvolumeclaims"), right("create", "pods")];
 }
 
-/** The request must already be authorized. Throws `ApiError`: 405 if it is outside of the share. */
+/** Passes an authorized request to the matching route. Throws `ApiError`: 405 if no route matches. */
 export function answerShare(
   routes: readonly ShareRoute[],
   sources: OperationSources,
@@ -33,9 +33,9 @@ export function answerShare(
     if (route.isNamed === true ? name !== undefined : route.path === request.path)
       return route.answer(sources, { ...request, name: name ?? "" });
   }
-  throw outsideShare();
+  throw outsideShareError();
 }
 
-export function outsideShare(): ApiError {
+export function outsideShareError(): ApiError {
   return ApiError.methodNotAllowed({ group: "", plural: "share" }, "this request");
 }

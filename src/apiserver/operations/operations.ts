@@ -27,10 +27,10 @@ import { listCertificates, revokeCertificates } from "../authentication/certific
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
 import { type RotateKeyOptions, rotateKey } from "../encryption/rotate-key.ts";
-import { boardKnownByKey, certifiedBoard } from "../joining/certified-board.ts";
+import { findBoardByKey, verifyBoardCertificate } from "../joining/certified-board.ts";
 import { type BoardCaller, type RejoinOptions, rejoin, reportMembership } from "../joining/rejoin-service.ts";
-import { leave, type RemoveBoardOptions, removeBoard } from "../joining/remove-board.ts";
-import { renew } from "../joining/renew-service.ts";
+import { leaveFleet, type RemoveBoardOptions, removeBoard } from "../joining/remove-board.ts";
+import { renewCert } from "../joining/renew-service.ts";
 import { answerShare } from "./namespace-share.ts";
 import {
   inviteVoter,
@@ -49,7 +49,7 @@ export type OperationsOptions = RejoinOptions &
     readonly providerTokens: Pick<ProviderTokens, "report">;
     readonly plugins: readonly ApiPlugin[];
     readonly pluginSources: OperationSources;
-    /** `board` is undefined for an administrator. Throws `ApiError`. */
+    /** Builds the fleet overview for a board, or for an administrator if `board` is undefined. Throws `ApiError`. */
     readonly overview: (board: string | undefined) => Promise<Overview>;
   };
 
@@ -71,9 +71,9 @@ export type OperationsReply =
 export interface Operations {
   /** Renews a board's certificate; `certificate` is the connection's current one, in DER. Throws `ApiError`. */
   renew(certificate: Uint8Array, body: () => Promise<unknown>): Promise<RenewAnswer>;
-  /** Throws `ApiError`. */
+  /** Handles a request under `/bramble/v1/`. Throws `ApiError`. */
   answer(request: OperationsRequest): Promise<OperationsReply>;
-  /** Answers an authorized request for a namespace's share of the fleet. Throws `ApiError`. */
+  /** Handles an authorized request for one namespace's part of fleet-wide data. Throws `ApiError`. */
   share(request: ShareRequest): Promise<unknown>;
 }
 
@@ -102,7 +102,7 @@ export function createOperations(options: OperationsOptions): Operations {
   const boards: Readonly<Record<string, (board: BoardCaller, body: unknown) => Promise<unknown>>> = {
     [`POST ${rejoinPath}`]: (board, body) => rejoin(options, board, body),
     [`POST ${standingPath}`]: (board, body) => reportMembership(options, board, body),
-    [`POST ${leavePath}`]: (board) => leave(options, board),
+    [`POST ${leavePath}`]: (board) => leaveFleet(options, board),
   };
   const shareRoutes: readonly ShareRoute[] = [
     {
@@ -115,9 +115,10 @@ export function createOperations(options: OperationsOptions): Operations {
   return {
     share: async (request) => answerShare(shareRoutes, options.pluginSources, request),
     async renew(certificate, body) {
-      const board = certifiedBoard(certificate, options.caPem) ?? (await boardKnownByKey(certificate, options.store));
+      const board =
+        verifyBoardCertificate(certificate, options.caPem) ?? (await findBoardByKey(certificate, options.store));
       if (board === undefined) throw ApiError.unauthorized("only a board of the fleet may renew its certificate");
-      return renew(options, board, await body());
+      return renewCert(options, board, await body());
     },
     async answer({ method, path, body, isAdministrator, board, certificate }) {
       const asked = `${method} ${path}`;
@@ -136,7 +137,7 @@ export function createOperations(options: OperationsOptions): Operations {
   };
 }
 
-/** Throws `ApiError` (400). */
+/** Reports the state of the OIDC providers, and checks the body's token if there is one. Throws `ApiError` (400). */
 async function reportSignIn(tokens: Pick<ProviderTokens, "report">, body: unknown): Promise<SignInReport> {
   const asked = signInRequestSchema.safeParse(body);
   if (!asked.success) throw ApiError.badRequest("the token in the request must be a string, or be left out");

@@ -11,7 +11,7 @@ const count = z.int().nonnegative();
 const snapshotHeaderSchema = z.object({
   format: z.literal("bramble-snapshot-1"),
   fleet: z.string(),
-  /** The voter that wrote it. */
+  /** The voter that wrote the snapshot. */
   voter: z.string(),
   /** The Bramble version that wrote the snapshot. */
   version: z.string(),
@@ -19,7 +19,7 @@ const snapshotHeaderSchema = z.object({
   time: z.string(),
   /** The last store revision in the snapshot. */
   revision: count,
-  /** The last entry of the Raft log in it, and its term. */
+  /** The index and the term of the last Raft log entry in the snapshot. */
   appliedIndex: count,
   term: count,
   /** The fleet's CA; its key is inside the state. */

@@ -6,7 +6,7 @@ import { decryptValue } from "../encryption/value-cipher.ts";
 import { decodeObject } from "../storage/object-codec.ts";
 import { decodeSnapshotFile } from "./snapshot-file.ts";
 
-/** A Namespace and the objects in it. `keys` is the text of the snapshot's keyring. Throws if the file is damaged. */
+/** Reads a Namespace and its objects from a snapshot. `keys` is the keyring's text. Throws if the file is damaged. */
 export function objectsOfNamespace(file: Uint8Array, keys: string | undefined, namespace: string): ApiObject[] {
   const keyring = keys === undefined ? [] : parseKeyring(keys);
   const find = (id: string) => keyring.find((key) => key.id === id);

@@ -19,8 +19,8 @@ export interface VoterOperationsOptions {
   readonly fleet: string;
   readonly apiPort: number;
   /**
-   * Marks the board's own Node as invited, for the board to see. The actual permission is stored where no API request
-   * reaches.
+   * Sets or clears the invitation mark on a board's Node, which only informs the board. The actual permission is stored
+   * outside the API.
    */
   readonly tellInvited: (node: string, isInvited: boolean) => Promise<void>;
   readonly clock: Clock;
@@ -53,12 +53,12 @@ export async function listVoters({ store, fleet, apiPort }: VoterOperationsOptio
   };
 }
 
-/** Asks a board to become a voter. It hears of it at once where it is connected, else when it comes back. */
+/** Invites a board to become a voter. An offline board gets the invitation when it reconnects. */
 export async function inviteVoter(
   { store, log, tellInvited }: VoterOperationsOptions,
   body: unknown,
 ): Promise<{ node: string }> {
-  const { node } = parse(invitationSchema, body);
+  const { node } = parseRequest(invitationSchema, body);
   await store.readBarrier();
   if (store.members.some((member) => member.node === node)) {
     throw ApiError.conflict(subject, node, "it is already a voter");
@@ -75,7 +75,7 @@ export async function inviteVoter(
 /** Removes a voter. Must run on the leader, which cannot remove itself. Throws `ApiError`. */
 export async function removeVoter(options: VoterOperationsOptions, body: unknown): Promise<{ voter: string }> {
   const { store, log } = options;
-  const reference = parse(voterReferenceSchema, body).voter;
+  const reference = parseRequest(voterReferenceSchema, body).voter;
   await requireLeader(options);
   const leaving = findMembersByName(store.members, reference);
   const [first] = leaving;
@@ -88,7 +88,7 @@ export async function removeVoter(options: VoterOperationsOptions, body: unknown
     );
   }
   for (const { id } of leaving) {
-    const why = await untilRemovable(options, id);
+    const why = await waitUntilRemovable(options, id);
     if (why !== undefined) throw ApiError.conflict(subject, reference, why);
     await store.removeMember(id);
     log.info("a voter was removed", { voter: id });
@@ -97,7 +97,7 @@ export async function removeVoter(options: VoterOperationsOptions, body: unknown
 }
 
 /** Waits briefly for a new leader to hear from the other voters. Returns the reason if removal is still unsafe. */
-async function untilRemovable({ store, clock }: VoterOperationsOptions, id: VoterId): Promise<string | undefined> {
+async function waitUntilRemovable({ store, clock }: VoterOperationsOptions, id: VoterId): Promise<string | undefined> {
   const deadlineMs = clock.monotonicMs() + hearingMsMax;
   for (;;) {
     const heard = store.progress?.recentlyHeard;
@@ -110,7 +110,7 @@ async function untilRemovable({ store, clock }: VoterOperationsOptions, id: Vote
 /** Transfers leadership and resolves when the other voter leads. Must run on the leader. Throws `ApiError`. */
 export async function transferLeadership(options: VoterOperationsOptions, body: unknown): Promise<{ voter: string }> {
   const { store, log } = options;
-  const reference = parse(voterReferenceSchema, body).voter;
+  const reference = parseRequest(voterReferenceSchema, body).voter;
   await requireLeader(options);
   const [next] = findMembersByName(store.members, reference).filter(({ role }) => role === "voter");
   if (next === undefined) throw ApiError.notFound(subject, reference);
@@ -165,7 +165,7 @@ function apiAddress({ address }: Member, apiPort: number): string {
   return `${hostOf(address)}:${apiPort}`;
 }
 
-function parse<T>(schema: z.ZodType<T>, body: unknown): T {
+function parseRequest<T>(schema: z.ZodType<T>, body: unknown): T {
   const parsed = parseBody(schema, body);
   if (parsed.ok) return parsed.value;
   throw ApiError.badRequest(`the request is malformed: ${causesText(parsed.causes)}`);

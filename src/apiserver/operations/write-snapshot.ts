@@ -22,7 +22,7 @@ export async function writeSnapshot(options: WriteSnapshotOptions): Promise<read
   await store.readBarrier();
   const { appliedIndex, term, revision, bytes } = await store.snapshot();
   const succession = await readSuccession(store.reader);
-  // Such a snapshot could not be restored: this voter has neither the CA nor the encryption key of its state.
+  // Refuse during a rekey: this voter still has the old CA and encryption key, so the snapshot would be unusable.
   if (succession !== undefined && !isLatestCa(succession, caPem))
     throw ApiError.serviceUnavailable("this voter is changing to the fleet's new keys; try again");
   const hosts = store.members.map(({ address }) => hostOf(address));

@@ -7,7 +7,7 @@ import type { Table, TableRow } from "../../api/meta/table.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import type { ResponseForm } from "../http/accept.ts";
 
-/** The object in each row of a Table; kubectl asks for `Object` to sort. */
+/** How much of the object each Table row includes. kubectl asks for `Object` when it sorts. */
 export type IncludedObject = "None" | "Metadata" | "Object";
 
 export interface Rendering {
@@ -37,7 +37,7 @@ export function renderBody(
   };
 }
 
-/** Each event's object as `renderBody` renders it. */
+/** Renders the object of each watch event in the requested form. */
 export function renderEvents(
   resource: AnyResource | undefined,
   events: AsyncIterable<ApiWatchEvent>,
@@ -92,12 +92,12 @@ function tableOf(
   };
 }
 
-/** A bookmark has the kind of its watch and nothing but a version: no column can be read from it. */
+/** Whether the object is a watch bookmark, which has only a resourceVersion and so no values for columns. */
 function isBookmark({ metadata }: ApiObject): boolean {
   return metadata.name === undefined;
 }
 
-/** Managed fields are half of an object's metadata, and no row shows them. */
+/** Returns a row's metadata without managed fields, which are half of its size and are never shown. */
 function rowMetadata(object: ApiObject, version: string) {
   const { managedFields: _, ...metadata } = object.metadata;
   return partialMetadata({ ...object, metadata }, version);

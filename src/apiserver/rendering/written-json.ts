@@ -1,6 +1,6 @@
 /**
- * An answer that is JSON already: the store keeps text, and most clients want exactly that. It is read piece by piece
- * while it is sent, so that little of it is in memory.
+ * A response that is already JSON text, as the store keeps it. It is read piece by piece while it is sent, so that
+ * little of it is in memory.
  */
 export class WrittenJson {
   /** One or more pieces. An error in the first becomes an error reply; a later one breaks off the response. */

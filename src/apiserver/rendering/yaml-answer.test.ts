@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { type Piece, WrittenJson } from "./written-json.ts";
-import { yamlOfWritten } from "./yaml-answer.ts";
+import { streamAsYaml } from "./yaml-answer.ts";
 
 async function answered(...texts: readonly string[]): Promise<Piece[]> {
   async function* pieces() {
     for (const [index, text] of texts.entries()) yield { bytes: Buffer.from(text), isLast: index === texts.length - 1 };
   }
   const answer: Piece[] = [];
-  for await (const piece of yamlOfWritten(new WrittenJson(pieces())).pieces) answer.push(piece);
+  for await (const piece of streamAsYaml(new WrittenJson(pieces())).pieces) answer.push(piece);
   return answer;
 }
 

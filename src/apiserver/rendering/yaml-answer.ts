@@ -1,4 +1,4 @@
-/** Answers in YAML. Writing it takes much longer than JSON: long answers stay JSON, which is YAML, too. */
+/** Converts responses to YAML. That is slow, so long responses stay JSON, which is also valid YAML. */
 import { type Piece, WrittenJson } from "./written-json.ts";
 
 const yamlBytesMax = 64 * 1024;
@@ -9,8 +9,8 @@ export async function yamlOfJson(json: Uint8Array): Promise<Uint8Array> {
   return Buffer.from(yamlText(JSON.parse(Buffer.from(json).toString())));
 }
 
-/** As `yamlOfJson`, for an answer that is read while it is sent: only what may become YAML is held in memory. */
-export function yamlOfWritten({ pieces }: WrittenJson): WrittenJson {
+/** Converts a streamed JSON response to YAML if it is short; a long one passes through unchanged. */
+export function streamAsYaml({ pieces }: WrittenJson): WrittenJson {
   return new WrittenJson(yamlPieces(pieces));
 }
 

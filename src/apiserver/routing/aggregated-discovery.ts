@@ -7,7 +7,7 @@ import { listedVerbs, type ServedVersion, servedGroups } from "./served-groups.t
 
 export type AggregatedVersion = "v2" | "v2beta1";
 
-/** The core group alone for `/api`, all others for `/apis`. */
+/** Builds the aggregated discovery document: the core group for `/api`, all other groups for `/apis`. */
 export function aggregatedDiscovery(
   resources: readonly AnyResource[],
   extensions: readonly DiscoveredApi[],
@@ -20,7 +20,7 @@ export function aggregatedDiscovery(
       .map(({ name, versions }): [string, { readonly version: string }[]] => [name, versions.map(versionEntry)]),
   );
   for (const api of root === "/api" ? [] : extensions) {
-    // An extension may take over a version of custom kinds.
+    // An aggregated API replaces a CRD version with the same group and name.
     const others = (groups.get(api.group) ?? []).filter(({ version }) => version !== api.version);
     groups.set(api.group, [...others, extensionEntry(api)]);
   }

@@ -6,7 +6,7 @@ import { type Revision, revision, type StoreKey } from "../../store/types.ts";
 export interface ListPosition {
   /** Every part of the list shows the state as of this revision; 0 for a part that shows the latest. */
   readonly revision: Revision;
-  /** The last key that was looked at. */
+  /** The last store key of the previous page. */
   readonly after: StoreKey;
 }
 

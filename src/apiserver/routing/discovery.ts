@@ -7,8 +7,8 @@ import { preferredVersion } from "./old-kubectl.ts";
 import type { Route } from "./route.ts";
 import { listedVerbs, type ServedGroup, servedGroups } from "./served-groups.ts";
 
-/** The document at `route`, for the program that asks; undefined where nothing is served there. */
-export function discover(
+/** Builds the discovery document for `route`; undefined if there is none. Old kubectl versions get their own. */
+export function buildDiscovery(
   route: Exclude<Route, { type: "resource" }>,
   resources: readonly AnyResource[],
   userAgent?: string,

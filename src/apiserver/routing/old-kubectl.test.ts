@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { kindUnderTest } from "../../api/testing/kind-under-test.ts";
 import { builtInKinds } from "../../daemon/lists/kinds.ts";
-import { discover } from "./discovery.ts";
+import { buildDiscovery } from "./discovery.ts";
 import { deprecationFor } from "./old-kubectl.ts";
 
 const { resources } = builtInKinds;
 
 function preferred(group: string, userAgent?: string): unknown {
-  const document = discover({ type: "group", group }, resources, userAgent);
+  const document = buildDiscovery({ type: "group", group }, resources, userAgent);
   return (document as { preferredVersion: unknown }).preferredVersion;
 }
 
@@ -24,7 +24,7 @@ it.each([
 it("prefers the newest version of every other group, and lists all versions to everybody", () => {
   const old = "kubectl/v1.20.2 (linux/amd64) kubernetes/faecb19";
   expect(preferred("policy", old)).toEqual({ groupVersion: "policy/v1", version: "v1" });
-  expect(discover({ type: "group", group: "batch" }, resources, old)).toMatchObject({
+  expect(buildDiscovery({ type: "group", group: "batch" }, resources, old)).toMatchObject({
     versions: [{ version: "v1" }, { version: "v1beta1" }],
   });
 });

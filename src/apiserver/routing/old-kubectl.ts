@@ -3,13 +3,13 @@ import type { AnyResource } from "../../api/resource.ts";
 import type { ServedGroup } from "./served-groups.ts";
 
 /**
- * kubectl looks a word like `cronjob` up in the version that its group prefers, and for some commands (`create job
- * --from`, `set image`) reads the answer with the types that it was built with. Those of 1.20, which is Debian's, know
- * CronJobs in v1beta1 alone and would fail on v1. All versions stay listed, so manifests of either one are taken.
+ * The preferred version of the group `batch` for kubectl up to 1.20 (Debian's). Its commands `create job --from` and
+ * `set image` know CronJobs only in v1beta1, and would fail on v1. All versions stay listed, so manifests of either
+ * version are accepted.
  */
 const ofOldKubectl = { minorMax: 20, group: "batch", version: "v1beta1" };
 
-/** The first version, except for clients that are too old for it. `userAgent` is that of any program. */
+/** Returns a group's preferred version: its first one, unless the client is a kubectl too old for it. */
 export function preferredVersion({ name, versions }: ServedGroup, userAgent?: string): string | undefined {
   const isOld = name === ofOldKubectl.group && kubectlMinor(userAgent) <= ofOldKubectl.minorMax;
   const known = isOld ? versions.find(({ version }) => version === ofOldKubectl.version) : undefined;
@@ -26,7 +26,7 @@ export function deprecationFor(
 
 const kubectl = /^kubectl\/v1\.(\d+)\./u;
 
-/** 20 for `kubectl/v1.20.2 (linux/amd64) …`, NaN for any other program. */
+/** Returns the minor version from kubectl's user agent (20 for `kubectl/v1.20.2`); NaN for other programs. */
 function kubectlMinor(userAgent = ""): number {
   return Number(kubectl.exec(userAgent)?.[1] ?? Number.NaN);
 }

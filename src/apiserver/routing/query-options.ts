@@ -12,7 +12,7 @@ export function booleanOption(query: Query, name: string): boolean {
   return value;
 }
 
-/** A nonnegative integer; absent or empty is undefined. */
+/** Parses a query parameter as a nonnegative integer; undefined if it is absent or empty. */
 export function countOption(query: Query, name: string): number | undefined {
   const text = query[name];
   if (text === undefined || text === "") return undefined;
@@ -21,7 +21,7 @@ export function countOption(query: Query, name: string): number | undefined {
   return value;
 }
 
-/** The largest number of objects in a list. Undefined for no limit, which 0 and negative numbers mean, too. */
+/** Parses the `limit` of a list. Returns undefined (no limit) if it is absent, 0 or negative. */
 export function limitOption(query: Query): number | undefined {
   return /^-\d+$/u.test(query["limit"] ?? "") ? undefined : countOption(query, "limit") || undefined;
 }
@@ -32,7 +32,7 @@ export function resourceVersionOption(query: Query): Revision | undefined {
   return value === undefined ? undefined : revision(value);
 }
 
-/** `dryRun=All` is the only kind of dry run there is. */
+/** Parses the `dryRun` parameter, whose only valid value is `All`. */
 export function dryRunOption(query: Query): boolean {
   const value = query["dryRun"] ?? "";
   if (value !== "" && value !== "All")
@@ -45,7 +45,7 @@ export function dryRunOption(query: Query): boolean {
 const truths = new Set(["1", "t", "T", "true", "True", "TRUE"]);
 const falsehoods = new Set(["0", "f", "F", "false", "False", "FALSE", ""]);
 
-/** A query parameter as Go's `strconv.ParseBool` reads it; absent or empty is false, undefined is neither. */
+/** Parses a boolean like Go's `strconv.ParseBool`. Absent or empty gives false; invalid text gives undefined. */
 export function parseGoBoolean(text: string | undefined): boolean | undefined {
   if (text === undefined || falsehoods.has(text)) return false;
   return truths.has(text) ? true : undefined;

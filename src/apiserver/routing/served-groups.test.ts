@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { podResource } from "../../api/kinds/pod.ts";
 import { builtInKinds } from "../../daemon/lists/kinds.ts";
-import { discover } from "./discovery.ts";
+import { buildDiscovery } from "./discovery.ts";
 import { servedGroups } from "./served-groups.ts";
 
 const { resources } = builtInKinds;
@@ -30,6 +30,6 @@ it("prefers versions as Kubernetes does, and keeps groups in the order of their 
 it("lists versions of older books without verbs, behind every group of today", () => {
   const groups = servedGroups(resources);
   expect(groups.at(-1)).toMatchObject({ name: "extensions", versions: [{ version: "v1beta1" }] });
-  const listed = discover({ type: "groupVersion", group: "extensions", version: "v1beta1" }, resources);
+  const listed = buildDiscovery({ type: "groupVersion", group: "extensions", version: "v1beta1" }, resources);
   expect(listed).toMatchObject({ resources: expect.arrayContaining([{ ...deployments, verbs: [] }]) });
 });

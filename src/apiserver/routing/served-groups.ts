@@ -10,7 +10,7 @@ export interface ServedVersion {
 export interface ServedGroup {
   /** Empty for the core group. */
   readonly name: string;
-  /** The preferred one first. */
+  /** The group's versions, the preferred one first. */
   readonly versions: readonly ServedVersion[];
 }
 

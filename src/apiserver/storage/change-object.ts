@@ -21,7 +21,7 @@ export interface Decision {
 interface Write {
   readonly type: "write";
   readonly decision: Decision;
-  /** The stored object; undefined for a deletion. */
+  /** The encoded object to store; undefined for a deletion. */
   readonly value: string | undefined;
   readonly txn: Txn;
 }
@@ -36,11 +36,9 @@ type Attempt =
 const attemptsMax = 10;
 
 /**
- * `decide` is called with the stored object until its decision is written; it throws `ApiError` to refuse. A put that
- * changes nothing writes nothing.
- *
- * The first attempt decides on what this voter knows: a write's compare proves that it was the latest. Whatever is
- * not written is decided once more on what the fleet has committed.
+ * Reads an object, calls `decide`, and writes the result, retrying on conflicts. `decide` throws `ApiError` to refuse.
+ * An unchanged object is not written. The first attempt uses this voter's local state, which the write's compare proves
+ * current. If that attempt writes nothing, it is repeated after a read barrier.
  */
 export async function changeObject(
   store: ObjectStore,

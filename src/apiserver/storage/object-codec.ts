@@ -15,7 +15,7 @@ import {
 import { remembered } from "../../lib/remembered.ts";
 import type { Revision } from "../../store/types.ts";
 
-/** Stored objects were parsed by their kind's schema when they were written, and are trusted here. */
+/** Decodes a stored object without validating it, because its schema was checked when it was written. */
 export function decodeObject(value: string, revision: Revision): ApiObject {
   const { text, managers } = splitStoredLines(value);
   const object = JSON.parse(text) as ApiObject;
@@ -26,7 +26,7 @@ export function decodeObject(value: string, revision: Revision): ApiObject {
   return object;
 }
 
-/** `object` may be in any version of its kind. Among the built-in kinds, only Kubernetes' own have several versions. */
+/** Encodes an object for the store, first converting Kubernetes' own kinds to their stored API version. */
 export function encodeObject(object: ApiObject): string {
   const stored = kubernetesKinds.findKind(object.apiVersion, object.kind)?.conversion?.toStored(object) ?? object;
   const { kind, apiVersion, metadata, ...rest } = stored;
@@ -37,7 +37,7 @@ export function encodeObject(object: ApiObject): string {
   return `${head}${tail === "{}" ? "}" : `,${tail.slice(1)}`}\n${head.length - 1}${managers}`;
 }
 
-/** The lines of what `encodeObject` wrote; JSON has no line break that it does not escape. */
+/** The parts of a stored value. Splitting at the line break is safe, because JSON escapes all others. */
 export interface StoredLines {
   readonly text: string;
   /** The index of the brace that closes `metadata`; absent in the old one-line format. */
@@ -55,7 +55,7 @@ export function splitStoredLines(value: string): StoredLines {
   return { text, metadataEnd: Number(value.slice(line + 1, managersAt)), managers: value.slice(managersAt) };
 }
 
-/** An object as its clients see it: the JSON of `decodeObject(value, revision)`, possibly in another order. */
+/** Builds the JSON that clients see from a stored value, without parsing it where possible. */
 export function objectText(value: string, revision: Revision): string {
   const { text, metadataEnd, managers } = splitStoredLines(value);
   if (metadataEnd === undefined) return JSON.stringify(decodeObject(value, revision));
@@ -71,8 +71,8 @@ interface Written {
 const written = new WeakMap<object, Written>();
 
 /**
- * `object` after it was stored as `value`, with its new `resourceVersion`. Remembers its text, unless the request uses
- * another version of the kind than the stored one.
+ * Returns a just-written object with its new `resourceVersion`. Remembers the stored text for the response, unless the
+ * request uses another API version than the stored one.
  */
 export function writtenObject(
   { conversion }: AnyResource,
@@ -85,13 +85,13 @@ export function writtenObject(
   return result;
 }
 
-/** The JSON of an object that `writtenObject` returned; undefined for any other. */
+/** Returns the JSON of a just-written object from its stored text; undefined for any other object. */
 export function textOfWritten(object: object): string | undefined {
   const known = written.get(object);
   return known && objectText(known.value, known.revision);
 }
 
-/** Field managers with their field sets as short text: in full these would be as large as the rest of the object. */
+/** Packs the field sets of managedFields into short text; in full they would double the object's size. */
 function packManagers(entries: readonly ManagedFieldsEntry[]): readonly unknown[] {
   return entries.map(packEntry);
 }
@@ -135,12 +135,12 @@ class StoredManagers {
 }
 
 const recentManagers = remembered((packed) => new StoredManagers(packed), { keptMax: 16 });
-/** Limits the cache, because a substring keeps its whole string in memory. */
+/** Longer values are not cached, because a cached substring keeps its whole string in memory. */
 const rememberedLengthMax = 16_384;
 
 /**
- * Cached: a write's response and its watchers read the same managers, as do similar objects that were created within
- * one second, such as the pods of a rollout. `packed` is a substring of `value`.
+ * Parses packed managedFields, with a cache: a write's response and its watchers read the same ones, as do pods created
+ * within one second. `packed` is a substring of `value`.
  */
 function readManagers(packed: string, value: string): StoredManagers {
   return value.length <= rememberedLengthMax ? recentManagers(packed) : new StoredManagers(packed);

@@ -22,17 +22,17 @@ export interface StoredObject {
 export interface ObjectStore {
   readonly reader: StoreReader;
   readonly shared: Pick<SharedObjects, "at">;
-  /** An object as its clients see it: JSON and a line break. Shared: never to be changed. */
+  /** Returns the JSON that clients see, with a final newline. The buffer is shared, so do not change it. */
   json(key: StoreKey, revision: Revision, value: string): Buffer;
   /** Like `json`, but only if that version is cached. Absent if the backend has no JSON cache. */
   keptJson?(key: StoreKey, revision: Revision): Buffer | undefined;
   /** Decodes a private copy of an object, such as the state before a change. */
   decode(value: string, revision: Revision): ApiObject;
-  /** This voter's state, which may lag behind the fleet's. */
+  /** Reads an object from this voter's local state, which may lag behind the fleet's. */
   get(key: StoreKey): Promise<StoredObject | undefined>;
   /** Resolves when reads show all that was committed before. Throws `NoLeaderError` or `DeadlineError`. */
   barrier(signal: AbortSignal | undefined): Promise<void>;
-  /** Throws `NoLeaderError`, `OutcomeUnknownError` or `DeadlineError`. */
+  /** Commits a transaction. Throws `NoLeaderError`, `OutcomeUnknownError` or `DeadlineError`. */
   commit(txn: Txn, signal: AbortSignal | undefined): Promise<TxnResult>;
 }
 
@@ -40,7 +40,7 @@ export interface ObjectStore {
 export type ObjectBackend = Pick<ReplicatedStore, "reader" | "readBarrier" | "transact"> &
   Partial<Pick<ReplicatedStore, "missingMajority">>;
 
-/** `prepare` is called with each decoded object before it is shared. */
+/** Creates an `ObjectStore`. `prepare` is called with each decoded object before it is shared. */
 export function createObjectStore(
   store: ObjectBackend,
   clock: Clock,
@@ -102,9 +102,9 @@ class SharedObjects {
 }
 
 export interface WriteOptions {
-  /** Decides and answers, but writes nothing. */
+  /** Whether the request is only checked and answered, without writing anything. */
   readonly dryRun: boolean;
-  /** See `Txn`. */
+  /** The Raft term of the controller that writes. The write is refused once a later leader has taken over. */
   readonly fence?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }

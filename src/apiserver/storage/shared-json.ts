@@ -34,11 +34,11 @@ export class SharedJson {
     const known = this.#kept.get(key);
     const json = jsonLine(objectText(value, revision));
     // An older version, read by a paginated list, must not replace the current one.
-    if (known === undefined || known.revision < revision) this.#keep(key, { revision, json, isInUse: true }, known);
+    if (known === undefined || known.revision < revision) this.#cache(key, { revision, json, isInUse: true }, known);
     return json;
   }
 
-  /** Like `at`, but only if that version is cached. */
+  /** Returns the cached JSON of this revision of the object; undefined if it is not cached. */
   kept(key: StoreKey, revision: Revision): Buffer | undefined {
     const known = this.#kept.get(key);
     if (known?.revision !== revision) return undefined;
@@ -47,17 +47,17 @@ export class SharedJson {
   }
 
   /** Caches an entry unless the cache is full. Evicting would let a long list push out the entries it needs next. */
-  #keep(key: StoreKey, encoded: Encoded, replaced: Encoded | undefined): void {
+  #cache(key: StoreKey, encoded: Encoded, replaced: Encoded | undefined): void {
     const bytes = this.#keptBytes + encoded.json.length - (replaced?.json.length ?? 0);
     if (bytes > keptBytesMax) return;
     this.#keptBytes = bytes;
     this.#kept.set(key, encoded);
     if (this.#isSweepDue) return;
     this.#isSweepDue = true;
-    this.#clock.after(keptMs, () => this.#sweep());
+    this.#clock.after(keptMs, () => this.#evictUnused());
   }
 
-  #sweep(): void {
+  #evictUnused(): void {
     for (const [key, encoded] of this.#kept) {
       if (!encoded.isInUse) {
         this.#kept.delete(key);
@@ -66,11 +66,11 @@ export class SharedJson {
       encoded.isInUse = false;
     }
     this.#isSweepDue = this.#kept.size > 0;
-    if (this.#isSweepDue) this.#clock.after(keptMs, () => this.#sweep());
+    if (this.#isSweepDue) this.#clock.after(keptMs, () => this.#evictUnused());
   }
 }
 
-/** `text` with a line break, in memory of its own: in Node's pool, it would keep its neighbours' memory, too. */
+/** Encodes `text` and a newline in a buffer of its own, because a pooled buffer keeps its whole pool in memory. */
 export function jsonLine(text: string): Buffer {
   const json = Buffer.allocUnsafeSlow(Buffer.byteLength(text) + 1);
   json.write(text);

@@ -4,10 +4,10 @@ import { type BoardStream, BoardStreamError, type StreamFailure } from "../../pr
 
 const retrySeconds = 1;
 
-export function boardRefusal({ reason, message }: Pick<StreamFailure, "reason" | "message">): ApiError {
+export function boardErrorToApi({ reason, message }: Pick<StreamFailure, "reason" | "message">): ApiError {
   switch (reason) {
     case "NotFound":
-      return refusal(404, reason, message);
+      return statusError(404, reason, message);
     case "BadRequest":
       return ApiError.badRequest(message);
     case "Unavailable":
@@ -18,12 +18,12 @@ export function boardRefusal({ reason, message }: Pick<StreamFailure, "reason" |
 }
 
 /** Turns a `BoardStreamError` of `open` into an `ApiError`; returns other errors unchanged. */
-export function asRefusal(thrown: unknown): unknown {
-  return thrown instanceof BoardStreamError ? boardRefusal(thrown) : thrown;
+export function toApiError(thrown: unknown): unknown {
+  return thrown instanceof BoardStreamError ? boardErrorToApi(thrown) : thrown;
 }
 
 /** Builds an `ApiError` with exactly this code, reason and message. */
-export function refusal(code: number, reason: string, message: string): ApiError {
+export function statusError(code: number, reason: string, message: string): ApiError {
   return ApiError.fromReply(code, { kind: "Status", apiVersion: "v1", status: "Failure", reason, message, code });
 }
 

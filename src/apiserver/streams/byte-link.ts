@@ -13,14 +13,14 @@ export interface ByteLink {
   destroy(): void;
 }
 
-/** The maximum time without a sign of the other end before the connection is cut. */
+/** How long an ended connection may stay idle before it is destroyed. */
 const lingerMs = 5000;
 
 export class LinkClosedError extends Error {
   override readonly name = "LinkClosedError";
 }
 
-/** `head` is what was read from the socket before it was handed over. */
+/** Wraps a socket as a `ByteLink`. `head` holds the bytes that were already read from the socket. */
 export function socketLink(socket: Socket, head: Uint8Array): ByteLink {
   socket.on("error", () => socket.destroy());
   if (head.length > 0) socket.unshift(head);
@@ -34,7 +34,7 @@ export function socketLink(socket: Socket, head: Uint8Array): ByteLink {
       for (const part of parts) hasSpace = socket.write(part);
       socket.uncork();
       if (hasSpace) return;
-      draining ??= drained(socket).finally(() => {
+      draining ??= waitUntilDrained(socket).finally(() => {
         draining = undefined;
       });
       await draining;
@@ -51,12 +51,12 @@ async function* readSocket(socket: Socket): AsyncGenerator<Uint8Array, void, und
   try {
     yield* chunks;
   } catch {
-    // A broken connection ends the link; the reader sees that.
+    // Ignore the error: for the reader, a broken connection is simply the end of the data.
   }
 }
 
-/** Resolves when the buffer is empty; rejects with the end of the connection. */
-export function drained(socket: Writable): Promise<void> {
+/** Resolves when the write buffer is empty; rejects if the connection closes first. */
+export function waitUntilDrained(socket: Writable): Promise<void> {
   return new Promise((resolve, reject) => {
     const onDrain = () => {
       socket.off("close", onClose);

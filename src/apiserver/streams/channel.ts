@@ -2,13 +2,13 @@ import type { BoardStream } from "../../protocol/board-stream.ts";
 
 /** One stream of a client's connection, independent of the protocol. */
 export interface Channel {
-  /** The client's bytes, until it finishes the channel or is gone. Read it once. */
+  /** Yields the client's bytes until it ends the channel or disconnects. Call it only once. */
   read(): AsyncIterable<Uint8Array>;
-  /** Resolves when there is space for more; rejects when the client is gone. */
+  /** Sends bytes. Resolves when there is space for more; rejects if the client is gone. */
   write(bytes: Uint8Array): Promise<void>;
-  /** Nothing more will be written. */
+  /** Ends the sending direction. */
   finish(): void;
-  /** The client's bytes are discarded. */
+  /** Discards all bytes from the client. */
   ignore(): void;
   /** Aborts when the client has given the channel up, or is gone. */
   readonly gone: AbortSignal;

@@ -1,23 +1,23 @@
-/** What admission webhooks see of a connection: the options that the client gives, as Kubernetes names them. */
+/** Builds the options of a connection, such as `PodExecOptions`, for admission webhooks. */
 
 import { kubernetesKinds } from "../../api/resources.ts";
 import type { Connection } from "../api-server.ts";
 import type { StreamPlace } from "./stream-place.ts";
 
 /** Describes a connection for admission webhooks; undefined for logs, which are plain reads. */
-export function connectionAt(place: StreamPlace, query: URLSearchParams): Connection | undefined {
+export function describeConnection(place: StreamPlace, query: URLSearchParams): Connection | undefined {
   switch (place.type) {
     case "log":
       return undefined;
     case "proxy": {
       const { to, namespace, name, rest } = place;
       const options = { kind: proxyOptions[to], path: rest };
-      return connection(to, "proxy", { namespace, name }, options);
+      return buildConnection(to, "proxy", { namespace, name }, options);
     }
     case "portforward": {
       const ports = query.getAll("ports").flatMap((list) => list.split(",").map(Number));
       const options = { kind: "PodPortForwardOptions", ...(ports.length > 0 && { ports }) };
-      return connection("pods", place.type, { namespace: place.namespace, name: place.pod }, options);
+      return buildConnection("pods", place.type, { namespace: place.namespace, name: place.pod }, options);
     }
     case "exec":
     case "attach": {
@@ -29,7 +29,7 @@ export function connectionAt(place: StreamPlace, query: URLSearchParams): Connec
         ...(container !== null && { container }),
         ...(place.type === "exec" && { command: query.getAll("command") }),
       };
-      return connection("pods", place.type, { namespace: place.namespace, name: place.pod }, options);
+      return buildConnection("pods", place.type, { namespace: place.namespace, name: place.pod }, options);
     }
   }
 }
@@ -40,7 +40,7 @@ function isTrueParameter(value: string | null): boolean {
   return value === "true" || value === "1";
 }
 
-function connection(
+function buildConnection(
   plural: string,
   subresource: Connection["subresource"],
   { namespace, name }: { readonly namespace: string; readonly name: string },

@@ -34,7 +34,7 @@ export function containerStatus({ status }: Pod, container: string): ContainerSt
   return statuses.flatMap((each) => each ?? []).find(({ name }) => name === container);
 }
 
-/** The board that the pod is bound to. Throws `ApiError` (400) where it is bound to none. */
+/** Returns the board that the pod is bound to. Throws `ApiError` (400) if the pod is not scheduled yet. */
 export function requirePodBoard({ metadata, spec }: Pod): string {
   const { nodeName } = spec;
   if (nodeName === undefined || nodeName === "") {

@@ -27,7 +27,7 @@ export class FleetObjects {
     this.#apiServer = apiServer;
   }
 
-  /** Throws `ApiError`, 404 where there is none. */
+  /** Reads one object. Throws `ApiError`: 404 if it does not exist. */
   async get<T extends ApiObject>(
     resource: NamedResource & Pick<Resource<T>, "schema">,
     { namespace, name }: ObjectName,
@@ -40,7 +40,7 @@ export class FleetObjects {
     return this.get(podResource, name, signal);
   }
 
-  /** The body of the list. */
+  /** Lists objects, and returns the response body without validating it. */
   list(resource: NamedResource, namespace: string, query: Readonly<Record<string, string>>, signal: AbortSignal) {
     return this.#read(collectionPath(resource, namespace), query, signal);
   }

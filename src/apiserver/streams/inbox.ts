@@ -10,7 +10,7 @@ export class Inbox {
   #isIgnored = false;
   #wake: () => void = () => {};
 
-  /** `onTaken` is called for every piece that was put, when it is read or thrown away. */
+  /** `onTaken` is called once for each queued piece, when it is read or discarded. */
   constructor(onTaken: (bytes: Uint8Array, cost: number) => void = () => {}) {
     this.#onTaken = onTaken;
   }

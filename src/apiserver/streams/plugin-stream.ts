@@ -7,7 +7,7 @@ export interface PluginStream {
   readonly prefix: string;
   /** The rights that a request below `prefix` needs. `asked` is the right for the request's method and path. */
   rights(asked: RequestAttributes, target: RequestTarget): Rights;
-  /** Returns the function that serves the connection to its end. Throws `ApiError`. */
+  /** Opens the stream, and returns a function that serves the connection until it ends. Throws `ApiError`. */
   open(sources: StreamSources, name: string, upgrade: Upgrade): Promise<() => Promise<void>>;
 }
 

@@ -1,11 +1,11 @@
 /** Sends a request to a board and reads its single text response. */
 import type { BoardStreams, StreamRequest } from "../../protocol/board-stream.ts";
-import { asRefusal, boardRefusal, refusal } from "./board-refusal.ts";
+import { boardErrorToApi, statusError, toApiError } from "./board-refusal.ts";
 
 const answerBytesMax = 1024 * 1024;
 
-/** Throws `ApiError`: 503 if the board is offline, 504 if it does not answer in time. */
-export async function readAnswer(
+/** Sends a request to a board and reads its response. Throws `ApiError`: 503 if it is offline, 504 on timeout. */
+export async function queryBoard(
   boards: BoardStreams,
   node: string,
   request: StreamRequest,
@@ -23,17 +23,17 @@ export async function readAnswer(
       let bytes = 0;
       for await (const part of stream.read(1)) {
         bytes += part.byteLength;
-        if (bytes > answerBytesMax) throw refusal(502, "BadGateway", `the answer of ${node} is too large`);
+        if (bytes > answerBytesMax) throw statusError(502, "BadGateway", `the answer of ${node} is too large`);
         parts.push(part);
       }
       const end = await stream.ended;
-      if (end.type === "failed") throw boardRefusal(end);
+      if (end.type === "failed") throw boardErrorToApi(end);
       return Buffer.concat(parts);
     } finally {
       stream.close();
     }
   } catch (thrown) {
-    if (deadline.aborted) throw refusal(504, "Timeout", `${node} did not answer within ${answerMsMax / 1000} s`);
-    throw asRefusal(thrown);
+    if (deadline.aborted) throw statusError(504, "Timeout", `${node} did not answer within ${answerMsMax / 1000} s`);
+    throw toApiError(thrown);
   }
 }

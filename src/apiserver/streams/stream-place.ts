@@ -12,11 +12,11 @@ export type StreamPlace =
       readonly to: (typeof proxied)[number];
       /** Empty for nodes. */
       readonly namespace: string;
-      /** With scheme and port where they are given: `https:web:8443`. */
+      /** The target's name, with scheme and port if given: `https:web:8443`. */
       readonly name: string;
-      /** The path up to the backend's own, as the client wrote it: `/api/v1/nodes/b1/proxy`. */
+      /** The part of the path before the backend's path, as the client wrote it: `/api/v1/nodes/b1/proxy`. */
       readonly prefix: string;
-      /** The backend's own path, still encoded, without its query; empty where the client left out even the slash. */
+      /** The path for the backend, still encoded and without the query; empty if nothing follows `proxy`. */
       readonly rest: string;
     };
 
@@ -24,7 +24,7 @@ export type StreamPlace =
 const proxySegments = { pods: 7, services: 7, nodes: 5 };
 
 /** Identifies a stream request; undefined for others. It uses the authorized attributes, so the two cannot differ. */
-export function streamPlace(attributes: RequestAttributes, url: string): StreamPlace | undefined {
+export function parseStreamPlace(attributes: RequestAttributes, url: string): StreamPlace | undefined {
   if (attributes.type !== "resource" || attributes.group !== "" || attributes.version !== "v1") return undefined;
   const { resource, subresource, namespace, name } = attributes;
   const [path = ""] = url.split("?");

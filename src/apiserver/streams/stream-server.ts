@@ -10,17 +10,17 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { ApiServer } from "../api-server.ts";
-import { refusalOf } from "../error-reply.ts";
+import { toErrorStatus } from "../error-reply.ts";
 import { admitRequest } from "../http/request-access.ts";
 import { createInFlightLimit } from "../http/request-limits.ts";
 import type { RequestTarget } from "../http/request-target.ts";
-import { connectionAt } from "./connect-options.ts";
+import { describeConnection } from "./connect-options.ts";
 import { FleetObjects } from "./fleet-objects.ts";
 import { httpLogClient, openWebSocketLog } from "./log/log-clients.ts";
 import { openLog } from "./log/serve-log.ts";
 import { nameAfter } from "./plugin-stream.ts";
 import { FleetProxy } from "./proxy/fleet-proxy.ts";
-import { type StreamPlace, streamPlace } from "./stream-place.ts";
+import { parseStreamPlace, type StreamPlace } from "./stream-place.ts";
 import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts";
 import { refuseUpgrade } from "./upgrade-answer.ts";
 import { adoptBearerProtocol, refuseForeignPage } from "./websocket/accept-websocket.ts";
@@ -82,7 +82,7 @@ export class StreamServer {
     }
   }
 
-  /** Serves the logs of all runs in a namespace. The request must already be authorized. Throws `ApiError`. */
+  /** Serves the container logs of a namespace, including deleted pods'. Needs prior authorization. Throws `ApiError`. */
   async logRuns(namespace: string, query: RequestTarget["query"], exchange: StreamExchange) {
     return (await import("./log/serve-log-runs.ts")).serveLogRuns(this.#sources, namespace, query, exchange);
   }
@@ -101,22 +101,22 @@ export class StreamServer {
           retrySeconds,
         );
       }
-      const serve = await this.#open(request, socket, head, gone.signal);
-      await serve().catch((thrown: unknown) => this.#abandon(socket, thrown));
+      const serve = await this.#openUpgrade(request, socket, head, gone.signal);
+      await serve().catch((thrown: unknown) => this.#failStream(socket, thrown));
     } catch (thrown) {
-      const { code, status } = refusalOf(thrown, this.#options.log);
+      const { code, status } = toErrorStatus(thrown, this.#options.log);
       refuseUpgrade(socket, code, status);
     } finally {
       leave?.();
     }
   }
 
-  async #open(request: IncomingMessage, socket: Socket, head: Buffer, signal: AbortSignal) {
+  async #openUpgrade(request: IncomingMessage, socket: Socket, head: Buffer, signal: AbortSignal) {
     adoptBearerProtocol(request);
     const { access, aggregator } = this.#options.apiServer;
     const { attributes, identity, target, isStillAllowed } = await admitRequest(request, access);
     access.openRequests.add(socket, isStillAllowed);
-    const place = streamPlace(attributes, request.url ?? "");
+    const place = parseStreamPlace(attributes, request.url ?? "");
     const protocol = upgradeProtocol(request);
     if (protocol === undefined) throw ApiError.noSuchPath();
     refuseForeignPage(request);
@@ -147,23 +147,23 @@ export class StreamServer {
     }
   }
 
-  /** Admission webhooks may refuse a connection. Throws `ApiError`. */
+  /** Calls the admission webhooks for a connection. Throws `ApiError` if one refuses it. */
   async #admit(request: IncomingMessage, place: StreamPlace, identity: Identity, signal: AbortSignal): Promise<void> {
     const { apiServer } = this.#options;
-    const connection = connectionAt(place, queryOf(request));
+    const connection = describeConnection(place, queryOf(request));
     if (connection === undefined) return;
     const notes = await apiServer.admitConnection(connection, identity, signal);
     if (Object.keys(notes).length > 0) apiServer.access.audit?.trailOf(request).noted(notes);
   }
 
-  /** Logs a bug: all other errors end the stream in its own protocol. */
-  #abandon(socket: Socket, thrown: unknown): void {
+  /** Logs an unexpected error and closes the socket. Expected errors are reported in the stream's own protocol. */
+  #failStream(socket: Socket, thrown: unknown): void {
     this.#options.log.error("a stream failed", { error: thrown instanceof Error ? thrown.stack : String(thrown) });
     socket.destroy();
   }
 }
 
-/** The methods of the two protocols. A proxy passes any method on. */
+/** Throws `ApiError` (405) unless the method is GET (WebSocket) or POST (SPDY). */
 function requireStreamMethod({ method }: IncomingMessage, subresource: string): void {
   if (method === "GET" || method === "POST") return;
   throw ApiError.methodNotAllowed({ group: "", plural: `pods/${subresource}` }, "this method");

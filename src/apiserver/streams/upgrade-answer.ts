@@ -1,9 +1,9 @@
-/** Answers to an upgrade, written by hand: Node hands over the bare socket. */
+/** Writes HTTP responses to upgrade requests directly on the socket, because Node gives no response object. */
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { apiReply } from "../http/send-reply.ts";
 
-/** Further bytes of the client are never read as a request: the connection ends. */
+/** Sends an error response and closes the connection, so that later bytes are never read as a request. */
 export function refuseUpgrade(socket: Socket, code: number, status: unknown): void {
   const { body, contentType, headers } = apiReply(code, status);
   const own = {

@@ -7,7 +7,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { clientIdentity } from "../authentication/authenticate.ts";
-import { refusalOf } from "../error-reply.ts";
+import { toErrorStatus } from "../error-reply.ts";
 import { refuseUpgrade } from "../streams/upgrade-answer.ts";
 import { acceptWebSocket, negotiateWebSocket, refuseForeignOrigin } from "../streams/websocket/accept-websocket.ts";
 
@@ -18,7 +18,7 @@ const messageBytesMax = 32 * 1024;
 const keepAliveProbeMs = 60_000;
 
 export interface TelemetryConnections {
-  /** Takes a connection over. False where there are too many already. */
+  /** Starts serving a connection. Returns false if there are too many already. */
   connect(stream: Duplex, certified: () => Identity | undefined): boolean;
 }
 
@@ -52,7 +52,7 @@ export async function upgradeToTelemetry(
     const certified = () => (socket instanceof TLSSocket ? clientIdentity(socket) : undefined);
     if (!connections.connect(stream, certified)) webSocket.close(1013, "too many readers at once; try again");
   } catch (thrown) {
-    const { code, status } = refusalOf(thrown, log);
+    const { code, status } = toErrorStatus(thrown, log);
     refuseUpgrade(socket, code, status);
   }
 }

@@ -10,7 +10,7 @@ const answerMsMax = 5_000;
 
 type Health = { readonly message: string } | { readonly error: string };
 
-/** `answers` returns whether a voter is reachable. */
+/** Builds the ComponentStatus objects. `answers` checks whether a voter is reachable. */
 export async function componentStatuses(
   store: ReplicatedStore,
   answers: (voter: Member) => Promise<boolean>,

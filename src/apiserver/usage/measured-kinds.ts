@@ -52,7 +52,7 @@ export class MeasuredKinds {
     this.#hearsVoter = hearsVoter;
   }
 
-  /** Throws `ApiError` (400) for a malformed selector. */
+  /** Measures and lists the selected objects. Throws `ApiError` (400) for a malformed selector. */
   async list(request: MeasureRequest): Promise<ApiList<ApiObject>> {
     const { resource, query } = request;
     const selection = parseSelection(resource, query);
@@ -72,7 +72,7 @@ export class MeasuredKinds {
     return found;
   }
 
-  /** Only boards that run a pod of the selection are asked. */
+  /** Measures the objects of one kind. For pods, only the boards that run a selected pod are queried. */
   async #measure(
     { resource, namespace, signal }: MeasureRequest,
     name: string | undefined,
@@ -126,13 +126,13 @@ export class MeasuredKinds {
 
 function nodeMetrics({ metadata }: ApiObject, usage: BoardUsage | undefined): NodeMetrics | undefined {
   if (usage === undefined) return undefined;
-  return { apiVersion, kind: "NodeMetrics", ...measurementFields(metadata, usage), usage: quantities(usage.board) };
+  return { apiVersion, kind: "NodeMetrics", ...measurementFields(metadata, usage), usage: formatUsage(usage.board) };
 }
 
 function podMetrics({ metadata }: ApiObject, usage: BoardUsage | undefined): PodMetrics | undefined {
   const pod = usage?.pods.find(({ uid }) => uid === metadata.uid);
   if (usage === undefined || pod === undefined) return undefined;
-  const containers = pod.containers.map(({ name, ...used }) => ({ name, usage: quantities(used) }));
+  const containers = pod.containers.map(({ name, ...used }) => ({ name, usage: formatUsage(used) }));
   return { apiVersion, kind: "PodMetrics", ...measurementFields(metadata, usage), containers };
 }
 
@@ -145,7 +145,7 @@ function measurementFields({ name, namespace, labels }: ApiObject["metadata"], {
   };
 }
 
-function quantities({ cpuNanoCores, memoryBytes }: Usage): Record<string, string> {
+function formatUsage({ cpuNanoCores, memoryBytes }: Usage): Record<string, string> {
   return { cpu: `${cpuNanoCores}n`, memory: `${Math.ceil(memoryBytes / 1024)}Ki` };
 }
 

@@ -1,7 +1,7 @@
 /** Reads the current resource usage of a board. */
 import type { BoardStreams } from "../../protocol/board-stream.ts";
 import { type BoardUsage, boardUsageSchema } from "../../protocol/board-usage.ts";
-import { readAnswer } from "../streams/read-answer.ts";
+import { queryBoard } from "../streams/read-answer.ts";
 
 /** Returns undefined if the board does not answer in time, or its answer is invalid. */
 export async function readBoardUsage(
@@ -11,7 +11,7 @@ export async function readBoardUsage(
 ): Promise<BoardUsage | undefined> {
   try {
     return boardUsageSchema.parse(
-      JSON.parse((await readAnswer(boards, node, { type: "usage" }, { signal })).toString()),
+      JSON.parse((await queryBoard(boards, node, { type: "usage" }, { signal })).toString()),
     );
   } catch {
     return undefined;

@@ -10,7 +10,7 @@ import { parseSubmitted } from "./submitted-object.ts";
 import { replaceObject, updateObject } from "./update-object.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
-/** Throws `ApiError`. */
+/** Handles a PUT to a pod's `ephemeralcontainers`, also in the old form of kubectl 1.20. Throws `ApiError`. */
 export function putEphemeralContainers(context: ServerContext, request: ObjectRequest): Promise<ApiObject> {
   const { body } = request;
   if (!isPlainObject(body) || body["kind"] !== "EphemeralContainers") {

@@ -1,4 +1,4 @@
-/** Server-side apply: an object as its applier wants it, created where it is missing. */
+/** Server-side apply: merges the client's configuration into an object, or creates the object if it is missing. */
 
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
@@ -17,7 +17,7 @@ import { createFrom } from "./create-object.ts";
 import { managerOf } from "./field-manager.ts";
 import { fieldsToTakeOver, withLastApplied, withoutTakenOver } from "./last-applied.ts";
 import type { Merge } from "./merge.ts";
-import { requireCreation } from "./put-rules.ts";
+import { requireCreateRight } from "./put-rules.ts";
 import { applyRecorder, liveManagers } from "./record-managers.ts";
 import { checkIdentity, parseSubmitted } from "./submitted-object.ts";
 import { isMissing, updateObject } from "./update-object.ts";
@@ -88,7 +88,7 @@ async function createApplied(
       `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`,
     );
   }
-  await requireCreation(context, request);
+  await requireCreateRight(context, request);
   return createFrom(context, request, submitted, fieldsOf(applied, type));
 }
 

@@ -18,7 +18,7 @@ import { checkPreconditions } from "./submitted-object.ts";
 import type { VerbRequest } from "./verb-context.ts";
 import { type ObjectRequest, type ServerContext, toAdmissionRequest, writeOptions } from "./verb-context.ts";
 
-/** Throws `ApiError`; 409 where the pod has a board, or is being deleted. */
+/** Assigns a pod to a board. Throws `ApiError`: 409 if the pod already has one, or is being deleted. */
 export async function bindPod(context: ServerContext, request: ObjectRequest): Promise<ApiStatus> {
   const { resource, name, namespace } = request;
   const { objects, clock } = context;

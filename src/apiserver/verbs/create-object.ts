@@ -16,8 +16,8 @@ import type { Random } from "../../lib/random.ts";
 import { type Compare, revision } from "../../store/types.ts";
 import { mergeSideWrites, type SideWrites } from "../admission/admission.ts";
 import { admitUncharged, type Uncharged } from "../admission/admit.ts";
-import { createCharged } from "../admission/resource-quota.ts";
-import { requireRules } from "../custom-kinds/require-rules.ts";
+import { createWithinQuota } from "../admission/resource-quota.ts";
+import { checkCelRules } from "../custom-kinds/require-rules.ts";
 import { encodeObject, writtenObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { fencedError, fenceOf, type WriteOptions } from "../storage/object-store.ts";
@@ -53,16 +53,16 @@ export async function createFrom(
   const sent = { object: withoutClientZeros(request, resource.derive?.(submitted) ?? submitted) };
   let birth = generateServerMetadata(context, submitted);
   for (let attempts = 0; attempts < attemptsMax; attempts += 1) {
-    // Before the lock: a slow webhook must not delay other objects.
+    // Run admission before taking the quota lock, so that a slow webhook does not delay other objects.
     const admitted = await admitNewObject(context, request, submitted, birth);
-    const created = await createCharged(context, request, admitted.charge, (charges) => {
+    const created = await createWithinQuota(context, request, admitted.charge, (charges) => {
       const { compares, mutations } = mergeSideWrites(admitted, charges);
       const object = admitted.complete(recordCreation(context, request, admitted.object, applied ?? sent));
-      return writeNew(context, request, { object, compares, mutations, isNamed }, options);
+      return writeNewObject(context, request, { object, compares, mutations, isNamed }, options);
     });
     if (typeof created === "object") return created;
-    // Otherwise the namespace or one of its quotas has changed, or another Service got the same address. Webhooks are
-    // not asked again about the same object.
+    // Pick a new name only if it was taken. Other conflicts (namespace, quota, Service address) retry the same object,
+    // so that webhooks are not called again.
     if (created === "name taken") birth = generateServerMetadata(context, submitted);
   }
   throw ApiError.conflict(
@@ -111,7 +111,7 @@ function admitNewObject(
       // Mirror pods describe static pods that already run, so the newer rules do not apply.
       const newer = isMirrorPod(object) ? [] : validateByNewerRules(request, object);
       refuseIfInvalid(request, object, [...resource.validate(object), ...validateOnCreate(object), ...newer]);
-      await requireRules(request, object);
+      await checkCelRules(request, object);
     },
   );
 }
@@ -140,7 +140,7 @@ interface NewObject extends SideWrites {
 }
 
 /** Writes the object, or returns why to retry. "name taken" occurs only for generated names. Throws `ApiError`. */
-async function writeNew(
+async function writeNewObject(
   context: ServerContext,
   request: VerbRequest,
   { object, compares, mutations, isNamed }: NewObject,
@@ -171,7 +171,7 @@ async function writeNew(
   return "name taken";
 }
 
-/** The compare that the namespace still exists unchanged when the object is written. */
+/** Returns the condition that the namespace is unchanged at the write. Throws if it is missing or terminating. */
 async function namespaceCompares(
   { fleet }: ServerContext,
   { resource, namespace, signal }: VerbRequest,
@@ -188,6 +188,6 @@ async function namespaceCompares(
   if (found.object.metadata.deletionTimestamp !== undefined) {
     throw ApiError.namespaceTerminating(resource, name, namespace);
   }
-  // Events have a store of their own, and no transaction spans two stores: an event that comes too late expires.
+  // Events have a separate store, which a transaction cannot compare with. An event that comes too late expires.
   return resource.backing === "store" ? [{ key, modRevision: found.modRevision }] : [];
 }

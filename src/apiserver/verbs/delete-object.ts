@@ -28,7 +28,7 @@ import {
 /** The number of objects of a collection that are deleted at a time. */
 const deletionsMax = 16;
 
-/** Returns the object if its deletion is pending; otherwise, for most kinds, a `Status`. Throws `ApiError`. */
+/** Deletes an object. Returns it if its deletion is pending; otherwise, for most kinds, a `Status`. Throws `ApiError`. */
 export async function deleteObject(context: ServerContext, request: ObjectRequest): Promise<ApiObject | ApiStatus> {
   const options = parseDeleteOptions(request);
   warnOfOrphans(request, options);
@@ -38,7 +38,7 @@ export async function deleteObject(context: ServerContext, request: ObjectReques
     : object;
 }
 
-/** The deleted objects. One that vanishes in between counts as deleted. */
+/** Deletes the selected objects and returns them. An object that is already gone counts as deleted. */
 export async function deleteCollection(context: ServerContext, request: VerbRequest): Promise<ObjectList> {
   const { resource } = request;
   if (!resource.verbs.includes("deletecollection")) throw ApiError.methodNotAllowed(resource, "deletecollection");
@@ -81,7 +81,7 @@ export interface DeletionConditions extends SideWrites {
   readonly object?: ApiObject;
 }
 
-/** `also` gives further compares and mutations for the removal. Throws `ApiError`. */
+/** Deletes an object, or marks it as deleted. `also` adds writes to the same transaction. Throws `ApiError`. */
 export async function applyDeletion(
   context: ServerContext,
   request: ObjectRequest,
@@ -110,7 +110,7 @@ export async function applyDeletion(
   });
 }
 
-/** The options of the query, and else of the body. Throws `ApiError`: 400, or 422 for invalid values. */
+/** Parses DeleteOptions; query values override the body's. Throws `ApiError`: 400, or 422 for invalid values. */
 export function parseDeleteOptions({ query, body }: Pick<VerbRequest, "query" | "body">): DeleteOptions {
   const parsed = parseBody(deleteOptionsSchema, body ?? {});
   if (!parsed.ok && parsed.malformed) throw ApiError.badRequest(`DeleteOptions: ${causesText(parsed.causes)}`);

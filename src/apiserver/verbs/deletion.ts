@@ -17,7 +17,7 @@ export type Deletion =
 
 export type DeletionChoices = Pick<DeleteOptions, "gracePeriodSeconds" | "propagationPolicy" | "orphanDependents">;
 
-/** Follows what Kubernetes' `rest.BeforeDelete` does. */
+/** Decides whether an object is removed at once or only marked as deleted, like Kubernetes' `rest.BeforeDelete`. */
 export function planDeletion(asStored: ApiObject, choices: DeletionChoices, nowMs: number): Deletion {
   const object = withDependentsFinalizer(asStored, choices);
   const { metadata } = object;
@@ -37,7 +37,7 @@ export function planDeletion(asStored: ApiObject, choices: DeletionChoices, nowM
   return { type: "waits", object: isNamespace(marked) ? withTerminatingPhase(marked) : marked };
 }
 
-/** Whether nothing keeps a deleted object any longer. */
+/** Whether a deleted object has no grace period and no finalizers left. */
 export function isReadyForRemoval(object: ApiObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = object.metadata;
   return deletionTimestamp !== undefined && deletionGracePeriodSeconds === 0 && !hasFinalizers(object);
@@ -67,7 +67,7 @@ function withDependentsFinalizer(object: ApiObject, choices: DeletionChoices): A
   return isSame ? object : { ...object, metadata: { ...metadata, finalizers } };
 }
 
-/** The request's policy counts first, then a finalizer that the object already has, then the default of its kind. */
+/** Picks the `orphan` or `foregroundDeletion` finalizer: by the request, else the object, else its kind's default. */
 function dependentsFinalizer(object: ApiObject, { propagationPolicy, orphanDependents }: DeletionChoices) {
   if (orphanDependents !== undefined) return orphanDependents ? orphanFinalizer : undefined;
   switch (propagationPolicy) {

@@ -1,4 +1,4 @@
-/** POST to a pod's `eviction`: its deletion, charged to the budget that it is in within the same transaction. */
+/** POST to a pod's `eviction`: deletes the pod and updates its PodDisruptionBudget in one transaction. */
 import { ApiError } from "../../api/api-error.ts";
 import { isDisruptionBudget, isPod } from "../../api/kinds/kind-guards.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -22,7 +22,7 @@ import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
 const evictionCondition = disruptionCondition("EvictionByEvictionAPI", "Eviction API: evicting");
 
-/** Throws `ApiError`; 429 where a budget does not let the pod go at the moment. */
+/** Evicts a pod. Throws `ApiError`: 429 if its PodDisruptionBudget does not allow that now. */
 export async function evictPod(context: ServerContext, request: ObjectRequest): Promise<ApiStatus> {
   const { fleet, clock } = context;
   const eviction = parseEviction(request);

@@ -1,4 +1,4 @@
-/** The field manager of a write: the one in the query, else the program, else the user. */
+/** Names the field manager of a write: from the query, else the user agent, else the user. */
 import { ApiError } from "../../api/api-error.ts";
 import { apiVersionOfResource } from "../../api/resource.ts";
 import { type Cause, forbidden, invalid, required, tooLong } from "../../api/validation/cause.ts";
@@ -31,7 +31,7 @@ function userName({ identity: { user } }: VerbRequest): string {
   return (first === "system" ? second : first)?.slice(0, nameLengthMax) || "unknown";
 }
 
-/** Throws `ApiError` (422) as Kubernetes does for options of a create, an update or a patch. */
+/** Validates the query parameters `fieldManager` and `force`. Throws `ApiError` (422), as Kubernetes does. */
 export function checkManagerOptions({ query, contentType }: VerbRequest, kind: OptionsKind): void {
   const causes: Cause[] = [];
   const { fieldManager = "", force } = query;

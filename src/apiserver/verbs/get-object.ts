@@ -16,7 +16,7 @@ export async function getObject(context: ServerContext, request: ObjectRequest):
   return object;
 }
 
-/** As `getObject`, as text; a missing object fails when the text is read. */
+/** Like `getObject`, but returns JSON text. A missing object throws only when the text is read. */
 export async function getObjectText(context: ServerContext, request: ObjectRequest): Promise<WrittenJson> {
   await waitForRequestedRevision(context, request);
   return new WrittenJson(readText(context, request));

@@ -1,6 +1,6 @@
 /**
- * The annotation in which `kubectl apply` keeps what it applied last, where `kubectl apply --server-side` takes over:
- * old versions of kubectl leave both to the server.
+ * Handles the last-applied-configuration annotation when a user changes from client-side to server-side apply. Old
+ * versions of kubectl leave this to the server.
  */
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
@@ -14,7 +14,7 @@ import type { JsonObject } from "../../api-machinery/patch/json-value.ts";
 import { ownValue } from "../../lib/own-value.ts";
 
 const annotation = "kubectl.kubernetes.io/last-applied-configuration";
-/** Only kubectl's own manager name gets this treatment. */
+/** The field manager of `kubectl apply --server-side`, the only one for which the annotation is handled. */
 const kubectl = "kubectl";
 
 const annotationPath: FieldSet = new Map([
@@ -44,7 +44,7 @@ export function withoutTakenOver(changed: FieldSet, takenOver: FieldSet, manager
   return manager === kubectl ? difference(difference(changed, takenOver), annotationPath) : changed;
 }
 
-/** Keeps the annotation in step, so that a client-side apply afterwards knows what was applied. */
+/** Updates the last-applied-configuration annotation, so that a later client-side apply still works. */
 export function withLastApplied(merged: JsonObject, live: ApiObject, applied: JsonObject, manager: string): JsonObject {
   if (manager !== kubectl || lastApplied(live) === undefined || !isPlainObject(merged["metadata"])) return merged;
   const { metadata } = merged;

@@ -21,10 +21,10 @@ import { parseListState, type WantedState } from "./list-options.ts";
 import { parseSelection, type Selection } from "./selection.ts";
 import type { ServerContext, VerbRequest } from "./verb-context.ts";
 
-/** The number of objects read at a time, so that a list does not hold all values in memory: fewer if they are large. */
+/** The number of objects in the first read of a list. Later reads take more or fewer, depending on object size. */
 const firstPageItems = 4;
 const pageItemsMax = 100;
-/** Larger parts would be written to the socket in pieces, and get pages of their own from the system. */
+/** The target size of a page. Larger ones would need several socket writes and their own memory from the system. */
 const pageLength = 48 * 1024;
 
 interface ListEnd {
@@ -36,13 +36,13 @@ export interface ObjectList extends ApiList<ApiObject> {
   readonly metadata: ListEnd;
 }
 
-/** Throws `ApiError`; 410 where the revision asked for is compacted. */
+/** Lists the selected objects. Throws `ApiError`: 410 if the requested revision has been compacted. */
 export async function listObjects(context: ServerContext, request: VerbRequest): Promise<ObjectList> {
   const { items, end } = await collectPages(await openList(context, request, asObject(context.objects)));
   return { ...listTypeMeta(request.resource), metadata: listMetadata(end), items };
 }
 
-/** As `listObjects`, as text. Reading the pieces throws what reading the store throws. */
+/** Like `listObjects`, but returns JSON text. Store errors are thrown while the text is read. */
 export async function listObjectsText(context: ServerContext, request: VerbRequest): Promise<WrittenJson> {
   const { objects } = context;
   const pages = await openList(context, request, asJson(objects));
@@ -63,7 +63,7 @@ async function* listPieces(before: string, pages: AsyncIterable<Page<Buffer>>): 
 
 const comma = 0x2c;
 
-/** Lines of JSON between `before` and `after`, each but the first item of the list behind a comma. */
+/** Joins JSON lines with commas, between `before` and `after`. The list's very first item gets no comma. */
 function joinItems(before: string, isFirstItem: boolean, items: readonly Buffer[], after: string): Buffer {
   // Each item ends with a line break, which is overwritten by its comma.
   const itemBytes = items.reduce((sum, { length }) => sum + length, 0);
@@ -103,7 +103,7 @@ function asJson({ json, keptJson }: ObjectStore): Form<Buffer> {
   return { take: ({ key, modRevision, value }) => json(key, modRevision, value), kept: keptJson };
 }
 
-/** Waits until this voter has the state that is asked for; reading it comes after. Throws `ApiError`. */
+/** Waits until this voter has the requested revision, then returns the list's pages. Throws `ApiError`. */
 async function openList<Item>(
   { objects }: ServerContext,
   { resource, namespace, query, signal }: VerbRequest,
@@ -116,7 +116,7 @@ async function openList<Item>(
   await waitForState(objects, wanted, signal);
   const reading = { objects, prefix, selection, form, limit };
   if (wanted.type === "exact") return readPages(reading, { revision: wanted.revision });
-  return wanted.type === "rest" ? readRest(reading, wanted.position) : readPages(reading, {});
+  return wanted.type === "rest" ? readRemainingPages(reading, wanted.position) : readPages(reading, {});
 }
 
 /**
@@ -127,7 +127,7 @@ export function selectedPrefix(resource: AnyResource, namespace: string | undefi
   return `${collectionPrefix(resource, namespace)}${isOnePlace ? (selection.name ?? "") : ""}`;
 }
 
-/** Waits until this voter has the state. Throws `ApiError` (410) for one that is not of this history, and never will be. */
+/** Waits until this voter has the requested revision. Throws `ApiError` (410) if the fleet does not have it. */
 export async function waitForState(
   objects: ObjectStore,
   wanted: WantedState,
@@ -146,7 +146,7 @@ export async function waitForState(
   }
 }
 
-/** As `waitForState`: absent is the latest state, 0 whatever this voter has. */
+/** Waits for a revision: undefined means the latest, 0 any. Throws `ApiError` (410) if the fleet does not have it. */
 export async function waitForRevision(
   objects: ObjectStore,
   asked: Revision | undefined,
@@ -158,7 +158,7 @@ export async function waitForRevision(
   }
 }
 
-/** Which objects are read, what they are read as, and how many of them at most. */
+/** The parameters of a list: which objects to read, in which form, and how many at most. */
 interface Reading<Item> {
   readonly objects: ObjectStore;
   readonly prefix: StoreKey;
@@ -174,13 +174,13 @@ interface ListStart {
 
 interface Page<Item> {
   readonly items: readonly Item[];
-  /** Set only on the last page. */
+  /** The list's metadata; set only on the last page. */
   readonly end?: PageEnd;
 }
 
 interface PageEnd {
   readonly revision: Revision;
-  /** Whether and where objects remain beyond the limit. */
+  /** Where the list continues, if the limit cut it short. */
   readonly next?: ListPosition;
   /** The number of remaining objects, if all are selected and the store counts them. */
   readonly remaining?: number | undefined;
@@ -189,7 +189,7 @@ interface PageEnd {
 /** In a continue token, this revision means: read the rest of the list at the latest revision. */
 const latestRevision = toRevision(0);
 
-async function* readRest<Item>(
+async function* readRemainingPages<Item>(
   reading: Reading<Item>,
   { revision, after }: ListPosition,
 ): AsyncGenerator<Page<Item>, void, undefined> {
@@ -224,7 +224,7 @@ async function collectPages<Item>(
   throw new Error("a list ends with its last page");
 }
 
-/** Page after page at one revision, until as many objects match as are wanted or none is left. */
+/** Yields pages at one revision, until the limit is reached or no object is left. */
 async function* readPages<Item>(reading: Reading<Item>, start: ListStart): AsyncGenerator<Page<Item>, void, undefined> {
   const { prefix, selection, limit = Number.POSITIVE_INFINITY } = reading;
   const { isEverything } = selection;
@@ -268,7 +268,7 @@ interface TakenPage<Item> {
   readonly passed: number;
 }
 
-/** Takes at most `itemsMax` selected objects. */
+/** Reads one page from the store, and returns at most `itemsMax` objects that match the selection. */
 async function readPage<Item>(
   { objects, selection, form }: Reading<Item>,
   request: RangeRequest,

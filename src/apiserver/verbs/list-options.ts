@@ -6,17 +6,17 @@ import { decodeContinueToken, type ListPosition } from "../routing/continue-toke
 import { booleanOption, limitOption, type Query, resourceVersionOption } from "../routing/query-options.ts";
 
 export type WantedState =
-  /** All that is committed. */
+  /** The latest committed state. */
   | { readonly type: "latest" }
-  /** Whatever this voter has. */
+  /** This voter's local state, however old. */
   | { readonly type: "any" }
   | { readonly type: "notOlderThan" | "exact"; readonly revision: Revision }
-  /** The rest of a list. */
+  /** The continuation of a paginated list. */
   | { readonly type: "rest"; readonly position: ListPosition };
 
 /** Parses the state that a list asks for. Throws `ApiError`: 400 if malformed, 422 for conflicting options. */
 export function parseListState(query: Query, collection: StoreKey): WantedState {
-  checkMatch(query, false);
+  checkRevisionOptions(query, false);
   const token = query["continue"] ?? "";
   const asked = resourceVersionOption(query);
   if (token !== "") {
@@ -26,14 +26,14 @@ export function parseListState(query: Query, collection: StoreKey): WantedState 
     return { type: "rest", position: decodeContinueToken(token, collection) };
   }
   const match = query["resourceVersionMatch"] ?? "";
-  // A limited list at a revision without a match means that revision exactly.
+  // With `limit` and no `resourceVersionMatch`, Kubernetes reads exactly the given revision.
   const isExact = match === "Exact" || (match === "" && limitOption(query) !== undefined);
   return stateAt(asked, isExact);
 }
 
-/** As `parseListState`, for a watch: it begins with that state, or after it. */
+/** Parses the revision at which a watch starts. Throws `ApiError` for invalid options. */
 export function parseWatchState(query: Query): WantedState {
-  checkMatch(query, true);
+  checkRevisionOptions(query, true);
   return stateAt(resourceVersionOption(query), false);
 }
 
@@ -45,7 +45,7 @@ function stateAt(asked: Revision | undefined, isExact: boolean): WantedState {
 
 const matchField = "resourceVersionMatch";
 
-function checkMatch(query: Query, isWatch: boolean): void {
+function checkRevisionOptions(query: Query, isWatch: boolean): void {
   const causes = isWatch ? validateWatchOptions(query) : validateListOptions(query);
   if (causes.length > 0) throw ApiError.invalid({ group: "meta.k8s.io", kind: "ListOptions" }, "", causes);
 }

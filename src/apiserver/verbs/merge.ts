@@ -11,7 +11,7 @@ import type { AnyResource } from "../../api/resource.ts";
 import { type Cause, forbidden } from "../../api/validation/cause.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
-/** Throws `ApiError` for what may not be changed at all. */
+/** Returns the object to store for an update. Throws `ApiError` if the update changes an immutable field. */
 export type Merge = (resource: AnyResource, submitted: ApiObject, current: ApiObject) => ApiObject;
 
 export const mergeWhole: Merge = (resource, submitted, current) => {
@@ -37,7 +37,7 @@ function mergeStatusAndMetadata(resource: AnyResource, submitted: ApiObject, cur
   return { ...next, metadata: { ...next.metadata, ...(!isDeployment && { labels }), annotations } };
 }
 
-/** A signer updates the status; approval has a subresource of its own. */
+/** Keeps the stored Approved and Denied conditions, which only the `approval` subresource may change. */
 function keepApprovalConditions(
   submitted: CertificateSigningRequest,
   { status: { conditions: known = [] } }: CertificateSigningRequest,
@@ -48,11 +48,11 @@ function keepApprovalConditions(
   return { ...submitted, status: { ...submitted.status, conditions } };
 }
 
-/** A namespace's `finalize` changes `spec.finalizers`; with the last of them a deleted namespace goes. */
+/** Merges a namespace's `finalize` request, which changes only the spec with its finalizers. */
 export const mergeFinalizers: Merge = (_resource, submitted, current) =>
   isNamespace(submitted) && isNamespace(current) ? { ...current, spec: submitted.spec } : current;
 
-/** A pod's `ephemeralcontainers` adds containers to look into it; those that are there stay as they are. */
+/** Merges a pod's `ephemeralcontainers` request, which may add debug containers but not change existing ones. */
 export const mergeEphemeralContainers: Merge = (resource, submitted, current) => {
   if (!isPod(submitted) || !isPod(current)) return current;
   const { ephemeralContainers } = submitted.spec;

@@ -33,7 +33,7 @@ export async function patchObject(context: ServerContext, request: ObjectRequest
   return { status: 200, body: await updateObject(context, request, submit, merge) };
 }
 
-/** The request itself is well formed, so an unparsable result is `Invalid` (422), not `BadRequest`. */
+/** Parses a patched object. A failure is `Invalid` (422), not `BadRequest`, because the request was well formed. */
 function parsePatched(request: ObjectRequest, patched: unknown): ApiObject {
   try {
     return parseSubmitted(request, patched);
@@ -43,7 +43,7 @@ function parsePatched(request: ObjectRequest, patched: unknown): ApiObject {
   }
 }
 
-/** Applies the patch to an object of `schema`. Throws `ApiError` (415). */
+/** Returns a function that applies the request's patch. Throws `ApiError` (415) for an unknown patch type. */
 export function patchFunction(
   { contentType, body }: ObjectRequest,
   schema: z.core.$ZodType,

@@ -43,7 +43,7 @@ export function requireVersion(resource: AnyResource, { metadata }: ApiObject): 
 }
 
 /** Checks the right to create: the right to update does not include it. Throws `ApiError` (403). */
-export async function requireCreation({ access }: ServerContext, request: ObjectRequest): Promise<void> {
+export async function requireCreateRight({ access }: ServerContext, request: ObjectRequest): Promise<void> {
   const { identity, resource, namespace = "", name } = request;
   const { group, version, plural } = resource;
   const attributes: RequestAttributes = {

@@ -21,7 +21,7 @@ import type { ServerContext, VerbRequest } from "./verb-context.ts";
 
 type ManagedFields = ObjectMeta["managedFields"];
 
-/** `next` with the managers that it has after the write. */
+/** Returns `next` with its `managedFields` updated for the write. */
 export type Recorder = (next: ApiObject, current: ApiObject, submitted: ManagedFields) => ApiObject;
 
 /** Records the field managers for a PUT, or for a patch other than server-side apply. */
@@ -31,7 +31,7 @@ export function updateRecorder(context: ServerContext, request: VerbRequest): Re
     const writer = managerOf(request, "Update");
     const before = readManagersOrEmpty(current.metadata.managedFields);
     const managers = request.subresource === undefined ? submittedManagers(submitted, before) : before;
-    const after = trackUpdate(managers, writer, diffOwnableFields(request, current, next), now(context));
+    const after = trackUpdate(managers, writer, diffOwnableFields(request, current, next), formatNow(context));
     return withManagers(next, current, before, after);
   };
 }
@@ -51,11 +51,11 @@ export function applyRecorder(
     const conflicts = findConflicts(known, applier, { ...changes, changed: settle(changes.changed) });
     if (conflicts.length > 0) throw conflictError(conflicts);
     const owned = ownableFields(applied, request.subresource ?? "", hasStatus(request.resource));
-    return withManagers(next, current, before, trackApply(known, applier, owned, changes, now(context)));
+    return withManagers(next, current, before, trackApply(known, applier, owned, changes, formatNow(context)));
   };
 }
 
-/** The applied fields, or the object as its creator sent it, with defaults. */
+/** The fields of a server-side apply, or else the new object as its creator sent it, with defaults. */
 export type SentFields = FieldSet | { readonly object: ApiObject };
 
 /** Records the field manager of a new object. Its creator owns the fields it sent, but none from admission. */
@@ -67,7 +67,7 @@ export function recordCreation(
 ): ApiObject {
   if (!recordsManagers(request.resource)) return object;
   const { managedFields: _, ...metadata } = object.metadata;
-  return { ...object, metadata: { ...metadata, managedFields: firstManagers(request, sent, now(context)) } };
+  return { ...object, metadata: { ...metadata, managedFields: firstManagers(request, sent, formatNow(context)) } };
 }
 
 function firstManagers(request: VerbRequest, sent: SentFields, time: string): NonNullable<ManagedFields> {
@@ -82,7 +82,7 @@ function firstManagers(request: VerbRequest, sent: SentFields, time: string): No
 
 const noDifferences: Differences = { changed: emptyFieldSet, removed: emptyFieldSet };
 
-/** Events expire soon, and nobody applies them. */
+/** Whether a kind has managedFields. Events have none, because they expire soon and are never applied. */
 function recordsManagers({ backing }: AnyResource): boolean {
   return backing === "store";
 }
@@ -90,7 +90,7 @@ function recordsManagers({ backing }: AnyResource): boolean {
 /** The manager of objects that were written before managers were recorded. */
 const unknownWriter = "before-first-apply";
 
-/** The managers of an object; one without managers gets an unknown one for all of its fields. */
+/** Returns an object's field managers. If it has none, a placeholder manager owns all its fields. */
 export function liveManagers(resource: AnyResource, current: ApiObject): readonly Manager[] {
   const managers = readManagersOrEmpty(current.metadata.managedFields);
   if (managers.length > 0) return managers;
@@ -112,7 +112,7 @@ function hasStatus({ subresources }: AnyResource): boolean {
   return subresources.includes("status");
 }
 
-function now({ clock }: ServerContext): string {
+function formatNow({ clock }: ServerContext): string {
   return formatTime(clock.nowMs());
 }
 
@@ -130,7 +130,7 @@ function submittedManagers(submitted: ManagedFields, before: readonly Manager[])
   return managers.length === 0 ? before : managers;
 }
 
-/** Without a change, the result has the same entries, so that nothing is written. */
+/** Sets `managedFields` on `next`. Unchanged managers keep their stored entries, so that they cause no write. */
 function withManagers(
   next: ApiObject,
   current: ApiObject,

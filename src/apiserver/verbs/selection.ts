@@ -10,12 +10,12 @@ import type { Query } from "../routing/query-options.ts";
 export interface Selection {
   /** True if there is no selector, so that objects need not be decoded. */
   readonly isEverything: boolean;
-  /** The only name that matches. */
+  /** The name that the field selector requires, if any. */
   readonly name: string | undefined;
   matches(object: ApiObject): boolean;
 }
 
-/** From `labelSelector` and `fieldSelector`. Throws `ApiError` (400). */
+/** Parses `labelSelector` and `fieldSelector`. Throws `ApiError` (400) if either is invalid. */
 export function parseSelection(resource: AnyResource, query: Query): Selection {
   const labels = parseLabelSelector(query["labelSelector"] ?? "");
   if (!labels.ok) throw ApiError.badRequest(`labelSelector: ${labels.message}`);
@@ -25,13 +25,13 @@ export function parseSelection(resource: AnyResource, query: Query): Selection {
   const { terms } = fields;
   return {
     isEverything: requirements.length === 0 && terms.length === 0,
-    name: terms.find(namesObject)?.value,
+    name: terms.find(isNameSelector)?.value,
     matches: (object) =>
       matchesRequirements(requirements, object.metadata.labels) &&
       (terms.length === 0 || matchesFields(terms, resource.selectableFields(object))),
   };
 }
 
-function namesObject({ field, isEqual }: FieldTerm): boolean {
+function isNameSelector({ field, isEqual }: FieldTerm): boolean {
   return field === "metadata.name" && isEqual;
 }

@@ -16,7 +16,7 @@ import type { ObjectRequest, VerbRequest } from "./verb-context.ts";
 
 type FieldValidation = "Ignore" | "Warn" | "Strict";
 
-/** `body` is the request's own, or what its patch made. Throws `ApiError`. */
+/** Parses a request body or the result of a patch, and reports unknown fields. Throws `ApiError`. */
 export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
   const { resource } = request;
   const object = parseOrRefuse(resource, body, (sent, causes) =>
@@ -34,7 +34,7 @@ export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
   return object;
 }
 
-/** Throws `ApiError` (422). Requests of this process are not checked for unknown fields, because they have no text. */
+/** Reads `fieldValidation`: by default Warn, or Ignore for in-process requests. Throws `ApiError` (422). */
 function fieldValidation({ query, duplicateFields }: VerbRequest): FieldValidation {
   const asked = query["fieldValidation"] ?? "";
   if (asked === "Ignore" || asked === "Warn" || asked === "Strict") return asked;
@@ -83,7 +83,7 @@ export function checkPreconditions(
   }
 }
 
-/** Skips controllers' (fenced) writes and statuses: controllers compare their copies with the stored originals. */
+/** Removes zero values, except from statuses, custom kinds and controllers' writes, whose copies must stay equal. */
 export function withoutClientZeros(
   { resource, fence, subresource }: VerbRequest,
   object: ApiObject,
@@ -103,7 +103,7 @@ export function validateByNewerRules(
   return [...ofPod, ...(resource.validateSubmitted?.(object) ?? [])];
 }
 
-/** Warns if all causes are tolerated. Throws `ApiError` (422) otherwise. */
+/** Throws `ApiError` (422) for validation errors, unless all are marked as tolerated; those become warnings. */
 export function refuseIfInvalid({ resource, warn }: VerbRequest, object: ApiObject, causes: readonly Cause[]): void {
   if (causes.some(({ isTolerated }) => isTolerated !== true))
     throw ApiError.invalid(resource, object.metadata.name, refusalCauses(resource, object, causes));

@@ -6,14 +6,14 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Cause } from "../../api/validation/cause.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { type Admitted, admit } from "../admission/admit.ts";
-import { requireRules } from "../custom-kinds/require-rules.ts";
+import { checkCelRules } from "../custom-kinds/require-rules.ts";
 import { changeObject } from "../storage/change-object.ts";
 import type { StoredObject } from "../storage/object-store.ts";
 import { createFrom } from "./create-object.ts";
 import { isReadyForRemoval } from "./deletion.ts";
 import { checkManagerOptions } from "./field-manager.ts";
 import { type Merge, mergeWhole } from "./merge.ts";
-import { isCreatedByPut, requireCreation, requireVersion } from "./put-rules.ts";
+import { isCreatedByPut, requireCreateRight, requireVersion } from "./put-rules.ts";
 import { type Recorder, updateRecorder } from "./record-managers.ts";
 import {
   checkIdentity,
@@ -36,7 +36,7 @@ export async function putObject(context: ServerContext, request: ObjectRequest):
   checkIdentity(request, submitted);
   // A body with a `resourceVersion` refers to an existing object.
   if (submitted.metadata.resourceVersion !== undefined) throw ApiError.notFound(request.resource, request.name);
-  await requireCreation(context, request);
+  await requireCreateRight(context, request);
   const named = { ...submitted, metadata: { ...submitted.metadata, name: request.name } };
   return { status: 201, body: await createFrom(context, request, named) };
 }
@@ -58,7 +58,7 @@ export async function replaceObject(context: ServerContext, request: ObjectReque
   return updateObject(context, request, submit, merge);
 }
 
-/** As `replaceObject`, with an object that is made from the current one at every attempt. */
+/** Updates an object. `submit` builds the new state from the current one, again for each attempt. */
 export async function updateObject(
   context: ServerContext,
   request: ObjectRequest,
@@ -84,7 +84,7 @@ export async function updateObject(
       const admitted = await admitUpdate(context, request, settle(submitted), current, settle);
       const { object, complete, compares, mutations } = admitted;
       const next = complete(record(object, current.object, submitted.metadata.managedFields));
-      // A deleted object waits for its finalizers, and goes with the last of them.
+      // Remove an object that is being deleted once its last finalizer is gone.
       return { type: isReadyForRemoval(next) ? "delete" : "put", object: next, compares, mutations };
     },
   );
@@ -110,7 +110,7 @@ function admitUpdate(
       ...resource.validateUpdate(object, current.object),
     ];
     refuseIfInvalid(request, object, causes);
-    await requireRules(request, object, current.object);
+    await checkCelRules(request, object, current.object);
   });
 }
 

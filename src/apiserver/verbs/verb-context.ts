@@ -12,7 +12,7 @@ import type { MeasuredKinds } from "../usage/measured-kinds.ts";
 export interface ServerContext extends AdmissionContext {
   /** The store of the request's kind. */
   readonly objects: ObjectStore;
-  /** Kinds that are measured for each request. */
+  /** Serves the kinds that are computed for each request, such as pod metrics. */
   readonly measured: MeasuredKinds;
   /** Calls webhooks and aggregated APIs. */
   readonly extensions: Extensions;
@@ -26,16 +26,16 @@ export interface VerbRequest {
   readonly query: Readonly<Record<string, string>>;
   readonly contentType: string | undefined;
   readonly body: unknown;
-  /** See `ApiRequest`. */
+  /** The fields that occur more than once in the body; undefined for in-process requests. */
   readonly duplicateFields: readonly DuplicateField[] | undefined;
   readonly userAgent: string | undefined;
-  /** See `ApiRequest`. */
+  /** Whether the response may be JSON text instead of an object. */
   readonly asText: boolean;
   readonly identity: Identity;
-  /** See `Txn`. */
+  /** The Raft term of the controller that writes; undefined for other clients. */
   readonly fence: number | undefined;
   readonly signal: AbortSignal | undefined;
-  /** See `RequestOptions`. */
+  /** Frees the request's concurrency slot while the request waits for another program. */
   readonly stepAside: () => void;
   /** Sends a warning to the client in a response header; the request still proceeds. */
   readonly warn: (text: string) => void;
@@ -49,7 +49,7 @@ export interface ObjectRequest extends VerbRequest {
   readonly name: string;
 }
 
-/** The input of admission steps; `details` comes from the verb. */
+/** Builds the request for admission steps. `details` has the operation and its objects. */
 export function toAdmissionRequest<Details extends AdmissionDetails>(request: VerbRequest, details: Details) {
   const { resource, subresource, namespace, identity, warn, note, query, signal, stepAside, answers } = request;
   const name = details.oldObject?.metadata.name ?? details.object?.metadata.name ?? "";

@@ -1,4 +1,4 @@
-/** WATCH: what happens to the objects of a collection, as the client's selectors see it. */
+/** WATCH: streams the changes of the objects in a collection that match the client's selectors. */
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiWatchEvent } from "../../api/exchange.ts";
 import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
@@ -10,7 +10,7 @@ import { parseWatchState } from "./list-options.ts";
 import { parseSelection, type Selection } from "./selection.ts";
 import type { ServerContext, VerbRequest } from "./verb-context.ts";
 
-/** The number of revisions, and the time after them, until a client without events gets a bookmark. */
+/** A client without events gets a bookmark after this many revisions, or after `silentMsMax`. */
 const silentRevisionsMax = 100;
 const silentMsMax = 60_000;
 
@@ -29,8 +29,8 @@ interface WatchPlan {
 }
 
 /**
- * Checks the request and begins; throws `ApiError` where it cannot. The events end when `signal` aborts or the
- * request's `timeoutSeconds` have passed. What ends them otherwise is thrown, `RevisionUnavailableError` among it.
+ * Opens a watch; throws `ApiError` for an invalid request. The events end when `signal` aborts or `timeoutSeconds` have
+ * passed. Iterating throws on any other end, such as `RevisionUnavailableError`.
  */
 export async function openWatch(
   context: ServerContext,
@@ -43,7 +43,7 @@ export async function openWatch(
   return watchEvents(context, plan, signal);
 }
 
-/** Throws `ApiError` (400). */
+/** Parses the options of a watch. Throws `ApiError` if they are invalid. */
 function planWatch(request: VerbRequest): WatchPlan {
   const { resource, namespace, query } = request;
   if (!resource.verbs.includes("watch")) throw ApiError.methodNotAllowed(resource, "watch");
@@ -83,7 +83,7 @@ async function* watchEvents(
     const progress = plan.wantsBookmarks ? { progress: { clock, everyMs: silentMsMax } } : {};
     const request = { prefix: plan.prefix, after: told, signal: ending.signal, ...progress };
     for await (const batch of objects.reader.watch(request)) {
-      // Lets the writers of these changes respond first: they need only promises, which all run before this tick.
+      // Wait until all pending promises have run, so that the writers of these changes get their responses first.
       await new Promise((resolve) => process.nextTick(resolve));
       if (ending.signal.aborted) return;
       for (const event of batch.events) {

@@ -8,7 +8,7 @@ import { serviceRangeOf } from "../../api/services/service-range.ts";
 import { recordCertificate } from "../../apiserver/authentication/certificate-records.ts";
 import {
   newServiceAccountKey,
-  openServiceAccountKey,
+  parseServiceAccountKey,
   serviceAccountKeyKey,
 } from "../../apiserver/authentication/service-account-key.ts";
 import { type EncryptionKey, newEncryptionKey } from "../../apiserver/encryption/keyring.ts";
@@ -55,7 +55,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
     { caPem, caKeyPem },
     {
       caPem: next.caPem,
-      tokenKeyId: (await openServiceAccountKey(tokenKeyPem)).keyId,
+      tokenKeyId: (await parseServiceAccountKey(tokenKeyPem)).keyId,
       voters: await issueVoterCredentials(checked, identity.fleet, authority, secretsKey),
     },
   );

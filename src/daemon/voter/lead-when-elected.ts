@@ -4,7 +4,7 @@ import { reservedBoardPorts } from "../../api/services/kept-ports.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import { ensureServiceAccountKey } from "../../apiserver/authentication/service-account-key.ts";
 import { ensureBootstrapObjects, ensureServiceRange } from "../../apiserver/bootstrap-objects.ts";
-import { ensurePrimary } from "../../apiserver/encryption/primary-key.ts";
+import { ensurePrimaryKey } from "../../apiserver/encryption/primary-key.ts";
 import { readSuccession } from "../../apiserver/joining/stored-succession.ts";
 import type { FleetPresence } from "../../boards/presence/fleet-presence.ts";
 import { ApiClient } from "../../client/api-client.ts";
@@ -76,7 +76,7 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
   environment.log.info("leading");
   const client = new ApiClient(apiServer.asTransport(identity, term));
   await retryUntilSuccess(options, signal, async () => {
-    await ensurePrimary(store, keyring);
+    await ensurePrimaryKey(store, keyring);
     await moveCaKeyToStore(store, board.directory);
     await recordOwnKey(store, board.identity.node, board.credentials.current.certificatePem);
     await ensureServiceAccountKey(store);

@@ -5,10 +5,10 @@ import {
   deviceSecretPrefix,
   deviceSecretType,
   expiresAnnotation,
+  parseSignIns,
   redeemAnswerSchema,
   redeemPath,
   type SignInRecord,
-  signInRecords,
 } from "../../protocol/dashboard-sign-in.ts";
 import { keepDevice, keptDevice } from "./kept-token.ts";
 import { KubeApi, objectPath, RefusedError } from "./kube-api.ts";
@@ -70,7 +70,7 @@ export async function forgetDevice(api: KubeApi, token: string): Promise<void> {
 
 export async function listDevices(api: KubeApi): Promise<readonly SignInRecord[]> {
   const query = { fieldSelector: `type=${deviceSecretType}` };
-  return signInRecords((await api.ask({ method: "GET", path: "/api/v1/secrets", query })).body);
+  return parseSignIns((await api.ask({ method: "GET", path: "/api/v1/secrets", query })).body);
 }
 
 export async function revokeDevice(

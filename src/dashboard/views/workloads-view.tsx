@@ -1,6 +1,6 @@
 /** All workloads; those with the worst verdict come first. */
 import { useSignal } from "@preact/signals";
-import { byVerdict, verdictStates } from "../../protocol/telemetry/verdict.ts";
+import { compareVerdicts, verdictStates } from "../../protocol/telemetry/verdict.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
 import { LongTable } from "../parts/long-table.tsx";
@@ -66,7 +66,7 @@ export interface WorkloadTableProps {
 }
 
 export function sortWorstFirst(workloads: readonly WorkloadState[]): readonly WorkloadState[] {
-  return workloads.toSorted((one, other) => byVerdict(one.verdict, other.verdict) || byName(one.key, other.key));
+  return workloads.toSorted((one, other) => compareVerdicts(one.verdict, other.verdict) || byName(one.key, other.key));
 }
 
 export function WorkloadTable({ workloads, label = "Workloads" }: WorkloadTableProps) {

@@ -34,7 +34,7 @@ export class OutgoingFrames {
     if (!this.#last?.isUrgent) this.#last = { frame, isUrgent };
   }
 
-  /** Control frames come first, then data of the channels in turns, then the last frame. `nextGrant` is asked for credit to give. */
+  /** Returns the next frame: control frames first, then credit from `nextGrant`, then data, then the last frame. */
   next(nextGrant: () => StreamFrame | undefined): StreamFrame | undefined {
     if (this.#last?.isUrgent) return this.#last.frame;
     const frame = this.#controlFrames.shift() ?? nextGrant() ?? this.#nextData();

@@ -1,9 +1,9 @@
-/** Received bytes of one channel: at most as many as were granted, until they are read. */
-import { costOf } from "./stream-frame.ts";
+/** Buffers the received bytes of one channel until they are read, up to the flow-control window. */
+import { creditCost } from "./stream-frame.ts";
 
 /** The maximum number of bytes in transit or unread, for each channel of a stream. */
 export const windowCost = 256 * 1024;
-/** The number of bytes read before they are granted again: one message for every few frames. */
+/** Flow-control credit is returned after this many bytes are read, so that one message covers several frames. */
 const grantCost = windowCost / 4;
 
 export class ReceiveChannel implements AsyncIterable<Uint8Array> {
@@ -30,7 +30,7 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
 
   /** Buffers received bytes. Returns false if they exceed the granted credit or arrive after the end. */
   accept(bytes: Uint8Array): boolean {
-    const cost = costOf(bytes);
+    const cost = creditCost(bytes);
     if (this.#isFinished || cost > this.#granted) return false;
     this.#granted -= cost;
     if (this.#isDiscarding) this.#releaseCredit(cost);
@@ -67,7 +67,7 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
         if (chunk !== undefined) {
           yield chunk;
           // Return the credit only after the reader has processed the chunk.
-          this.#releaseCredit(costOf(chunk));
+          this.#releaseCredit(creditCost(chunk));
         } else if (this.#isFinished) return;
         else {
           await new Promise<void>((resolve) => {
@@ -77,16 +77,16 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
         }
       }
     } finally {
-      this.#discard();
+      this.#discardInput();
       this.#hasReader = false;
       this.#onDrained();
     }
   }
 
-  /** A reader that has stopped must not delay the writer of the other channels. */
-  #discard(): void {
+  /** Discards all further data and returns its credit, so that a stopped reader does not block the writer. */
+  #discardInput(): void {
     this.#isDiscarding = true;
-    for (const chunk of this.#chunks.splice(0)) this.#releaseCredit(costOf(chunk));
+    for (const chunk of this.#chunks.splice(0)) this.#releaseCredit(creditCost(chunk));
   }
 
   #releaseCredit(cost: number): void {

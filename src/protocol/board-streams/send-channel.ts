@@ -1,7 +1,7 @@
 /** Bytes to send on one channel: kept until the other end has space for them. */
 import type { StreamChannel } from "../board-stream.ts";
 import { windowCost } from "./receive-channel.ts";
-import { costOf, dataBytesMax, type StreamFrame } from "./stream-frame.ts";
+import { creditCost, dataBytesMax, type StreamFrame } from "./stream-frame.ts";
 
 /** How many bytes are queued before a writer must wait, so that it can fetch more while these are sent. */
 const aheadBytes = 2 * dataBytesMax;
@@ -32,7 +32,7 @@ export class SendChannel {
     return this.#chunks.length === 0;
   }
 
-  /** Resolves when more may be written. */
+  /** Queues bytes, and resolves when more may be written. */
   write(bytes: Uint8Array): Promise<void> {
     for (let start = 0; start < bytes.length; start += dataBytesMax) {
       this.#chunks.push(bytes.subarray(start, start + dataBytesMax));
@@ -60,9 +60,9 @@ export class SendChannel {
       this.#state = "finished";
       return { type: "finish", channel: this.#channel };
     }
-    if (costOf(chunk) > this.#credit) return undefined;
+    if (creditCost(chunk) > this.#credit) return undefined;
     this.#chunks.shift();
-    this.#credit -= costOf(chunk);
+    this.#credit -= creditCost(chunk);
     this.#queuedBytes -= chunk.length;
     if (this.#queuedBytes <= aheadBytes) for (const { resolve } of this.#waiting.splice(0)) resolve();
     return { type: "data", channel: this.#channel, bytes: chunk };

@@ -9,7 +9,7 @@ export interface HomeStreamCarrier {
   onConnection(handler: (connected: boolean) => void): void;
 }
 
-/** A voter's end: the boards that are connected to it. `node` is proven by its certificate. */
+/** A voter's transport to its connected boards. Each board's name is verified by its certificate. */
 export interface BoardStreamCarrier {
   /** Boards connected here now. */
   readonly connected: ReadonlySet<string>;
@@ -21,7 +21,7 @@ export interface BoardStreamCarrier {
   onPresence(handler: (node: string, connected: boolean) => void): void;
 }
 
-/** The other voters. `from` is proven by its certificate. */
+/** A voter's transport to the other voters. Each sender is verified by its certificate. */
 export interface VoterStreamCarrier {
   readonly others: readonly string[];
   /** Sends a frame to another voter, or drops it if it cannot be sent now. */

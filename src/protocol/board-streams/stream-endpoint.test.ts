@@ -4,7 +4,7 @@ import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { BoardStream, StreamChannel, StreamRequest } from "../board-stream.ts";
 import { windowCost } from "./receive-channel.ts";
 import { aliveMs, StreamEndpoint, silentMsMax } from "./stream-endpoint.ts";
-import { costOf, dataBytesMax, encodeFrame, readHeader } from "./stream-frame.ts";
+import { creditCost, dataBytesMax, encodeFrame, readHeader } from "./stream-frame.ts";
 
 const request: StreamRequest = { type: "connect", namespace: "default", pod: "web", uid: "u", port: 80 };
 
@@ -274,7 +274,7 @@ describe("a stream", () => {
 
 function tiny(header: { id: number; isFromBoard: boolean; sequence: number }): Uint8Array[] {
   const bytes = new Uint8Array(1);
-  const count = Math.ceil(windowCost / costOf(bytes)) + 1;
+  const count = Math.ceil(windowCost / creditCost(bytes)) + 1;
   return Array.from({ length: count }, (_, index) =>
     encodeFrame({ ...header, sequence: 1 + index }, { type: "data", channel: 0, bytes }),
   );

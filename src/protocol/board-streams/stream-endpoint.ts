@@ -21,15 +21,15 @@ export interface EndpointOptions {
   readonly nowMs: () => number;
   /** Called when `nextMessage` has a message to send. */
   readonly onReady: () => void;
-  /** The stream has ended, by either side; last frames of this end may still be in transit. */
+  /** Called when either side ends the stream; this end's last frames may still be in transit. */
   readonly onEnd?: () => void;
-  /** The last frame was sent or received. Further frames are neither sent nor accepted. */
+  /** Called when the last frame was sent or received. After that, no frames are sent or accepted. */
   readonly onOver: () => void;
 }
 
 export class StreamEndpoint implements BoardStream {
   readonly id: number;
-  /** Resolves with undefined once the board has opened the stream, or with how it ended before. */
+  /** Resolves with undefined when the board opens the stream, or with the reason if the stream ends first. */
   readonly opened: Promise<StreamEnd | undefined>;
   readonly ended: Promise<StreamEnd>;
   readonly #options: EndpointOptions;
@@ -91,7 +91,7 @@ export class StreamEndpoint implements BoardStream {
 
   close(): void {
     for (const receiver of this.#receive) receiver.abandon();
-    this.#finish({ type: "closed" });
+    this.#markEnded({ type: "closed" });
     this.#resolveEnded({ type: "closed" });
     this.#sendLast(this.#isBoard ? { type: "end", end: { type: "closed" } } : { type: "close" }, true);
   }
@@ -112,13 +112,13 @@ export class StreamEndpoint implements BoardStream {
 
   /** Ends the stream on both sides with an error. */
   fail(failure: StreamFailure): void {
-    this.#finish(failure);
+    this.#markEnded(failure);
     this.#sendLast(this.#isBoard ? { type: "end", end: failure } : { type: "close" }, true);
   }
 
   /** Ends the stream on this side: the other end is gone. */
   drop(failure: StreamFailure): void {
-    this.#finish(failure);
+    this.#markEnded(failure);
     this.#markOver();
   }
 
@@ -140,7 +140,7 @@ export class StreamEndpoint implements BoardStream {
     }
   }
 
-  /** The next message to send, in turns among the channels. */
+  /** Returns the next message to send, taking data from the channels round-robin. */
   nextMessage(): Uint8Array | undefined {
     const frame = this.#isOver ? undefined : this.#outgoing.next(() => this.#nextGrant());
     if (frame === undefined) return undefined;
@@ -149,7 +149,7 @@ export class StreamEndpoint implements BoardStream {
     this.#lastSentMs = this.#options.nowMs();
     const message = encodeFrame(header, frame);
     if (this.#outgoing.isLast(frame)) {
-      this.#finish(frame.type === "end" ? frame.end : { type: "closed" });
+      this.#markEnded(frame.type === "end" ? frame.end : { type: "closed" });
       this.#markOver();
     }
     return message;
@@ -193,13 +193,13 @@ export class StreamEndpoint implements BoardStream {
         return true;
       case "end":
         if (this.#isBoard) return false;
-        this.#finish(frame.end);
+        this.#markEnded(frame.end);
         this.#markOver();
         return true;
       case "close":
         if (!this.#isBoard) return false;
         for (const receiver of this.#receive) receiver.abandon();
-        this.#finish({ type: "closed" });
+        this.#markEnded({ type: "closed" });
         this.#markOver();
         return true;
       case "resize":
@@ -232,7 +232,7 @@ export class StreamEndpoint implements BoardStream {
   }
 
   /** Marks the stream as ended; the first reason counts. */
-  #finish(end: StreamEnd): void {
+  #markEnded(end: StreamEnd): void {
     if (this.#end === undefined) {
       this.#end = end;
       this.#options.onEnd?.();

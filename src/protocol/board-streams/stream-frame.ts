@@ -16,17 +16,17 @@ import {
 export type StreamFrame =
   /** The first frame from the end that opens the stream. `node` is the target board. */
   | { readonly type: "open"; readonly node: string; readonly request: StreamRequest }
-  /** The first of a board's frames, unless it refuses with `end`. */
+  /** The board's first frame, which accepts the stream. A refusal is an `end` frame instead. */
   | { readonly type: "opened" }
   | { readonly type: "data"; readonly channel: StreamChannel; readonly bytes: Uint8Array }
-  /** Allows the other end to send `cost` more on the channel; see `costOf`. */
+  /** Flow control: allows the other end to send `cost` more bytes on the channel, including frame overhead. */
   | { readonly type: "credit"; readonly channel: StreamChannel; readonly cost: number }
   /** Nothing more will come on the channel. */
   | { readonly type: "finish"; readonly channel: StreamChannel }
   | { readonly type: "resize"; readonly columns: number; readonly rows: number }
   /** The last of a board's frames. */
   | { readonly type: "end"; readonly end: StreamEnd }
-  /** The last of an opener's frames. */
+  /** The last frame from the end that opened the stream. */
   | { readonly type: "close" }
   /** A keep-alive. */
   | { readonly type: "alive" }
@@ -56,8 +56,8 @@ const textBytesMax = 256 * 1024;
 /** The overhead of a frame beside its bytes, so that a window also bounds the number of tiny frames. */
 const frameCost = 128;
 
-/** The cost of a data frame in its channel's window. */
-export function costOf(bytes: Uint8Array): number {
+/** Returns the flow-control credit that a data frame uses: its bytes plus a fixed overhead. */
+export function creditCost(bytes: Uint8Array): number {
   return frameCost + bytes.length;
 }
 
@@ -114,11 +114,11 @@ export function decodeFrame(message: Uint8Array): StreamFrame | undefined {
     case "absent":
       return { type };
     case "open": {
-      const open = parseText(openSchema, body);
+      const open = parseJsonBody(openSchema, body);
       return open === undefined ? undefined : { type, ...open };
     }
     case "end": {
-      const end = parseText(streamEndSchema, body);
+      const end = parseJsonBody(streamEndSchema, body);
       return end === undefined ? undefined : { type, end };
     }
     case "resize":
@@ -175,7 +175,7 @@ function encodeBody(frame: StreamFrame): Uint8Array {
   }
 }
 
-function parseText<Schema extends z.ZodType>(schema: Schema, body: Uint8Array): z.output<Schema> | undefined {
+function parseJsonBody<Schema extends z.ZodType>(schema: Schema, body: Uint8Array): z.output<Schema> | undefined {
   if (body.length > textBytesMax) return undefined;
   return jsonAs(schema, body);
 }

@@ -29,7 +29,7 @@ export interface StreamLinkOptions {
   /** Sends a message, or drops it if it cannot be sent now. */
   readonly send: (message: Uint8Array) => void;
   readonly nowMs: () => number;
-  /** Whether anything can be sent yet; `begin` is called when that changes. */
+  /** Whether the connection is up. The owner must call `begin` when it comes up. */
   readonly isUp?: () => boolean;
 }
 

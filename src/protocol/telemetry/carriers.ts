@@ -22,7 +22,7 @@ const copyAgeSchema = z.object({
   volume: z.string().max(253),
   /** The copy has everything up to this time, by the clock of the volume's board. */
   time: z.number(),
-  /** By the keeper's monotonic clock. Absent if no pass ran since its start: the copy may be newer than `time`. */
+  /** The copy's age on a monotonic clock. Absent after a restart until the next copy; `time` may then be too old. */
   ageMs: z.number().nonnegative().optional(),
 });
 export type CopyAge = z.infer<typeof copyAgeSchema>;
@@ -31,12 +31,12 @@ export type CopyAge = z.infer<typeof copyAgeSchema>;
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
   mesh: nodeMeshSchema.optional(),
-  /** Sent with `metrics`; absent on a board without volumes. */
+  /** The disk usage of volumes. Sent with `metrics`; absent on a board without volumes. */
   volumes: z.array(volumeUseSchema).max(10_000).optional(),
   uplink: uplinkUseSchema.optional(),
-  /** Sent alone, while pods wait for images; the last such message is empty. */
+  /** The progress of image downloads, sent in a message of its own. An empty list means that all have ended. */
   downloads: z.array(podDownloadSchema).max(1_000).optional(),
-  /** Sent alone, by a board that keeps copies of volumes. */
+  /** The ages of the volume copies that the board keeps, sent in a message of its own. */
   copies: z.array(copyAgeSchema).max(10_000).optional(),
 });
 export type BoardTelemetry = z.infer<typeof boardTelemetrySchema>;
@@ -49,7 +49,7 @@ export interface HomeTelemetryCarrier {
 
 /** Receives the measurements and connection events of a voter's boards. */
 export interface BoardTelemetryCarrier {
-  /** `node` is proven by its certificate. */
+  /** Registers the handler for measurements. The board's name is verified by its certificate. */
   onTelemetry(handler: (node: string, payload: Uint8Array) => void): void;
   /** `handler` is called when a board's connection breaks and the broker gets its last will. */
   onWill(handler: (node: string) => void): void;
@@ -64,7 +64,7 @@ export interface BoardTelemetryCarrier {
 export interface VoterTelemetryCarrier {
   /** Sends the payload to every other voter, dropping it for those that cannot be reached now. */
   sendToOthers(payload: Uint8Array): void;
-  /** `from` is the voter's id, proven by its certificate. */
+  /** Registers the handler for other voters' messages. The sender's ID is verified by its certificate. */
   onMessage(handler: (from: string, payload: Uint8Array) => void): void;
   /** `handler` is called when another voter's process seems to have exited. This is only a hint. */
   onEnded(handler: (id: string) => void): void;

@@ -21,7 +21,7 @@ export interface CataloguedTopic {
   readonly title: string;
   readonly schema: z.ZodType;
   readonly retained: boolean;
-  /** Plain text instead of JSON. */
+  /** Set if the payload is plain text instead of JSON. */
   readonly plain?: true;
   readonly description: string;
 }

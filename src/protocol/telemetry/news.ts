@@ -14,7 +14,7 @@ export const eventNewsSchema = z.object({
 });
 export type EventNews = z.infer<typeof eventNewsSchema>;
 
-/** Retained until the problem is solved; then an empty message follows. */
+/** A problem that needs a person. Its MQTT message is retained until it is solved; then an empty one follows. */
 export const attentionSchema = z.object({
   severity: z.enum(["warning", "critical"]),
   title: z.string().meta({ description: "The problem, in a few words." }),
@@ -39,7 +39,7 @@ export const attentionSchema = z.object({
 });
 export type Attention = z.infer<typeof attentionSchema>;
 
-/** A problem's log lines are only for the receivers that ask for them. */
+/** Removes the log lines from a problem, for receivers that have not asked for them. */
 export function withoutLogLines<T extends Pick<Attention, "log">>({ log: _, ...attention }: T): Omit<T, "log"> {
   return attention;
 }

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { healthRowSchema } from "../../api/rules/health-row.ts";
 
-/** Plain text, not JSON, so that the simplest tool can use it. */
+/** Whether a board is online. It is sent as plain text, not JSON, so that the simplest tools can use it. */
 export const availabilitySchema = z.enum(["online", "offline"]);
 export type Availability = z.infer<typeof availabilitySchema>;
 

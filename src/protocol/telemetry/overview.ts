@@ -14,7 +14,7 @@ const claimSchema = z.object({
   name: z.string(),
   /** The board with the volume; absent for a volume that a person has made. */
   node: z.string().optional(),
-  /** For how long that board has been offline or removed; 0 if that is unknown. */
+  /** How long the volume's board has been offline or removed; 0 if the duration is unknown. */
   offlineMs: z.number().optional(),
   /** The board no longer has the volume's directory, or cannot reach it. */
   isMissing: z.boolean().optional(),
@@ -48,7 +48,7 @@ export const overviewSchema = z.object({
   attention: z.array(attentionSchema.extend({ id: z.string() })),
   /** The claims with a volume on a board's disk. Voters of earlier releases omit this field. */
   claims: z.array(claimSchema).optional(),
-  /** Voters of 0.6.0 omit this field. */
+  /** The writable host paths of pods. Voters of release 0.6.0 omit this field. */
   paths: z.array(pathSchema).optional(),
   upgrade: upgradeSummarySchema.optional(),
   /** Set if the overview is limited to this namespace. */

@@ -19,7 +19,7 @@ export function isFailingVerdict({ state }: Verdict): boolean {
   return state === "Down" || state === "Degraded";
 }
 
-/** Sorts the worst first. */
-export function byVerdict(one: Verdict, other: Verdict): number {
+/** Compares two verdicts, to sort the worst first. */
+export function compareVerdicts(one: Verdict, other: Verdict): number {
   return verdictStates.indexOf(one.state) - verdictStates.indexOf(other.state);
 }

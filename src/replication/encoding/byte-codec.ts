@@ -15,7 +15,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** An integer from 0 to 2⁵³ − 1. */
+  /** Writes an integer from 0 to 2⁵³ − 1. */
   integer(value: number): this {
     let rest = value;
     while (rest >= 0x80) {
@@ -95,7 +95,7 @@ export class ByteReader {
     }
   }
 
-  /** A view into the input, not a copy. */
+  /** Reads a byte string. The result is a view into the input, not a copy. */
   bytes(): Uint8Array {
     const start = this.#skipString();
     return this.#bytes.subarray(start, this.#at);
@@ -113,7 +113,7 @@ export class ByteReader {
     return Array.from({ length: count }, () => read(this));
   }
 
-  /** Moves behind a byte string, and returns its start. */
+  /** Skips a byte string, and returns the offset of its first byte. */
   #skipString(): number {
     const length = this.integer();
     const start = this.#at;

@@ -10,14 +10,14 @@ export interface NumberedCommand {
 }
 
 export type Call =
-  /** May be appended in `term` only, each proposal at most once. */
+  /** A follower's proposals. The leader may append them only in `term`, and each at most once. */
   | {
       readonly type: "propose";
       readonly term: number;
       readonly incarnation: string;
       readonly proposals: readonly NumberedCommand[];
     }
-  /** `accepted` are in the leader's log, `refused` are not and never will be. */
+  /** The leader's answer: `accepted` proposals are in its log; `refused` ones are not and never will be. */
   | {
       readonly type: "proposeAnswer";
       readonly incarnation: string;
@@ -26,14 +26,14 @@ export type Call =
     }
   | { readonly type: "read"; readonly id: string }
   | { readonly type: "readAnswer"; readonly id: string; readonly index: number }
-  /** Repeated until the configuration contains the change. `term` keeps a late copy from undoing a later change. */
+  /** A membership change, resent until it takes effect. `term` keeps a late duplicate from undoing a later change. */
   | { readonly type: "changeMembers"; readonly term: number; readonly change: MemberChange }
-  /** The digest of the sender's state at `index`. An answer is not answered. */
+  /** The digest of the sender's state at `index`. With `isAnswer` set, the receiver does not reply. */
   | { readonly type: "stateReport"; readonly index: number; readonly digest: string; readonly isAnswer: boolean };
 
 export type MemberChange =
   | { readonly type: "add"; readonly id: string; readonly context: string }
-  /** Ignored if `id` is not a member. */
+  /** Changes a member's address; ignored if `id` is not a member. */
   | { readonly type: "move"; readonly id: string; readonly context: string }
   | { readonly type: "remove"; readonly id: string };
 
@@ -46,7 +46,7 @@ const types = [
   "changeMembers",
   "stateReport",
 ] as const satisfies Call["type"][];
-/** Release 0.1 reads all types but the first as "add", which also moves a member. */
+/** The change types in wire order. Release 0.1 reads "move" as "add", which also changes a member's address. */
 const changeTypes = ["remove", "add", "move"] as const satisfies MemberChange["type"][];
 
 export function encodeCall(call: Call): Uint8Array {
@@ -84,7 +84,7 @@ export function encodeCall(call: Call): Uint8Array {
   return writer.finish();
 }
 
-/** Undefined for bytes of any other format. */
+/** Decodes a call between voters; undefined if the bytes are malformed or have an unknown format. */
 export function decodeCall(bytes: Uint8Array): Call | undefined {
   try {
     const reader = new ByteReader(bytes);

@@ -26,7 +26,7 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
   }
 }
 
-/** Command data is a view into the input. Throws `MalformedError`. */
+/** Reads one log entry, whose command data is a view into the input. Throws `MalformedError`. */
 export function readEntry(reader: ByteReader): Entry {
   const index = reader.integer();
   const term = reader.integer();

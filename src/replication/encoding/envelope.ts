@@ -10,7 +10,7 @@ export interface Envelope {
 export interface ProposalId {
   /** The voter that made the proposal. */
   readonly origin: string;
-  /** Identifies the start of that voter, because the counter begins anew at each start. */
+  /** A random ID for each start of the proposing voter, because its counter restarts each time. */
   readonly incarnation: string;
   readonly counter: number;
 }
@@ -27,7 +27,7 @@ export function encodeEnvelope({ proposal, command }: Envelope): Uint8Array {
   return new Uint8Array(writer.finish());
 }
 
-/** Undefined for bytes of another format; every voter then skips the entry. */
+/** Decodes a command with its proposal ID; undefined for an unknown format, and every voter then skips the entry. */
 export function decodeEnvelope(bytes: Uint8Array): Envelope | undefined {
   try {
     const reader = new ByteReader(bytes);

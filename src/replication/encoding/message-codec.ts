@@ -33,7 +33,7 @@ const introducingTypes: readonly string[] = ["preVote", "requestVote", "heartbea
 
 export interface Received {
   readonly message: Message;
-  /** The sender's `Peer.context`; empty for messages that do not carry it. */
+  /** The sender's board name and address, as JSON; empty for message types that do not carry them. */
   readonly context: string;
 }
 

@@ -1,7 +1,7 @@
 /** The port to the directory that holds the Raft log. */
 
 export interface Disk {
-  /** Names of the files there, in no particular order. */
+  /** Lists the file names in the directory, in no particular order. */
   list(): Promise<readonly string[]>;
   read(name: string): Promise<Uint8Array>;
   /**
@@ -21,8 +21,8 @@ export interface Disk {
 
 export interface DiskFile {
   /**
-   * Durable when it resolves. A power cut before that leaves each 512-byte sector either old or new. After a failure
-   * the content of the range is unknown.
+   * Writes bytes, and resolves when they are on disk. A power cut before that leaves each 512-byte sector either old or
+   * new. After a failure the content of the range is unknown.
    */
   write(at: number, bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;

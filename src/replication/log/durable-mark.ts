@@ -42,7 +42,7 @@ export class DurableMark {
     return new DurableMark(disk, Math.max(first, second), true, first > second ? 1 : 0);
   }
 
-  /** Every record up to and including this one is durable. */
+  /** The sequence number up to which all log records are known to be on disk. */
   get sequence(): number {
     return this.#sequence;
   }
@@ -72,7 +72,7 @@ function encodeSlot(sequence: number, disk: Disk): Buffer {
   return slot;
 }
 
-/** Returns 0 for an empty or unreadable slot. */
+/** Reads the sequence number from one slot of the file; 0 if the slot is empty or damaged. */
 function readSlot(file: Buffer, at: number, disk: Disk): number {
   const slot = file.subarray(at, at + slotBytes);
   const isWhole =

@@ -32,9 +32,9 @@ export interface Frame {
 
 export type FrameReading =
   | { readonly kind: "frame"; readonly frame: Frame }
-  /** Only zeros from here on. */
+  /** The end of the written data: only zeros follow. */
   | { readonly kind: "end" }
-  /** `isUnfinished`: one of its sectors was never written, as after a power cut during the write. */
+  /** A damaged frame. `isUnfinished` means that one of its sectors was never written, as after a power cut. */
   | { readonly kind: "damaged"; readonly isUnfinished: boolean };
 
 export interface FramePlace {
@@ -77,7 +77,7 @@ export interface SegmentContent {
 export function readFrame(content: SegmentContent, at: number, checksum: Checksum): FrameReading {
   const { bytes: segment, fileBytes } = content;
   const header = segment.subarray(at, at + headerBytes);
-  // No frame begins where no header fits, so the file was cut short or its bytes have changed.
+  // A truncated header that is not all zeros means that the file was cut short or its bytes have changed.
   if (header.byteLength < headerBytes && !isZero(header)) return { kind: "damaged", isUnfinished: false };
   if (isZero(header)) {
     return isZero(segment.subarray(at)) ? { kind: "end" } : { kind: "damaged", isUnfinished: true };
@@ -120,7 +120,7 @@ export function hasLaterFrame(content: SegmentContent, at: number, sequence: num
   return false;
 }
 
-/** The end of the last byte that is not zero. */
+/** Returns the length of the content without its trailing zeros. */
 export function usedBytes({ bytes }: SegmentContent): number {
   let used = bytes.byteLength;
   while (used > 0 && bytes[used - 1] === 0) used -= 1;
@@ -135,9 +135,8 @@ function isHeaderIntact(header: Buffer, checksum: Checksum): boolean {
 }
 
 /**
- * The part of a frame in one sector is never all zeros: values are text, and `packLogRecord` checks compressed ones. If
- * it is, the sector was never written: a power cut leaves whole sectors unwritten. Zeros in only a part of a sector are
- * damage.
+ * Whether a sector of the frame was never written, as after a power cut. That is so if the frame's part in that sector
+ * is all zeros, which written data never is: values are text, and `packLogRecord` checks compressed ones.
  */
 function isUnfinished(segment: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; ) {

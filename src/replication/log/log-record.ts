@@ -11,14 +11,14 @@ export interface LogRecord {
 }
 
 export type LogChange =
-  /** Entries that replace everything behind `previous`; empty if only the hard state changed. */
+  /** Entries that replace all those after `previous`; empty if only the hard state changed. */
   | { readonly type: "entries"; readonly previous: EntryPosition; readonly entries: readonly Entry[] }
   /**
    * A snapshot at `position` is about to replace the state, while the log still ends at `previous`. Until the next
    * record, the state may be the old one or the new one.
    */
   | { readonly type: "snapshotBegun"; readonly previous: EntryPosition; readonly position: EntryPosition }
-  /** The state is at `position` or later, and the log starts behind `position`. */
+  /** A snapshot was installed: the state is at `position` or later, and the log starts after `position`. */
   | { readonly type: "snapshotInstalled"; readonly position: EntryPosition };
 
 const formatVersion = 1;

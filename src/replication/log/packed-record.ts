@@ -10,15 +10,15 @@ import { sectorContentBytes } from "./sectors.ts";
 /** The first byte of a compressed record. Other records begin with the version of their own format. */
 const packedVersion = 2;
 
-/** Compressing a smaller record saves one sector at most, and takes a small board a tenth of a millisecond. */
+/** The smallest record that is compressed. Below it, compressing saves at most one sector, and costs 0.1 ms. */
 const packedBytesMin = 1_024;
 
 /** The fastest level that still finds most repetitions. */
 const params = { [constants.ZSTD_c_compressionLevel]: 1 };
 
 /**
- * After a power cut, a sector of zeros counts as unwritten (`frame.ts`). Text never fills a sector with zeros. Compressed
- * text might, and is then stored as it was.
+ * A sector of zeros, which recovery treats as unwritten. If compressed data contains one, the record is stored
+ * uncompressed; text never does.
  */
 const unwritten = Buffer.alloc(sectorContentBytes);
 

@@ -20,9 +20,9 @@ export interface FoundSegment {
   end: number;
   /** The highest entry index in the segment; 0 if it has no entries. */
   indexMax: number;
-  /** The content before `end` in the sector that the next frame shares. */
+  /** The bytes already written in the last, partly filled sector. */
   tail: Buffer;
-  /** Size of an unfinished write behind `end`, which must be zeroed before the next write. */
+  /** The size of an unfinished write after `end`, which must be zeroed before the next write. */
   unfinishedBytes: number;
 }
 
@@ -36,10 +36,10 @@ export interface Recovery {
 }
 
 /**
- * `durableSequence` is the last record known to be durable, or 0. Throws `DamagedVoterError` if an acknowledged record
- * may be damaged. Changes nothing on the disk.
+ * Reads and replays all log segments, without changing the disk. `durableSequence` is the last record known to be on
+ * disk, or 0. Throws `DamagedVoterError` if an acknowledged record may be damaged.
  */
-export async function recover(disk: Disk, durableSequence: number): Promise<Recovery> {
+export async function recoverLog(disk: Disk, durableSequence: number): Promise<Recovery> {
   const ordinals = (await disk.list()).map(segmentOrdinal).filter((ordinal) => ordinal !== undefined);
   ordinals.sort((a, b) => a - b);
   const recovery: Recovery = { log: new ReplayedLog(), segments: [], nextSequence: 1, previousChecksum: 0 };

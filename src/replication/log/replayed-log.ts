@@ -13,7 +13,7 @@ export class ReplayedLog {
   /** The number of replayed records; 0 if this voter has never written to its log. */
   recordCount = 0;
 
-  /** Returns false if the record cannot follow the earlier ones. */
+  /** Replays one record. Returns false if it cannot follow the earlier ones. */
   add({ hardState, change }: LogRecord): boolean {
     this.hardState = hardState;
     this.openSnapshot = undefined;
@@ -40,7 +40,7 @@ export class ReplayedLog {
   }
 
   #replaceAfter(previous: EntryPosition, entries: readonly Entry[], isFirst: boolean): boolean {
-    // Segments before the first record were removed, and possibly entries that this record replaces.
+    // Start the log at `previous`, because the segments with earlier entries have been removed.
     if (isFirst || previous.index < this.base.index) {
       this.base = previous;
       this.entries = [];

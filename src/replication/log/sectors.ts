@@ -19,7 +19,7 @@ const damage = 0xff;
 
 type Checksum = Disk["checksum"];
 
-/** The content that fits into a file of this size. */
+/** Returns how many content bytes fit into a file of this size, without the sectors' stamps. */
 export function contentBytesOf(fileBytes: number): number {
   return Math.floor(fileBytes / sectorBytes) * sectorContentBytes;
 }
@@ -29,7 +29,7 @@ export function fileBytesFor(contentBytes: number): number {
   return Math.ceil(contentBytes / sectorContentBytes) * sectorBytes;
 }
 
-/** The content written since the file became segment `ordinal`. Overwrites `file`, to avoid a copy. */
+/** Extracts a segment file's content; sectors from the file's earlier use read as zeros. Overwrites `file`. */
 export function readContent(file: Buffer, ordinal: number, checksum: Checksum): Buffer {
   const stamp = stampOf(ordinal, checksum);
   let length = 0;
@@ -78,7 +78,7 @@ export class SectorWriter {
   /** The content of the partly filled last sector. */
   #tail: Buffer;
 
-  /** `tail` is the content of the last sector before `end`. */
+  /** Continues writing at `end`. `tail` holds the bytes already written in the last sector. */
   constructor(
     file: DiskFile,
     { ordinal, end, tail }: { readonly ordinal: number; readonly end: number; readonly tail: Buffer },

@@ -12,14 +12,14 @@ import { DurableMark } from "./durable-mark.ts";
 import { encodeFrame, frameBytes } from "./frame.ts";
 import type { LogRecord } from "./log-record.ts";
 import { packLogRecord } from "./packed-record.ts";
-import { type FoundSegment, type Recovery, recover } from "./recovery.ts";
+import { type FoundSegment, type Recovery, recoverLog } from "./recovery.ts";
 import type { ReplayedLog } from "./replayed-log.ts";
 import { contentBytesOf, SectorWriter } from "./sectors.ts";
 import { segmentName } from "./segment-name.ts";
 import { defaultSegmentLogTuning, type SegmentLogTuning, SegmentSupply } from "./segment-supply.ts";
 
 export class SegmentLog {
-  /** Payload and frames written since the start. */
+  /** The bytes written to the log since the start, including frame headers. */
   bytesWritten = 0;
   /** The bytes written, counted before compression. The next start needs this much memory for them. */
   plainBytesWritten = 0;
@@ -57,7 +57,7 @@ export class SegmentLog {
     tuning: SegmentLogTuning = defaultSegmentLogTuning,
   ): Promise<{ readonly log: SegmentLog; readonly replayed: ReplayedLog }> {
     const mark = await DurableMark.open(disk);
-    const recovery = await recover(disk, mark.sequence);
+    const recovery = await recoverLog(disk, mark.sequence);
     for (const segment of recovery.segments) {
       if (segment.unfinishedBytes > 0) await eraseUnfinished(disk, segment);
     }
@@ -113,7 +113,7 @@ export class SegmentLog {
     await this.#removeOlderThan(keepFrom);
   }
 
-  /** Whether the durable mark covers the last record. */
+  /** Whether the last record is noted as durable in the separate mark file. */
   get isMarked(): boolean {
     return this.#mark.sequence === this.#nextSequence - 1;
   }
@@ -143,7 +143,7 @@ export class SegmentLog {
   }
 
   async #removeOlderThan(keepFrom: FoundSegment | undefined): Promise<void> {
-    // A segment whose first record is still being written does not yet carry the hard state.
+    // Keep the newest segment with a complete record, because it has Raft's hard state.
     const newest = this.#segments.findLast((segment) => segment.end > 0);
     const keepOrdinal = Math.min(keepFrom?.ordinal ?? 0, newest?.ordinal ?? 0);
     const isKept = this.#segments.findIndex(({ ordinal }) => ordinal >= keepOrdinal);
@@ -151,7 +151,7 @@ export class SegmentLog {
     await Promise.all(retired.map((segment) => this.#supply.retire(segment)));
   }
 
-  /** The present segment, unless `record` needs a new one. */
+  /** Returns the current segment if the record can be written there; undefined if it needs a new one. */
   #segmentWithSpace(byteCount: number, record: LogRecord): FoundSegment | undefined {
     const current = this.#currentSegment();
     const startsAnew = record.change.type === "snapshotInstalled" && (current?.end ?? 0) > 0;

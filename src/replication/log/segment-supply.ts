@@ -12,8 +12,8 @@ export interface SegmentLogTuning {
   /** Size of a segment file, unless a single record is larger. */
   readonly segmentBytes: number;
   /**
-   * Size of a new log's first segments. After every `segmentsPerSize` it doubles, up to `segmentBytes`. So little is
-   * filled with zeros in vain.
+   * The size of a new log's first segments. It doubles every few segments, up to `segmentBytes`, so that a small log
+   * writes few zeros.
    */
   readonly firstSegmentBytes?: number;
 }
@@ -47,7 +47,7 @@ export class SegmentSupply {
     return this.#spares.length === 0;
   }
 
-  /** Takes over the spare segments found at a start, in order. Removes the first incomplete one and all behind it. */
+  /** Takes over the spare segments found at a start, in order. Removes the first incomplete one and all after it. */
   async adopt(found: readonly FoundSegment[]): Promise<void> {
     const cutShort = found.findIndex(({ ordinal, byteCount }) => byteCount < this.#usualBytes(ordinal));
     const kept = cutShort < 0 ? found : found.slice(0, cutShort);
@@ -70,7 +70,7 @@ export class SegmentSupply {
   /** Makes a spare segment if there is none. */
   prepare(): Promise<void> {
     return this.#enqueueFileOperation(async () => {
-      if (this.isEmpty) this.#spares.push(await this.#create(0));
+      if (this.isEmpty) this.#spares.push(await this.#createSegment(0));
     });
   }
 
@@ -97,17 +97,17 @@ export class SegmentSupply {
     return this.#spares.shift();
   }
 
-  /** First removes spares that are too small, because an empty segment before a used one would look like damage. */
+  /** Creates a segment. First removes the too small spares: an empty segment before a used one looks like damage. */
   async #discardSparesAndCreate(contentBytes: number): Promise<FoundSegment> {
     for (let last = this.#spares.at(-1); last !== undefined; last = this.#spares.at(-1)) {
       await this.#disk.remove(segmentName(last.ordinal));
       this.#spares.pop();
       this.#ordinalMax -= 1;
     }
-    return this.#create(contentBytes);
+    return this.#createSegment(contentBytes);
   }
 
-  async #create(contentBytes: number): Promise<FoundSegment> {
+  async #createSegment(contentBytes: number): Promise<FoundSegment> {
     const next = this.#ordinalMax + 1;
     const byteCount = Math.max(this.#usualBytes(next), fileBytesFor(contentBytes));
     await this.#disk.create(segmentName(next), byteCount);

@@ -6,7 +6,7 @@ import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-cl
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
-import { byVerdict, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
+import { compareVerdicts, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
 import { type Application, isOwnApplication } from "../verdicts/application.ts";
@@ -157,7 +157,7 @@ function applicationField({ resource, name, verdict }: Application): Pick<Attent
 function describeImpact(applications: readonly Application[]): Pick<Attention, "impact"> {
   const lines = applications
     .filter(({ verdict }) => isFailingVerdict(verdict))
-    .sort((one, other) => byVerdict(one.verdict, other.verdict))
+    .sort((one, other) => compareVerdicts(one.verdict, other.verdict))
     .map(({ namespace, name, verdict }) => `${namespace}/${name} is ${verdictText(verdict)}`);
   const more = lines.length > impactsMax ? [`${lines.length - impactsMax} more applications are concerned`] : [];
   return lines.length === 0 ? {} : { impact: [...lines.slice(0, impactsMax), ...more].join("; ") };

@@ -14,7 +14,7 @@ import { type ReviewedRequest, reviewedRequest } from "../webhooks/reviewed-requ
 import type { Matched } from "../webhooks/rule-index.ts";
 import { ConfiguredPolicies, type ConfiguredPolicy } from "./configured-policies.ts";
 import { evaluatePolicy, type Violation } from "./evaluate-policy.ts";
-import { policyParams } from "./policy-params.ts";
+import { readPolicyParams } from "./policy-params.ts";
 import { type PolicyServices, policyExpressions } from "./policy-request.ts";
 
 type Policy = Matched<ConfiguredPolicy<ValidatingAdmissionPolicy>>;
@@ -80,7 +80,7 @@ export class AdmissionPolicies {
   ): Promise<readonly Violation[]> {
     let params: readonly (ApiObject | null)[];
     try {
-      params = await policyParams(this.#services, spec, binding.spec, request.namespace);
+      params = await readPolicyParams(this.#services, spec, binding.spec, request.namespace);
     } catch (thrown) {
       if (spec.failurePolicy === "Ignore") return [];
       return [{ index: 0, reason: "Invalid", message: `failed to configure binding: ${messageOf(thrown)}` }];

@@ -18,7 +18,7 @@ import { reviewedRequest } from "../webhooks/reviewed-request.ts";
 import type { AskedAbout, Matched } from "../webhooks/rule-index.ts";
 import { ConfiguredPolicies, type ConfiguredPolicy } from "./configured-policies.ts";
 import { checkConditions } from "./evaluate-policy.ts";
-import { policyParams } from "./policy-params.ts";
+import { readPolicyParams } from "./policy-params.ts";
 import { type PolicyServices, policyExpressions } from "./policy-request.ts";
 
 export type MutatingPolicy = Matched<ConfiguredPolicy<MutatingAdmissionPolicy>>;
@@ -88,7 +88,7 @@ export class MutatingPolicies {
     for await (const { metadata, spec } of this.#configured.bindingsFor(policy, request)) {
       let params: readonly (ApiObject | null)[];
       try {
-        params = await policyParams(this.#services, policy.spec, spec, request.namespace);
+        params = await readPolicyParams(this.#services, policy.spec, spec, request.namespace);
       } catch (thrown) {
         if (policy.spec.failurePolicy === "Ignore") continue;
         throw policyDeniedError(policy, metadata.name, `failed to configure binding: ${messageOf(thrown)}`);

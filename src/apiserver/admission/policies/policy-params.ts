@@ -16,7 +16,7 @@ interface Sources {
 }
 
 /** Returns the parameter objects, or `[null]` for a policy without parameters. Throws if the lookup fails. */
-export async function policyParams(
+export async function readPolicyParams(
   { objects, kinds, convert }: Sources,
   { paramKind }: Pick<ValidatingAdmissionPolicy["spec"], "paramKind">,
   { paramRef }: Pick<MutatingAdmissionPolicyBinding["spec"], "paramRef">,

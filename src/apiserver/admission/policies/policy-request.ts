@@ -11,7 +11,7 @@ import type { Authorizer } from "../../authorization/authorizer.ts";
 import type { ServedKinds } from "../../custom-kinds/served-kinds.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
-import { reviewRequest } from "../webhooks/ask-webhook.ts";
+import { buildReviewRequest } from "../webhooks/ask-webhook.ts";
 import { ruleMatches } from "../webhooks/match-rule.ts";
 import type { ConvertObject } from "../webhooks/reviewed-form.ts";
 import type { ReviewedRequest } from "../webhooks/reviewed-request.ts";
@@ -58,7 +58,7 @@ export async function policyExpressions(
   request: ReviewedRequest,
 ): Promise<(param: ApiObject | null, budget?: Budget) => RequestExpressions> {
   const { RequestExpressions, policyVariables } = await import("../../../api-machinery/cel/request-expressions.ts");
-  const { object, oldObject, ...facts } = await reviewRequest(request, resource, request.formOf(resource));
+  const { object, oldObject, ...facts } = await buildReviewRequest(request, resource, request.formOf(resource));
   const isOfNamespaces = request.resource.plural === "namespaces" && request.resource.group === "";
   const namespaceObject =
     request.namespace === undefined || isOfNamespaces

@@ -1,4 +1,4 @@
-/** AdmissionReviews: the question that a webhook gets, and its answer. Pure. */
+/** Builds the AdmissionReview request for a webhook, and parses the response. Does no I/O. */
 import { z } from "zod";
 import type { Identity } from "../../../api/exchange.ts";
 import type { ReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
@@ -43,7 +43,7 @@ export function userInfoOf({ user, uid, groups, extra }: Identity): object {
   return { username: user, ...(uid !== undefined && { uid }), groups, ...(extra !== undefined && { extra }) };
 }
 
-/** The text of a review; `request` is the JSON of a `ReviewRequest`, which is the same for each attempt. */
+/** Serializes an AdmissionReview. `request` is the JSON of a `ReviewRequest`, the same for each attempt. */
 export function reviewText(version: ReviewVersion, uid: string, request: string): string {
   const head = `{"kind":"AdmissionReview","apiVersion":"${group}/${version}","request":{"uid":${JSON.stringify(uid)}`;
   return `${head},${request.slice(1)}}`;
@@ -76,7 +76,7 @@ const reviewSchema = z.object({
 export interface ReviewAnswer {
   readonly allowed: boolean;
   readonly status: z.infer<typeof responseSchema>["status"];
-  /** Operations of a JSON patch, unchecked; undefined where the object stays as it is. */
+  /** The JSON patch from the webhook, not yet validated; undefined if the webhook changes nothing. */
   readonly patch: unknown;
   readonly auditAnnotations: Readonly<Record<string, string>>;
   readonly warnings: readonly string[];

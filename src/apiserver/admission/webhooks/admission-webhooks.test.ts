@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { TestExtension } from "../../extensions/testing/test-extension.ts";
-import { connectionAt } from "../../streams/connect-options.ts";
+import { describeConnection } from "../../streams/connect-options.ts";
 import { administrator, type Loose, type LooseReply, TestApi } from "../../testing/test-api.ts";
 
 type Response = Record<string, unknown>;
@@ -177,7 +177,7 @@ describe("a validating webhook", () => {
     await configure("validating", webhook("/connect", { rules: [rule] }));
     const place = { type: "exec", namespace: "default", pod: "web" } as const;
     const connect = (query: string) => {
-      const connection = connectionAt(place, new URLSearchParams(query));
+      const connection = describeConnection(place, new URLSearchParams(query));
       if (connection === undefined) throw new Error("an exec is a connection");
       return fleet.api.admitConnection(connection, administrator, new AbortController().signal);
     };

@@ -72,7 +72,7 @@ export class AdmissionWebhooks implements Webhooks {
     return round(completed, 1);
   }
 
-  /** For a request without an object to change: asks the mutating webhooks, too, which may refuse it. Throws `ApiError`. */
+  /** Calls mutating, then validating webhooks for a request without an object to change. Throws `ApiError`. */
   async judge(request: Submitted): Promise<void> {
     const candidates = await this.#configured.mutating.matching(withEvictionAsCreate(request));
     for (const [index, candidate] of candidates.entries()) {

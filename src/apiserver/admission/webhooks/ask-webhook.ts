@@ -9,7 +9,7 @@ import type { Candidate, ConfiguredWebhook } from "./configured-webhooks.ts";
 import type { ReviewedForm } from "./reviewed-form.ts";
 import type { ReviewedRequest } from "./reviewed-request.ts";
 
-/** A webhook has not answered, or not with a review: its `failurePolicy` decides what follows. */
+/** A webhook call got no valid AdmissionReview in response. The webhook's `failurePolicy` then applies. */
 export class WebhookFailure extends Error {
   override readonly name = "WebhookFailure";
 }
@@ -30,7 +30,7 @@ export async function askWebhook(
   const { sideEffects } = webhook;
   if (request.dryRun && sideEffects !== "None" && sideEffects !== "NoneOnDryRun")
     throw ApiError.badRequest(`admission webhook "${webhook.name}" does not support dry run`);
-  const body = JSON.stringify(await reviewRequest(request, resource, form));
+  const body = JSON.stringify(await buildReviewRequest(request, resource, form));
   const key = `${configuration}/${webhook.name} ${body}`;
   const known = request.answers.get(key);
   if (known !== undefined) return known;
@@ -40,7 +40,7 @@ export async function askWebhook(
 }
 
 /** Builds the AdmissionRequest that webhooks receive and CEL expressions read. */
-export async function reviewRequest(
+export async function buildReviewRequest(
   request: ReviewedRequest,
   to: ReviewedRequest["resource"],
   form: ReviewedForm,

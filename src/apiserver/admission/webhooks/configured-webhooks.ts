@@ -1,4 +1,4 @@
-/** The webhooks of all configurations, by the kind that a request is about. */
+/** Indexes all configured admission webhooks by the kinds that they match. */
 import {
   type MutatingWebhook,
   mutatingWebhookConfigurationResource,

@@ -1,8 +1,8 @@
-/** The conditions in CEL that decide, after rules and selectors, whether a webhook is asked. */
+/** Evaluates a webhook's CEL match conditions, which are checked after its rules and selectors. */
 import { ApiError } from "../../../api/api-error.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Authorizer } from "../../authorization/authorizer.ts";
-import { reviewRequest } from "./ask-webhook.ts";
+import { buildReviewRequest } from "./ask-webhook.ts";
 import type { Candidate } from "./configured-webhooks.ts";
 import type { ReviewedRequest } from "./reviewed-request.ts";
 import { createCelAuthorizer } from "./rights-of.ts";
@@ -19,7 +19,7 @@ export async function conditionsHold(
   const { matchConditions = [], failurePolicy } = webhook;
   if (matchConditions.length === 0) return true;
   const { RequestExpressions, requestVariables } = await import("../../../api-machinery/cel/request-expressions.ts");
-  const { object, oldObject, ...facts } = await reviewRequest(request, resource, request.formOf(resource));
+  const { object, oldObject, ...facts } = await buildReviewRequest(request, resource, request.formOf(resource));
   const values = { object, oldObject, request: facts };
   const expressions = new RequestExpressions(
     requestVariables,

@@ -1,4 +1,4 @@
-/** Whether a rule of a webhook or a policy names a request. Pure. */
+/** Matches the rules of webhooks and admission policies against a request. Does no I/O. */
 import type { AdmissionRule } from "../../../api/kinds/admissionregistration/admission-rule.ts";
 import type { AnyResource } from "../../../api/resource.ts";
 

@@ -19,7 +19,7 @@ export interface ReviewedForm {
 /** Converts an object between versions of its kind; this may call a conversion webhook. */
 export type ConvertObject = (from: AnyResource, to: AnyResource, object: ApiObject) => Promise<ApiObject>;
 
-/** `to` is the version that the webhook's rules name, `from` that of the request. */
+/** Returns the converter between the request's API version (`from`) and the one that the webhook sees (`to`). */
 export function reviewedForm(
   from: AnyResource,
   to: AnyResource,
@@ -99,7 +99,7 @@ const evictionForm: ReviewedForm = {
   },
 };
 
-/** Connections have options in place of an object, without metadata. */
+/** For exec, attach, port-forward and proxy, webhooks see the connection's options, without metadata. */
 const optionsForm: Omit<ReviewedForm, "kind"> = {
   show: ({ metadata: _, ...options }) => options,
   adopt() {

@@ -9,7 +9,7 @@ export interface ReviewedRequest extends Omit<Submitted, "options"> {
   readonly userInfo: object;
   /** CreateOptions, UpdateOptions or DeleteOptions. */
   readonly options: object | null;
-  /** The object in another version of its kind. */
+  /** Returns the converter that shows the object in the given API version. */
   formOf(version: AnyResource): ReviewedForm;
 }
 

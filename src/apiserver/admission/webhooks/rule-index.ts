@@ -1,4 +1,4 @@
-/** Configurations of admission, kept in memory by a watch, and found by the kind that a request is about. */
+/** An in-memory index of webhooks or admission policies by the kinds that they match, updated by a watch. */
 import type { AdmissionRule } from "../../../api/kinds/admissionregistration/admission-rule.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../api/resource.ts";
@@ -15,9 +15,9 @@ export interface Ruled {
   readonly matchPolicy: "Equivalent" | "Exact";
 }
 
-/** An entry whose rules match a request; its selectors and conditions are not checked yet. */
+/** A webhook or policy whose rules match a request; its selectors and conditions are not checked yet. */
 export type Matched<Entry> = Entry & {
-  /** The version in which the entry sees the object. */
+  /** The API version in which the webhook or policy sees the object. */
   readonly resource: AnyResource;
 };
 
@@ -35,7 +35,7 @@ export class RuleIndex<Entry> {
   readonly #kinds: ServedKinds;
   readonly #index: FollowedIndex<Entries<Entry>>;
 
-  /** `entriesOf` reads an object of `resource`, and `ruled` the rules of an entry. */
+  /** `entriesOf` extracts the webhooks or policies from a stored object; `ruled` returns the rules of one. */
   constructor(
     {
       objects,
@@ -55,7 +55,7 @@ export class RuleIndex<Entry> {
     this.#index = new FollowedIndex({ objects, prefix, empty: () => new Entries(entriesOf, ruled), log });
   }
 
-  /** False until the first request has built the index. */
+  /** Whether nothing is configured. Always false until the first request has built the index. */
   get isEmpty(): boolean {
     return this.#index.built?.isEmpty === true;
   }

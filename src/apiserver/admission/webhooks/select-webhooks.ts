@@ -20,7 +20,7 @@ export async function isSelected(
   request: ReviewedRequest,
 ): Promise<boolean> {
   if (!isEmpty(objectSelector)) {
-    // The options of a connection have no labels that a selector could ask for.
+    // A CONNECT request has no labels, so an object selector never matches it.
     if (request.operation === "CONNECT") return false;
     const matches = (state: ApiObject | undefined) =>
       state !== undefined && matchesLabelSelector(objectSelector, state.metadata.labels);

@@ -6,10 +6,10 @@ import { createHash } from "node:crypto";
 import type { ReplicatedStore } from "../../../replication/ports.ts";
 import type { Mutation, StoreKey } from "../../../store/types.ts";
 
-/** Outside `/registry/`, so no API request reaches it. */
+/** The store key of the record. It is outside `/registry/`, so no API request can reach it. */
 const key: StoreKey = "/bramble/provider-settings";
 
-/** Records that admission has checked the author. To be written with the settings. */
+/** Builds the write that marks the OIDC settings as authorized. Commit it together with the settings. */
 export function admittedSettings(text: string | undefined): Mutation {
   return { type: "put", key, value: hashOf(text) };
 }

@@ -3,7 +3,7 @@ import { type Cause, invalid } from "../../../api/validation/cause.ts";
 import { celValue, compileCached, expressionFault, type ResultType } from "../../../api-machinery/cel/expression.ts";
 import type { Provider } from "./provider-schema.ts";
 
-/** The claims of a token, or the user that was made of them. */
+/** The variable that an expression reads: the token's claims, or the user mapped from them. */
 type Subject = "claims" | "user";
 
 const costMax = 1_000_000;

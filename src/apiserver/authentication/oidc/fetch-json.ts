@@ -13,7 +13,7 @@ export class DocumentError extends Error {
 
 export type Caller = Pick<Extensions, "call">;
 
-/** `ca` in PEM replaces the CAs that Node.js comes with. Redirects are not followed. Throws `DocumentError`. */
+/** GETs JSON without following redirects. `ca` (PEM) replaces Node's default CAs. Throws `DocumentError`. */
 export async function fetchJson(caller: Caller, url: string, ca: string | undefined, nowMs: number): Promise<unknown> {
   const { status, headers, body } = await getDocument(caller, url, ca, nowMs);
   if (status !== 200) {

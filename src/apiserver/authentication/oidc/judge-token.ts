@@ -8,10 +8,10 @@ import type { Provider } from "./provider-schema.ts";
 
 export type Judgement =
   | { readonly kind: "accepted"; readonly identity: Identity }
-  /** `why` has the reason and what to do. `cause` is the same for all tokens that are refused for one reason. */
+  /** A refused token. `why` is the message for the user; `cause` is a fixed key that groups similar refusals. */
   | { readonly kind: "refused"; readonly cause: string; readonly why: string };
 
-/** Claims that the settings do not admit; the message says which. */
+/** The token's claims violate the OIDC settings; the message names the claim. */
 class RuleError extends Error {
   override readonly name = "RuleError";
 }
@@ -41,32 +41,32 @@ export async function verifyProviderToken(
   };
   const known = await keys.current();
   if (known === undefined) {
-    return refused("no keys", `the keys of ${url} could not be fetched: ${keys.failure ?? "no answer yet"}`);
+    return buildRefusal("no keys", `the keys of ${url} could not be fetched: ${keys.failure ?? "no answer yet"}`);
   }
   try {
-    const claims = await verify(token, known, options).catch(async (thrown: unknown) => {
+    const claims = await verifyWithKeys(token, known, options).catch(async (thrown: unknown) => {
       if (!isUnknownKeyError(thrown)) throw thrown;
       const renewed = await keys.renewed();
       if (renewed === undefined || renewed === known) throw thrown;
-      return verify(token, renewed, options);
+      return verifyWithKeys(token, renewed, options);
     });
     return { kind: "accepted", identity: await mapClaimsToUser(claims, provider, nowMs) };
   } catch (thrown) {
-    if (thrown instanceof RuleError) return refused("rules", thrown.message);
+    if (thrown instanceof RuleError) return buildRefusal("rules", thrown.message);
     if (!(thrown instanceof errors.JOSEError)) throw thrown;
     const away = keys.failure === undefined ? "" : `. Its keys could not be renewed: ${keys.failure}`;
     return isUnknownKeyError(thrown)
-      ? refused("unknown key", `no current key of ${url} has signed it${away}`)
-      : refused(thrown.code, explainTokenError(thrown, provider, nowMs));
+      ? buildRefusal("unknown key", `no current key of ${url} has signed it${away}`)
+      : buildRefusal(thrown.code, explainTokenError(thrown, provider, nowMs));
   }
 }
 
-async function verify(token: string, keys: KeyFinder, options: JWTVerifyOptions): Promise<JWTPayload> {
+async function verifyWithKeys(token: string, keys: KeyFinder, options: JWTVerifyOptions): Promise<JWTPayload> {
   try {
     return (await jwtVerify(token, keys, options)).payload;
   } catch (thrown) {
     if (!(thrown instanceof errors.JWKSMultipleMatchingKeys)) throw thrown;
-    // The token does not name its key.
+    // Several keys match, because the token has no key ID, so try each of them.
     for await (const key of thrown) {
       try {
         return (await jwtVerify(token, key, options)).payload;
@@ -82,7 +82,7 @@ function isUnknownKeyError(thrown: unknown): boolean {
   return thrown instanceof errors.JWKSNoMatchingKey || thrown instanceof errors.JWSSignatureVerificationFailed;
 }
 
-function refused(cause: string, why: string): Judgement {
+function buildRefusal(cause: string, why: string): Judgement {
   return { kind: "refused", cause, why };
 }
 
@@ -123,7 +123,7 @@ async function evaluateRule(text: string, subject: "claims" | "user", value: unk
 /** Maps the claims to a user. Throws `RuleError` if the settings do not allow them. */
 async function mapClaimsToUser(claims: JWTPayload, provider: Provider, nowMs: number): Promise<Identity> {
   const { username, groups, uid, extra } = provider.claimMappings;
-  // A board without a battery may start in 1970, and could not tell that a token has expired.
+  // Refuse tokens issued in the future: this board's clock may be in 1970, and would then accept expired ones.
   if (typeof claims.iat === "number" && claims.iat - toleranceSeconds > nowMs / 1000) {
     throw new RuleError(describeNotYetValid(claims.iat, nowMs));
   }

@@ -1,4 +1,4 @@
-/** The public keys of one provider, as this voter has them: fetched when they are needed, and renewed while in use. */
+/** Caches the public keys of one OIDC provider: fetches them on first use, and refreshes them while in use. */
 import { createLocalJWKSet, type JSONWebKeySet } from "jose";
 import { z } from "zod";
 import type { Clock } from "../../../lib/clock.ts";
@@ -13,7 +13,7 @@ const pauseMs = 10_000;
 
 const discoverySchema = z.object({ issuer: z.string(), jwks_uri: z.url({ protocol: /^https$/ }) });
 
-/** Finds the key of a token. */
+/** A function that finds the public key with which a token can be verified. */
 export type KeyFinder = ReturnType<typeof createLocalJWKSet>;
 
 export class ProviderKeys {
@@ -22,7 +22,7 @@ export class ProviderKeys {
   readonly #clock: Clock;
   readonly #caller: Caller;
   #keys: KeyFinder | undefined;
-  /** Monotonic times. */
+  /** The time of the last successful fetch, on the monotonic clock. */
   #fetchedMs: number | undefined;
   #triedMs: number | undefined;
   #fetching: Promise<void> | undefined;
@@ -77,7 +77,7 @@ export class ProviderKeys {
       this.#keys = createLocalJWKSet(keys);
       this.#failure = undefined;
       this.#fetchedMs = this.#clock.monotonicMs();
-      // Without a leader, this voter alone has the keys until it fetches them again.
+      // Ignore a failed write (no leader): this voter has the keys in memory, and stores them after the next fetch.
       await this.#stored.write(this.#provider, keys).catch(() => {});
     } catch (thrown) {
       this.#failure = thrown instanceof Error ? thrown.message : String(thrown);

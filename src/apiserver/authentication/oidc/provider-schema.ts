@@ -11,7 +11,7 @@ const providerSchema = z.strictObject({
   issuer: z.strictObject({
     url: z.string(),
     discoveryURL: z.string().optional(),
-    /** PEM; the CAs that Node.js comes with unless given. */
+    /** The provider's CA as PEM; by default, Node's built-in CAs. */
     certificateAuthority: z.string().optional(),
     audiences: z.array(z.string().min(1)).min(1),
     audienceMatchPolicy: z.enum(["MatchAny"]).optional(),
@@ -32,7 +32,7 @@ const providerSchema = z.strictObject({
     uid: z.strictObject({ claim: z.string().optional(), expression }).optional(),
     extra: z.array(z.strictObject({ key: z.string(), valueExpression: z.string() })).default([]),
   }),
-  /** Expressions on the `user` that the mappings make. */
+  /** CEL expressions that validate the `user` built from the claims. */
   userValidationRules: z.array(z.strictObject({ expression: z.string(), message })).default([]),
 });
 export type Provider = z.infer<typeof providerSchema>;

@@ -30,23 +30,24 @@ export function settingsText(object: ApiObject): string | undefined {
 }
 
 export async function parseProviderSettings(text: string | undefined): Promise<ProviderSettings> {
-  if (text === undefined) return refused(required(field, "an AuthenticationConfiguration in YAML"));
+  if (text === undefined) return invalidSettings(required(field, "an AuthenticationConfiguration in YAML"));
   let body: unknown;
   try {
     const [document, another] = parseYaml(text);
-    if (document === undefined) return refused(required(field, "an AuthenticationConfiguration in YAML"));
-    if (another !== undefined) return refused(forbidden(field, "must be a single YAML document"));
+    if (document === undefined) return invalidSettings(required(field, "an AuthenticationConfiguration in YAML"));
+    if (another !== undefined) return invalidSettings(forbidden(field, "must be a single YAML document"));
     body = yamlValue(document);
   } catch (thrown) {
     if (!(thrown instanceof UnreadableTextError)) throw thrown;
-    return refused(invalid(field, "…", `is no YAML: ${thrown.message}`));
+    return invalidSettings(invalid(field, "…", `is no YAML: ${thrown.message}`));
   }
   const parsed = parseBody(configurationSchema, body);
-  if (!parsed.ok) return refused(...parsed.causes.map((cause) => ({ ...cause, field: `${field}: ${cause.field}` })));
+  if (!parsed.ok)
+    return invalidSettings(...parsed.causes.map((cause) => ({ ...cause, field: `${field}: ${cause.field}` })));
   const { jwt } = parsed.value;
-  const faults = [...validate(parsed.value), ...(await validateExpressions(jwt))];
+  const faults = [...validateSettings(parsed.value), ...(await validateExpressions(jwt))];
   const causes = faults.map((cause) => ({ ...cause, field: `${field}: ${cause.field}` }));
-  return causes.length > 0 ? refused(...causes) : { ok: true, providers: jwt };
+  return causes.length > 0 ? invalidSettings(...causes) : { ok: true, providers: jwt };
 }
 
 async function validateExpressions(providers: readonly Provider[]): Promise<readonly Cause[]> {
@@ -55,11 +56,11 @@ async function validateExpressions(providers: readonly Provider[]): Promise<read
   return providers.flatMap((provider, index) => expressionCauses(provider, `jwt[${index}]`));
 }
 
-function refused(...causes: readonly Cause[]): ProviderSettings {
+function invalidSettings(...causes: readonly Cause[]): ProviderSettings {
   return { ok: false, causes };
 }
 
-function* validate({ jwt, anonymous }: AuthenticationConfiguration): Generator<Cause> {
+function* validateSettings({ jwt, anonymous }: AuthenticationConfiguration): Generator<Cause> {
   if (anonymous !== undefined)
     yield forbidden("anonymous", "cannot be changed: anonymous users read health paths only");
   const urls = new Set<string>();
@@ -106,8 +107,8 @@ function* validateMappings(provider: Provider, at: string): Generator<Cause> {
   const { claimMappings, claimValidationRules } = provider;
   const { username, groups, uid, extra } = claimMappings;
   const mappings = `${at}.claimMappings`;
-  yield* validatePrefixed(username, `${mappings}.username`);
-  if (groups !== undefined) yield* validatePrefixed(groups, `${mappings}.groups`);
+  yield* validatePrefixedClaim(username, `${mappings}.username`);
+  if (groups !== undefined) yield* validatePrefixedClaim(groups, `${mappings}.groups`);
   if (uid !== undefined) yield* validateClaim(uid, `${mappings}.uid`);
   for (const [index, { key }] of extra.entries()) {
     const place = `${mappings}.extra[${index}].key`;
@@ -135,7 +136,7 @@ function* validateClaim(
   if (claim !== "" && text !== undefined) yield invalid(at, "…", "claim and expression can't both be set");
 }
 
-function* validatePrefixed(mapping: ClaimMapping, at: string): Generator<Cause> {
+function* validatePrefixedClaim(mapping: ClaimMapping, at: string): Generator<Cause> {
   yield* validateClaim(mapping, at);
   const { claim, prefix, expression: text } = mapping;
   if (text !== undefined && prefix !== undefined)

@@ -1,6 +1,6 @@
 /**
- * Signs people in by the tokens of the fleet's OpenID Connect providers. Only a fleet with a provider loads the parts that
- * check them.
+ * Authenticates users by tokens from the fleet's OpenID Connect providers. The verifying code is loaded only if a
+ * provider is configured.
  */
 import type { Identity } from "../../../api/exchange.ts";
 import type { Clock } from "../../../lib/clock.ts";
@@ -21,7 +21,7 @@ const logPauseMs = 60_000;
 export interface ProviderTokensOptions {
   readonly store: Pick<ReplicatedStore, "reader" | "transact">;
   readonly objects: Pick<ObjectStore, "get">;
-  /** Reaches the providers. */
+  /** The HTTPS client that calls the providers. */
   readonly extensions: Pick<Extensions, "call">;
   readonly clock: Clock;
   readonly log: Logger;
@@ -30,7 +30,7 @@ export interface ProviderTokensOptions {
 export class ProviderTokens {
   readonly #options: ProviderTokensOptions;
   #opened: { readonly revision: number; readonly providers: Promise<Providers> } | undefined;
-  /** When a refusal was last logged, by its cause: nobody can fill the log with invalid tokens. */
+  /** The time of the last logged refusal for each cause, so that invalid tokens cannot flood the log. */
   readonly #loggedMs = new Map<string, number>();
 
   constructor(options: ProviderTokensOptions) {
@@ -41,7 +41,7 @@ export class ProviderTokens {
   async read(token: string): Promise<Identity | undefined> {
     const issuer = readUnverifiedIssuer(token);
     if (issuer === undefined || issuer === fleetIssuer) return undefined;
-    const judgement = await (await this.#providers())?.judge(token, issuer);
+    const judgement = await (await this.#loadProviders())?.judge(token, issuer);
     if (judgement?.kind === "accepted") return judgement.identity;
     if (judgement !== undefined) this.#logRefusal(issuer, judgement);
     return undefined;
@@ -49,7 +49,7 @@ export class ProviderTokens {
 
   /** Reports the state of the providers and, if given, of a token. */
   async report(token: string | undefined): Promise<SignInReport> {
-    const providers = await this.#providers();
+    const providers = await this.#loadProviders();
     const examined = (await providers?.examine()) ?? [];
     if (token === undefined) return { providers: examined };
     const issuer = readUnverifiedIssuer(token);
@@ -62,8 +62,8 @@ export class ProviderTokens {
     return { providers: examined, token: { user, groups: [...groups] } };
   }
 
-  /** Undefined in a fleet without providers. */
-  async #providers(): Promise<Providers | undefined> {
+  /** Loads the OIDC providers from the current settings; undefined if there are no settings. */
+  async #loadProviders(): Promise<Providers | undefined> {
     const { objects } = this.#options;
     const settings = await objects.get(settingsStoreKey);
     if (settings === undefined) return undefined;

@@ -16,7 +16,7 @@ const settings = `the ConfigMap ${settingsNamespace}/${settingsName}`;
 
 interface ProviderContext {
   readonly store: Pick<ReplicatedStore, "reader" | "transact">;
-  /** Reaches the providers. */
+  /** The HTTPS client that calls the providers. */
   readonly extensions: Caller;
   readonly clock: Clock;
 }
@@ -60,7 +60,7 @@ export class Providers {
     return undefined;
   }
 
-  /** Asks every provider for its keys, unless that was done a moment ago. */
+  /** Reports each provider's state. Fetches its keys first, unless they were fetched a moment ago. */
   async examine(): Promise<SignInReport["providers"]> {
     const faultOfSettings = await this.#findSettingsProblem();
     return Promise.all(

@@ -1,6 +1,6 @@
 /**
- * The providers' public keys in the fleet's store: a voter that starts while a provider cannot be reached, or that never
- * reaches it, checks tokens all the same. Written only when a provider has changed its keys.
+ * Keeps the OIDC providers' public keys in the fleet's store, so that a voter that cannot reach a provider can still
+ * verify tokens. Writes only when a provider has changed its keys.
  */
 import { createHash } from "node:crypto";
 import type { JSONWebKeySet } from "jose";
@@ -9,7 +9,7 @@ import type { ReplicatedStore } from "../../../replication/ports.ts";
 import { revision } from "../../../store/types.ts";
 import type { Provider } from "./provider-schema.ts";
 
-/** Outside `/registry/`, so no API request reaches it. */
+/** The store key of the public keys. It is outside `/registry/`, so no API request can reach it. */
 const storeKey = "/bramble/provider-keys";
 
 export const keySetSchema = z.object({ keys: z.array(z.looseObject({ kty: z.string() })) });

@@ -29,7 +29,7 @@ export const defaultClusterRoleBindings: readonly ClusterRoleBinding[] = [
   binding("system:public-info-viewer", [group(authenticatedGroup), group(unauthenticatedGroup)]),
   binding("system:monitoring", [group("system:monitoring")]),
   binding("system:service-account-issuer-discovery", [group(serviceAccountsGroup)]),
-  // Boards are authorized one by one, by the node authorizer: their group has no rights of its own.
+  // No subjects, because the node authorizer decides for each board; the boards' group gets no rights.
   binding("system:node", []),
   binding("system:node-proxier", [user("system:kube-proxy")]),
 ];

@@ -4,7 +4,7 @@ import { aggregatedRole, clusterRole, pathRule, readVerbs, rule, writeVerbs } fr
 
 const healthPaths = "/healthz /livez /readyz /version /version/";
 
-/** The readable objects of a namespace: all but Secrets, roles and bindings. */
+/** The rules of the role `view`: reading all objects of a namespace except Secrets, roles and bindings. */
 const view = [
   rule(
     readVerbs,
@@ -37,7 +37,7 @@ const view = [
   ),
 ];
 
-/** The writable objects of a namespace, without Endpoints: these could route traffic past network policies. */
+/** The rules of the role `edit`. Endpoints are left out, because they could route traffic past network policies. */
 const edit = [
   rule(readVerbs, "", "pods/attach pods/exec pods/portforward pods/proxy secrets services/proxy"),
   // A user who may run pods with an account can act as that account.
@@ -75,7 +75,7 @@ const admin = [
   rule([...readVerbs, ...writeVerbs], "rbac.authorization.k8s.io", "rolebindings roles"),
 ];
 
-/** The rights of a board's credentials, beyond the node authorizer's own checks. */
+/** The most that a board's credentials may do; the node authorizer restricts this further. */
 export const nodeRules = [
   rule(["create"], "authentication.k8s.io", "tokenreviews"),
   rule(["create"], "authorization.k8s.io", "localsubjectaccessreviews subjectaccessreviews"),

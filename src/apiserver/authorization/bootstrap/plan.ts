@@ -44,7 +44,7 @@ function isAutoUpdateOff({ metadata }: { readonly metadata: ObjectMeta }): boole
   return metadata.annotations?.[autoUpdateAnnotation] === "false";
 }
 
-/** The rules of an aggregated role are maintained by its controller. */
+/** Adds missing rules and metadata to a default role. An aggregated role gets its rules from a controller. */
 function repairRole(wanted: ClusterRole, current: ClusterRole): ClusterRole {
   const metadata = repairMetadata(wanted.metadata, current.metadata);
   if (wanted.aggregationRule !== undefined) return { ...current, metadata, aggregationRule: wanted.aggregationRule };

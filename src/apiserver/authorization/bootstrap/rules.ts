@@ -36,7 +36,7 @@ export function clusterRole(name: string, rules: readonly PolicyRule[], joins: r
   };
 }
 
-/** A role that has no rules of its own: a controller collects them from the roles that join it. */
+/** Builds an aggregated ClusterRole, whose rules a controller collects from the roles with a matching label. */
 export function aggregatedRole(name: string, joins: readonly string[] = []): ClusterRole {
   const clusterRoleSelectors = [{ matchLabels: { [aggregationLabel(name)]: "true" } }];
   return { ...clusterRole(name, [], joins), aggregationRule: { clusterRoleSelectors } };

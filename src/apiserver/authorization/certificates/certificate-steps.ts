@@ -6,12 +6,12 @@ import { ApiError } from "../../../api/api-error.ts";
 import { certificateSigningRequestResource } from "../../../api/kinds/certificates/certificate-signing-request.ts";
 import { isSigningRequest } from "../../../api/kinds/kind-guards.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { type AdmissionContext, type AdmissionRequest, type MutatingStep, ofKind } from "../../admission/admission.ts";
+import { type AdmissionContext, type AdmissionRequest, forKind, type MutatingStep } from "../../admission/admission.ts";
 import type { ResourceAttributes } from "../request-attributes.ts";
 
 const { group, version } = certificateSigningRequestResource;
 
-/** The server replaces the client's own claims about its identity. */
+/** Writes the authenticated user into a new CertificateSigningRequest, replacing the client's values. */
 export const setRequester: MutatingStep = (_context, { operation, subresource, object, identity }) => {
   if (operation !== "CREATE" || subresource !== undefined || !isSigningRequest(object)) return object;
   const { user, groups, uid, extra } = identity;
@@ -20,7 +20,7 @@ export const setRequester: MutatingStep = (_context, { operation, subresource, o
 };
 
 /** Requires the `approve` or `sign` right on the signer, in addition to the right to update the request. */
-export const requireSignerRight = ofKind(isSigningRequest, async (context, request, object) => {
+export const requireSignerRight = forKind(isSigningRequest, async (context, request, object) => {
   const { operation, subresource, oldObject } = request;
   if (operation !== "UPDATE" || oldObject === undefined || !isSigningRequest(oldObject)) return undefined;
   if (subresource === "approval") await requireRight(context, request, "approve", object.spec.signerName);
@@ -29,7 +29,7 @@ export const requireSignerRight = ofKind(isSigningRequest, async (context, reque
   return undefined;
 });
 
-/** A right to `example.com/*` is one to every signer of that domain. Throws `ApiError` (403). */
+/** Throws `ApiError` (403) unless the user has the right for the signer or its whole domain (`example.com/*`). */
 async function requireRight(
   { access }: AdmissionContext,
   { identity, resource, name }: AdmissionRequest,

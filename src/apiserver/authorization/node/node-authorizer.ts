@@ -14,7 +14,7 @@ const leaseNamespace = "kube-node-lease";
 const readVerbs = new Set(["get", "list", "watch"]);
 const noOpinion: Decision = { type: "noOpinion", reason: "" };
 
-/** Kubelets have these rights, too. They would let a board forge events, and learn who the users are and what they may do. */
+/** API groups that kubelets may use but boards may not, because they would reveal the users and their rights. */
 const withheldGroups = new Set(["authentication.k8s.io", "authorization.k8s.io", "certificates.k8s.io"]);
 
 const referencedKinds: ReadonlyMap<string, ReferencedKind> = new Map([
@@ -23,7 +23,7 @@ const referencedKinds: ReadonlyMap<string, ReferencedKind> = new Map([
   ["persistentvolumeclaims", "PersistentVolumeClaim"],
 ]);
 
-/** Decides for boards only; its refusals name the reason. */
+/** Creates the authorizer for boards' credentials. It has no opinion on other users. */
 export function nodeAuthorizer(objects: BoardObjects): Authorizer {
   return {
     async authorize(identity, asked) {
@@ -73,7 +73,7 @@ async function isUsedByBoard(objects: BoardObjects, node: string, asked: Resourc
   return kind !== undefined && objects.uses(node, kind, namespace, name);
 }
 
-/** A board that registers names its Node in the body: `restrictNode` checks that. */
+/** Limits a board to its own Node. For a create, the name is in the body, which `restrictNode` checks. */
 function checkNodeAccess(node: string, { verb, name }: ResourceAttributes): string | undefined {
   if (verb === "create" || name === node) return undefined;
   return `node '${node}' can only ${readVerbs.has(verb) ? "read" : "change"} its own Node object`;

@@ -12,7 +12,7 @@ import { sameJson } from "../../../lib/same-json.ts";
 import type { AdmissionRequest, Submitted, ValidatingStep } from "../../admission/admission.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";
 
-/** Throws `ApiError` (403). */
+/** Limits a board's writes to pods and Nodes, like Kubernetes' NodeRestriction. Throws `ApiError` (403). */
 export const restrictNode: ValidatingStep = (_, request) => {
   const node = nodeOf(request.identity);
   const { resource, object } = request;
@@ -20,17 +20,17 @@ export const restrictNode: ValidatingStep = (_, request) => {
   if (resource.plural === "pods") checkPod(request, node);
   if (resource.plural !== "nodes" || object === undefined || !isNode(object)) return undefined;
   const { name } = object.metadata;
-  if (name !== node) throw refusal(request, `node "${node}" is not allowed to modify node "${name}"`);
+  if (name !== node) throw forbiddenError(request, `node "${node}" is not allowed to modify node "${name}"`);
   checkOwnNode(request, node, object);
   return undefined;
 };
 
 function checkPod(request: Submitted, node: string): void {
   const { operation, object, oldObject } = request;
-  if (operation === "CREATE") throw refusal(request, "may not create pods", node);
+  if (operation === "CREATE") throw forbiddenError(request, "may not create pods", node);
   if (object === undefined || oldObject === undefined) return;
   const field = findChangedField(object.metadata, oldObject.metadata, ["labels", ...fixedFields]);
-  if (field !== undefined) throw refusal(request, `cannot update ${field} through pod status`, node);
+  if (field !== undefined) throw forbiddenError(request, `cannot update ${field} through pod status`, node);
 }
 
 function checkOwnNode(request: Submitted, node: string, { metadata, spec }: Node): void {
@@ -42,9 +42,9 @@ function checkOwnNode(request: Submitted, node: string, { metadata, spec }: Node
     (label) => !isReportedLabel(node, label, labels[label]),
   );
   if (changed.length > 0)
-    throw refusal(request, `is not allowed to ${verb} the following labels: ${changed.join(", ")}`, node);
+    throw forbiddenError(request, `is not allowed to ${verb} the following labels: ${changed.join(", ")}`, node);
   const field = findChangedField(metadata, current?.metadata, fixedFields) ?? changedKeys(spec, current?.spec ?? {})[0];
-  if (field !== undefined) throw refusal(request, `is not allowed to ${verb} ${field}`, node);
+  if (field !== undefined) throw forbiddenError(request, `is not allowed to ${verb} ${field}`, node);
 }
 
 const fixedFields = ["annotations", "finalizers", "ownerReferences"] as const;
@@ -64,6 +64,6 @@ function changedKeys(next: object, current: object): string[] {
   return [...keys].filter((key) => !sameJson(after.get(key), before.get(key))).sort();
 }
 
-function refusal({ resource, name }: AdmissionRequest, why: string, node?: string): ApiError {
+function forbiddenError({ resource, name }: AdmissionRequest, why: string, node?: string): ApiError {
   return ApiError.forbidden(resource, name, node === undefined ? why : `node "${node}" ${why}`);
 }

@@ -9,7 +9,7 @@ export interface SingleRight {
   readonly verb: string;
   readonly group?: string;
   readonly resource?: string;
-  /** Absent for every name. */
+  /** The name of one object; absent if the right covers all names. */
   readonly resourceName?: string;
   readonly path?: string;
 }
@@ -56,8 +56,8 @@ function coversResource(resources: readonly string[], resource: string): boolean
   return subresource !== undefined && resources.includes(`*/${subresource}`);
 }
 
-/** `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`, one line for each resource, as Kubernetes tells it. */
-export function rightsText(rights: readonly SingleRight[]): string {
+/** Formats rights as Kubernetes does, one line per resource: `{APIGroups:[""], Resources:["pods"], Verbs:["get"]}`. */
+export function formatRights(rights: readonly SingleRight[]): string {
   const verbsOf = new Map<string, string[]>();
   for (const { verb, group, resource, resourceName, path } of rights) {
     const what =

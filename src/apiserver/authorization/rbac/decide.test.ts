@@ -6,9 +6,9 @@ import type { Role } from "../../../api/kinds/rbac/role.ts";
 import type { RoleBinding } from "../../../api/kinds/rbac/role-binding.ts";
 import type { Subject } from "../../../api/kinds/rbac/subject.ts";
 import { attributesOf } from "../request-attributes.ts";
-import { rightsText, uncoveredRights } from "./covers.ts";
+import { formatRights, uncoveredRights } from "./covers.ts";
 import type { Policy } from "./policy.ts";
-import { decide } from "./rbac-authorizer.ts";
+import { decideByRoles } from "./rbac-authorizer.ts";
 import { ruleAllows } from "./rule-allows.ts";
 
 const read: PolicyRule = { verbs: ["get", "list"], apiGroups: [""], resources: ["pods", "pods/log"] };
@@ -116,7 +116,7 @@ describe("a grant", () => {
     ],
     ["to nobody is none", [reader, clusterBinding("reader", [])], list, false],
   ])("%s", (_, objects, request, expected) => {
-    const decision = decide(policyOf(objects), { user: "jane", groups: ["devs"] }, asked(request));
+    const decision = decideByRoles(policyOf(objects), { user: "jane", groups: ["devs"] }, asked(request));
     expect(decision.type === "allowed").toBe(expected);
   });
 
@@ -124,19 +124,19 @@ describe("a grant", () => {
     const account: Subject = { kind: "ServiceAccount", namespace: "ci", name: "builder" };
     const policy = policyOf([reader, binding("n", "ClusterRole", "reader", [account])]);
     const builder = { user: "system:serviceaccount:ci:builder", groups: [] };
-    expect(decide(policy, builder, asked(list))).toEqual({
+    expect(decideByRoles(policy, builder, asked(list))).toEqual({
       type: "allowed",
       reason: 'RBAC: allowed by RoleBinding "b/n" of ClusterRole "reader" to ServiceAccount "builder/ci"',
     });
     const other = { user: "system:serviceaccount:n:builder", groups: [] };
-    expect(decide(policy, other, asked(list)).type).toBe("noOpinion");
+    expect(decideByRoles(policy, other, asked(list)).type).toBe("noOpinion");
   });
 
   it("to a ServiceAccount without a namespace is to that of the binding's", () => {
     const account: Subject = { kind: "ServiceAccount", name: "builder" };
     const policy = policyOf([reader, binding("n", "ClusterRole", "reader", [account])]);
     const decided = (namespace: string) =>
-      decide(policy, { user: `system:serviceaccount:${namespace}:builder`, groups: [] }, asked(list)).type;
+      decideByRoles(policy, { user: `system:serviceaccount:${namespace}:builder`, groups: [] }, asked(list)).type;
     expect([decided("n"), decided("ci")]).toEqual(["allowed", "noOpinion"]);
   });
 });
@@ -185,6 +185,6 @@ describe("what somebody would grant", () => {
       "",
     ],
   ])("%s", (_, owned, wanted, missing) => {
-    expect(rightsText(uncoveredRights(owned, wanted))).toBe(missing);
+    expect(formatRights(uncoveredRights(owned, wanted))).toBe(missing);
   });
 });

@@ -20,18 +20,18 @@ type Binding = ClusterRoleBinding | RoleBinding;
 /** The rules that one binding grants to a user. */
 export interface Grant {
   readonly rules: readonly PolicyRule[];
-  /** `RBAC: allowed by ClusterRoleBinding "view" of ClusterRole "view" to Group "devs"` */
+  /** The explanation, e.g. `RBAC: allowed by ClusterRoleBinding "view" of ClusterRole "view" to Group "devs"`. */
   readonly reason: string;
 }
 
 /** All rights of a user in the whole fleet and, if one is named, in a namespace. */
 export function* grantsOf(policy: Policy, identity: Identity, namespace: string): Generator<Grant> {
-  for (const binding of policy.clusterRoleBindings()) yield* grantsThrough(policy, binding, identity, "");
+  for (const binding of policy.clusterRoleBindings()) yield* grantsOfBinding(policy, binding, identity, "");
   if (namespace === "") return;
-  for (const binding of policy.roleBindings(namespace)) yield* grantsThrough(policy, binding, identity, namespace);
+  for (const binding of policy.roleBindings(namespace)) yield* grantsOfBinding(policy, binding, identity, namespace);
 }
 
-function* grantsThrough(policy: Policy, binding: Binding, identity: Identity, namespace: string): Generator<Grant> {
+function* grantsOfBinding(policy: Policy, binding: Binding, identity: Identity, namespace: string): Generator<Grant> {
   const { roleRef, subjects = [], kind, metadata } = binding;
   const subject = subjects.find((candidate) => isSubject(candidate, identity, namespace));
   if (subject === undefined) return;

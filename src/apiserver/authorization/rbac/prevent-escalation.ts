@@ -10,7 +10,7 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { AdmissionContext, AdmissionRequest, ValidatingStep } from "../../admission/admission.ts";
 import type { ResourceAttributes } from "../request-attributes.ts";
-import { rightsText, uncoveredRights } from "./covers.ts";
+import { formatRights, uncoveredRights } from "./covers.ts";
 import { grantsOf, rulesOf } from "./policy.ts";
 
 const everyRight: readonly PolicyRule[] = [
@@ -18,17 +18,17 @@ const everyRight: readonly PolicyRule[] = [
   { verbs: ["*"], nonResourceURLs: ["*"] },
 ];
 
-/** Throws `ApiError`: 403 with the rights that the author lacks, or 404 for a binding of no role. */
+/** Refuses roles and bindings that grant rights the author lacks (403), or that bind a missing role (404). */
 export const preventEscalation: ValidatingStep = (context, request) => {
   const { resource, operation, object, oldObject } = request;
   const isGrant = resource.group === rbacGroup && (operation === "CREATE" || operation === "UPDATE");
   if (!isGrant || object === undefined || (oldObject !== undefined && grantsTheSame(object, oldObject))) {
     return undefined;
   }
-  return requireGranted(context, request, object);
+  return requireRightToGrant(context, request, object);
 };
 
-async function requireGranted(
+async function requireRightToGrant(
   context: AdmissionContext,
   request: AdmissionRequest,
   object: ApiObject,
@@ -65,7 +65,7 @@ function grantsTheSame(next: ApiObject, current: ApiObject): boolean {
   return sameJson(grant(next), grant(current));
 }
 
-/** Throws `ApiError`: 403, or 404 where `rules` are those of a role that is not there. */
+/** Throws `ApiError` unless the user may `verb` the role or has all its `rules`: 403, or 404 for a missing role. */
 async function requireRights(
   { access }: AdmissionContext,
   { identity, namespace = "", resource, name }: AdmissionRequest,
@@ -85,6 +85,6 @@ async function requireRights(
   throw ApiError.forbidden(
     resource,
     name,
-    `user ${JSON.stringify(identity.user)} (groups=[${groups}]) is attempting to grant RBAC permissions not currently held:\n${rightsText(missing)}`,
+    `user ${JSON.stringify(identity.user)} (groups=[${groups}]) is attempting to grant RBAC permissions not currently held:\n${formatRights(missing)}`,
   );
 }

@@ -1,4 +1,4 @@
-/** Role-based access control: a request is allowed where a rule that is granted to its asker allows it. */
+/** Role-based access control: a request is allowed if a rule granted to its user allows it. */
 import type { Identity } from "../../../api/exchange.ts";
 import type { Authorizer, Decision } from "../authorizer.ts";
 import type { RequestAttributes } from "../request-attributes.ts";
@@ -6,7 +6,7 @@ import { grantsOf, type Policy } from "./policy.ts";
 import { ruleAllows } from "./rule-allows.ts";
 
 /** Decides a request from the given roles and bindings. Pure. */
-export function decide(policy: Policy, identity: Identity, asked: RequestAttributes): Decision {
+export function decideByRoles(policy: Policy, identity: Identity, asked: RequestAttributes): Decision {
   const namespace = asked.type === "path" ? "" : asked.namespace;
   for (const { rules, reason } of grantsOf(policy, identity, namespace)) {
     if (rules.some((rule) => ruleAllows(rule, asked))) return { type: "allowed", reason };
@@ -14,11 +14,11 @@ export function decide(policy: Policy, identity: Identity, asked: RequestAttribu
   return { type: "noOpinion", reason: "" };
 }
 
-/** Asks for the policy at every request, so that it is the current one. */
+/** Creates the RBAC authorizer, which reads the current roles and bindings for every request. */
 export function rbacAuthorizer(policy: () => Promise<Policy>): Authorizer {
   return {
     async authorize(identity, asked) {
-      return decide(await policy(), identity, asked);
+      return decideByRoles(await policy(), identity, asked);
     },
   };
 }

@@ -1,4 +1,4 @@
-/** Answers reviews, which are never stored: the identity of a user, and his rights. */
+/** Answers token and access reviews, which report a user's identity and rights and are never stored. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { Identity } from "../../../api/exchange.ts";
 import {
@@ -29,7 +29,7 @@ import { reviewAccess, reviewedIdentity } from "./review-access.ts";
 
 type Asked = Pick<VerbRequest, "resource" | "namespace" | "body" | "identity">;
 
-/** The review with its `status`. Throws `ApiError`: 400, 404 where no such review is served, or 422. */
+/** Returns the review with its `status` filled in. Throws `ApiError`: 400, 404 for an unknown kind, or 422. */
 export async function answerReview(access: Access, request: Asked): Promise<ApiObject & { readonly status?: unknown }> {
   const { identity } = request;
   const { authorizer } = access;

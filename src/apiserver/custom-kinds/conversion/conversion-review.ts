@@ -32,7 +32,7 @@ const answerSchema = z.object({
     .optional(),
 });
 
-/** The converted objects, in the order of the request. Throws an error that says what is wrong, in Kubernetes' words. */
+/** Returns the converted objects in request order. Throws with Kubernetes' message if the response is invalid. */
 export function parseConversionResponse(
   answer: string,
   { uid, desiredAPIVersion, objects }: ConversionRequest,

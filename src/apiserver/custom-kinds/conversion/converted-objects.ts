@@ -10,7 +10,7 @@ import type { ObjectStore } from "../../storage/object-store.ts";
 import { jsonLine } from "../../storage/shared-json.ts";
 import type { VersionConverter } from "./version-converter.ts";
 
-/** `stepAside` is called before a request waits for the webhook. */
+/** Wraps a store to convert objects by webhook. `stepAside` is called before each wait for the webhook. */
 export function convertedObjects(
   resource: AnyResource,
   objects: ObjectStore,
@@ -28,7 +28,7 @@ export function convertedObjects(
   };
   return {
     reader,
-    // Not shared with readers of other versions.
+    // Decode the object each time, because the shared cache is not separated by API version.
     shared: { at: (_, revision, value) => objects.decode(value, revision) },
     json: (_, revision, value) => jsonLine(objectText(value, revision)),
     decode: objects.decode,

@@ -15,7 +15,7 @@ import { decodeObject, encodeObject } from "../../storage/object-codec.ts";
 import { encodeConversionReview, parseConversionResponse } from "./conversion-review.ts";
 
 const timeoutSeconds = 30;
-/** Two of the largest objects: a webhook may double what it gets. */
+/** The response size limit: twice the largest object, because a conversion may double an object's size. */
 const answerBytesMax = 8 * 1024 * 1024;
 /** The size limit of each version's cache in characters, counting both original and converted objects. */
 const knownLengthMax = 500_000;
@@ -35,8 +35,8 @@ export class VersionConverter {
   }
 
   /**
-   * Stored objects in the version of `to`, in the same order. `stepAside` is called before the webhook is waited for.
-   * Throws `ApiError`.
+   * Converts stored objects to the API version `to`, keeping their order. Calls `stepAside` before waiting for the
+   * webhook. Throws `ApiError`.
    */
   async convert(to: AnyResource, values: readonly string[], stepAside = () => {}): Promise<string[]> {
     const known = this.#known.get(to) ?? new Known();
@@ -51,7 +51,7 @@ export class VersionConverter {
     return Promise.all(converted);
   }
 
-  /** An object of the version `from` in the version `to`: by the kind's webhook if it has one. Throws `ApiError`. */
+  /** Converts an object between API versions, by the kind's webhook if it has one. Throws `ApiError`. */
   async convertObject(from: AnyResource, to: AnyResource, object: ApiObject): Promise<ApiObject> {
     if (from === to) return object;
     if (to.converter === undefined) {

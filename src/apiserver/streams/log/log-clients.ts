@@ -1,9 +1,9 @@
-/** The two ways to send a log: as the body of a plain answer, or in the messages of a WebSocket, whose borders mean nothing. */
+/** Sends a log to a client, either as an HTTP response body or as WebSocket messages. */
 
 import type { ServerResponse } from "node:http";
 import type { WebSocket } from "ws";
 import { ApiError } from "../../../api/api-error.ts";
-import { drained } from "../byte-link.ts";
+import { waitUntilDrained } from "../byte-link.ts";
 import type { Upgrade } from "../upgrade.ts";
 import { acceptWebSocket, negotiateWebSocket } from "../websocket/accept-websocket.ts";
 import { type LogClient, type LogSources, openLog } from "./serve-log.ts";
@@ -13,7 +13,7 @@ const protocols = ["base64.binary.k8s.io", "binary.k8s.io"] as const;
 const normalClosure = 1000;
 const serverFailure = 1011;
 
-/** Throws `ApiError`. */
+/** Opens a log, and returns a function that streams it over a WebSocket. Throws `ApiError`. */
 export async function openWebSocketLog(
   sources: LogSources,
   place: { readonly namespace: string; readonly pod: string },
@@ -46,7 +46,7 @@ function webSocketLogClient(socket: WebSocket, isBase64: boolean): LogClient {
   };
 }
 
-/** Answers at once, also where nothing has been logged yet. */
+/** Creates a log client for an HTTP response. The headers are sent at once, even if the log is still empty. */
 export function httpLogClient(response: ServerResponse): LogClient {
   response.writeHead(200, { "content-type": "text/plain", "cache-control": "no-cache, private" });
   response.flushHeaders();
@@ -55,7 +55,7 @@ export function httpLogClient(response: ServerResponse): LogClient {
       return response.destroyed;
     },
     async write(bytes) {
-      if (!response.write(bytes)) await drained(response).catch(() => {});
+      if (!response.write(bytes)) await waitUntilDrained(response).catch(() => {});
     },
     end: () => response.end(),
     // Write the message for people, then break the connection so that programs see an error.

@@ -10,7 +10,7 @@ export interface LogOptions {
   readonly previous: boolean;
   readonly timestamps: boolean;
   readonly tailLines?: number;
-  /** Milliseconds since 1970. */
+  /** The earliest time of the lines to send, in milliseconds since 1970. */
   readonly sinceMs?: number;
   readonly limitBytes?: number;
 }
@@ -57,7 +57,7 @@ function parseIntegerParameter(query: URLSearchParams, name: string): number | u
   return Number(text);
 }
 
-/** Milliseconds since 1970. */
+/** Parses an RFC 3339 time from the query, to milliseconds since 1970. */
 function parseTimeParameter(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name) ?? "";
   if (text === "") return undefined;

@@ -17,13 +17,13 @@ import {
   runsMax,
 } from "../../../protocol/log-runs.ts";
 import { apiReply, type HttpReply } from "../../http/send-reply.ts";
-import { readAnswer } from "../read-answer.ts";
+import { queryBoard } from "../read-answer.ts";
 import { httpLogClient } from "./log-clients.ts";
 import { type LogSources, openBoardLog } from "./serve-log.ts";
 
 /** How many boards are queried in parallel; a voter has only 128 streams for all of its clients. */
 const boardsAtOnce = 16;
-/** A board may have to list ten thousand files on an SD card. */
+/** The timeout for a board's list of logs; long, because it may have ten thousand files on an SD card. */
 const listMsMax = 10_000;
 
 const nodesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });
@@ -36,7 +36,7 @@ const readSchema = z.object({
   sinceMs: z.coerce.number().optional(),
 });
 
-/** Throws `ApiError`. */
+/** Lists a namespace's container logs on all boards, or streams the one that `run` names. Throws `ApiError`. */
 export async function serveLogRuns(
   sources: LogSources,
   namespace: string,
@@ -51,7 +51,7 @@ export async function serveLogRuns(
   return () => write(httpLogClient(response));
 }
 
-/** Returns 0 for a deleted namespace. Its bindings are gone, so only users with rights in the whole fleet get here. */
+/** Reads a namespace's creation time; 0 if it was deleted, when only users with fleet-wide rights get here. */
 async function readCreationMs({ objects }: LogSources, name: string, signal: AbortSignal): Promise<number> {
   try {
     const { metadata } = await objects.get(namespaceResource, { namespace: "", name }, signal);
@@ -74,7 +74,7 @@ async function listRuns(
   await inParallel(items, boardsAtOnce, async ({ metadata: { name: node } }) => {
     signal.throwIfAborted();
     try {
-      const answer = await readAnswer(
+      const answer = await queryBoard(
         boards,
         node,
         { type: "logRuns", namespace, filter },

@@ -1,9 +1,9 @@
-/** `…/pods/<pod>/log`: a container's output as text, as far as it goes or as long as the client follows it. */
+/** Serves `…/pods/<pod>/log`: a container's output as text, optionally followed live. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { BoardStream, BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
-import { asRefusal, boardRefusal } from "../board-refusal.ts";
+import { boardErrorToApi, toApiError } from "../board-refusal.ts";
 import { containerStatus, findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
 import { parseLogOptions } from "./log-options.ts";
@@ -24,7 +24,7 @@ export interface LogRequest {
 /** A client that reads a log, over HTTP or a WebSocket. */
 export interface LogClient {
   readonly isGone: boolean;
-  /** Resolves when more may be written. */
+  /** Sends bytes, and resolves when more may be written. */
   write(bytes: Uint8Array): Promise<void>;
   end(): void;
   /** Ends the log with an error message, in a way that programs can distinguish from a normal end. */
@@ -40,7 +40,7 @@ export async function openLog(
   const pod = await objects.pod({ namespace, name }, signal);
   const board = requirePodBoard(pod);
   const container = findContainer(pod, asked);
-  const why = logRefusal(pod, container, options.previous);
+  const why = explainMissingLog(pod, container, options.previous);
   if (why !== undefined) throw ApiError.badRequest(why);
   const { uid = "" } = pod.metadata;
   return openBoardLog(boards, board, { type: "log", namespace, pod: name, uid, container, ...options }, signal);
@@ -54,16 +54,16 @@ export async function openBoardLog(
   signal: AbortSignal,
 ): Promise<(client: LogClient) => Promise<void>> {
   const stream = await boards.open(board, request, signal).catch((thrown: unknown) => {
-    throw asRefusal(thrown);
+    throw toApiError(thrown);
   });
   // Close the stream on abort, even if the log is never sent.
   signal.addEventListener("abort", () => stream.close(), { once: true });
   const chunks = stream.read(1)[Symbol.asyncIterator]();
-  // A board without the log reports that before any data, so that the answer can still have an error code.
+  // Read the first chunk before responding, so that a missing log can still get an HTTP error code.
   const first = request.type === "log" && request.follow ? undefined : await chunks.next();
   if (first?.done === true) {
     const end = await stream.ended;
-    if (end.type === "failed") throw boardRefusal(end);
+    if (end.type === "failed") throw boardErrorToApi(end);
   }
   return async (client) => {
     try {
@@ -96,7 +96,7 @@ const waitingWords: Readonly<Record<string, string>> = {
 };
 
 /** Explains why the container has no log to read; undefined if it has one. */
-function logRefusal(pod: Pod, container: string, previous: boolean): string | undefined {
+function explainMissingLog(pod: Pod, container: string, previous: boolean): string | undefined {
   const { name } = pod.metadata;
   const status = containerStatus(pod, container);
   const what = `container "${container}" in pod "${name}"`;

@@ -24,8 +24,8 @@ interface ForwardedChannels {
 }
 
 /**
- * Resolves when the connection has ended; never rejects. A failure is written to `error`, and affects no other
- * connection.
+ * Forwards one connection to a pod's port until it ends; never rejects. A failure is written to the `error` channel,
+ * and affects no other connection.
  */
 export async function forwardConnection(pod: ForwardedPod, port: number, channels: ForwardedChannels): Promise<void> {
   const { data, error } = channels;
@@ -44,7 +44,7 @@ export async function forwardConnection(pod: ForwardedPod, port: number, channel
   }
 }
 
-/** Carries bytes both ways, each way until its own end. Returns what failed, if anything did. */
+/** Copies bytes in both directions until each ends. Returns the error message, if there was a failure. */
 async function joinStreams(
   stream: BoardStream,
   { data, error, hasHalfClose }: ForwardedChannels,
@@ -58,7 +58,7 @@ async function joinStreams(
     data.finish();
     const failure = await findStreamFailure(stream);
     if (failure !== undefined) return data.gone.aborted ? undefined : failure;
-    // Older clients close their direction only after they know that there was no error, and others cannot signal it.
+    // End the error channel first, because older clients wait for that before they close their direction.
     error.finish();
     if (!hasHalfClose) stream.finish(0);
     await stream.ended;

@@ -1,4 +1,4 @@
-/** Port-forwarding over SPDY: each connection is a pair of streams, one for its bytes and one for what goes wrong. */
+/** Port forwarding over SPDY: each connection is a pair of streams, one for data and one for errors. */
 import type { Clock } from "../../../lib/clock.ts";
 import { resetStatus } from "../spdy/spdy-frame.ts";
 import type { SpdyStream } from "../spdy/spdy-stream.ts";
@@ -13,7 +13,7 @@ interface Pair {
   data?: SpdyStream;
   error?: SpdyStream;
   readonly port: number;
-  /** Stops waiting for the other half. */
+  /** Cancels the timeout for the pair's second stream. */
   readonly cancel: () => void;
 }
 
@@ -42,19 +42,19 @@ export class SpdyPortForward {
     pair[type] = stream;
     const { data, error } = pair;
     if (data === undefined || error === undefined) return true;
-    this.#forget(id);
+    this.#removePair(id);
     void forwardConnection(this.#pod, port, { data, error, hasHalfClose: true });
     return true;
   }
 
   /** Drops all incomplete pairs when the session ends. */
   close(): void {
-    for (const id of [...this.#pairs.keys()]) this.#forget(id);
+    for (const id of [...this.#pairs.keys()]) this.#removePair(id);
   }
 
   #openPair(id: string, port: number): Pair {
     const giveUp = () => {
-      this.#forget(id);
+      this.#removePair(id);
       pair.data?.reset();
       pair.error?.reset();
     };
@@ -63,13 +63,13 @@ export class SpdyPortForward {
     return pair;
   }
 
-  #forget(id: string): void {
+  #removePair(id: string): void {
     this.#pairs.get(id)?.cancel();
     this.#pairs.delete(id);
   }
 }
 
-/** Clients that number no requests open the error stream first, and the data stream right after. */
+/** Derives a request ID for old clients that send none: they open the error stream, then the data stream. */
 function olderRequestId(type: "data" | "error", streamId: number): string {
   return `stream ${type === "error" ? streamId : streamId - 2}`;
 }

@@ -1,4 +1,4 @@
-/** Port-forwarding over a WebSocket: one connection a port for as long as the socket lives, the ports in the query. */
+/** Port forwarding over a WebSocket: one connection for each port in the query, for the life of the socket. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { WebSocketChannels } from "../websocket/websocket-channels.ts";
 import { type ForwardedPod, forwardConnection } from "./forward-connection.ts";
@@ -7,7 +7,7 @@ import { parsePort } from "./parse-port.ts";
 const portsMax = 64;
 const portBytes = 2;
 
-/** Throws `ApiError` (400). */
+/** Parses the query parameter `ports`. Throws `ApiError` (400) if it is missing or invalid. */
 export function parsePorts(query: URLSearchParams): readonly number[] {
   const texts = query.getAll("ports").flatMap((each) => each.split(","));
   if (texts.length === 0) throw ApiError.badRequest("query parameter `ports` is required: name at least one port");
@@ -20,7 +20,7 @@ export function parsePorts(query: URLSearchParams): readonly number[] {
   });
 }
 
-/** Two channels a port, in the order of the ports: data, then errors. Resolves when all connections are over. */
+/** Forwards each port over two channels, data and then errors. Resolves when all connections have ended. */
 export async function forwardOverWebSocket(
   pod: ForwardedPod,
   ports: readonly number[],

@@ -18,7 +18,7 @@ export interface Backend {
 
 const schemePorts = { http: 80, https: 443 };
 
-/** Throws `ApiError`. */
+/** Returns the proxy target for a pod's port. Throws `ApiError` if the pod has no board or no allowed address. */
 export function podBackend(pod: Pod, scheme: "http" | "https", port: number): Backend {
   const { name, namespace = "", uid = "" } = pod.metadata;
   const board = requirePodBoard(pod);

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import { sendReply } from "../../http/send-reply.ts";
-import { refusal } from "../board-refusal.ts";
+import { statusError } from "../board-refusal.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
 import type { StreamPlace } from "../stream-place.ts";
 import type { Upgrade } from "../upgrade.ts";
@@ -45,7 +45,7 @@ export class FleetProxy {
       );
       return () => sendReply(request, response, reply);
     }
-    // Relative links of the backend's pages do not resolve from a path without its slash.
+    // Redirect to the path with a final slash, or the relative links in the backend's pages would break.
     if (rest === "" && (request.method === "GET" || request.method === "HEAD")) {
       return async () => void response.writeHead(301, { location: `${prefix}/${queryString(request)}` }).end();
     }
@@ -57,7 +57,8 @@ export class FleetProxy {
   /** Proxies an upgrade. Returns a function that serves the connection until it ends. Throws `ApiError`. */
   async upgrade(upgrade: Upgrade, place: ProxyPlace): Promise<() => Promise<void>> {
     const { request, signal } = upgrade;
-    if (place.to === "nodes") throw refusal(501, "NotImplemented", "boards serve no HTTP: proxy to a pod of the node");
+    if (place.to === "nodes")
+      throw statusError(501, "NotImplemented", "boards serve no HTTP: proxy to a pod of the node");
     const backend = await this.#findBackend(place, signal);
     const proxied = proxiedRequest(request, place, signal);
     const outgoing = await openBackendRequest(this.#boards, backend, proxied, request.headers.upgrade);

@@ -13,9 +13,9 @@ import { boardHardwareSchema } from "../../../protocol/board-hardware.ts";
 import type { BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
 import { uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
 import { apiReply, type HttpReply, textReply } from "../../http/send-reply.ts";
-import { refusal } from "../board-refusal.ts";
+import { statusError } from "../board-refusal.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
-import { readAnswer } from "../read-answer.ts";
+import { queryBoard } from "../read-answer.ts";
 import { parseProxyName } from "./proxy-name.ts";
 
 /** A request that a board answers with one JSON text. */
@@ -35,12 +35,12 @@ interface NodeSources {
 const agentPort = "10250";
 
 const ownQueries: ReadonlyMap<string, BoardQuery> = new Map([
-  // Slow on a small board: it starts a process, which starts a dozen more.
+  // A long timeout, because the board starts about a dozen processes to examine its hardware.
   ["/hardware", { request: { type: "hardware" }, answer: boardHardwareSchema, answerMsMax: 30_000 }],
   ["/uplink", { request: { type: "uplink" }, answer: uplinkUseSchema, answerMsMax: 5_000 }],
 ]);
 
-/** Throws `ApiError`: 404 without the node, 501 for paths that are not served. */
+/** Serves a Node's proxy path. Throws `ApiError`: 404 if there is no such Node, 501 for an unsupported path. */
 export async function serveNodeProxy(
   { objects, boards, queries }: NodeSources,
   text: string,
@@ -50,7 +50,7 @@ export async function serveNodeProxy(
 ): Promise<HttpReply> {
   const { name, port } = parseProxyName(text);
   const node = await objects.get(nodeResource, { namespace: "", name }, signal);
-  if (method !== "GET" || (port !== "" && port !== agentPort)) throw notServed(name, path, queries);
+  if (method !== "GET" || (port !== "" && port !== agentPort)) throw notServedError(name, path, queries);
   switch (path) {
     case "/healthz":
       if (isConditionTrue(node.status.conditions, "Ready")) return textReply(200, "ok");
@@ -61,19 +61,19 @@ export async function serveNodeProxy(
       return {
         status: 200,
         contentType: metricsContentType,
-        body: await readAnswer(boards, name, { type: "metrics" }, { signal }),
+        body: await queryBoard(boards, name, { type: "metrics" }, { signal }),
       };
   }
   const query = ownQueries.get(path) ?? queries.get(path);
-  if (query === undefined) throw notServed(name, path, queries);
-  const answer = await readAnswer(boards, name, query.request, { signal, answerMsMax: query.answerMsMax });
+  if (query === undefined) throw notServedError(name, path, queries);
+  const answer = await queryBoard(boards, name, query.request, { signal, answerMsMax: query.answerMsMax });
   return apiReply(200, query.answer.parse(JSON.parse(answer.toString())));
 }
 
-function notServed(node: string, path: string, queries: NodeSources["queries"]): ApiError {
+function notServedError(node: string, path: string, queries: NodeSources["queries"]): ApiError {
   const paths = ["/healthz", "/metrics", "/pods", ...ownQueries.keys(), ...queries.keys()].sort();
   const served = `${paths.slice(0, -1).join(", ")} and ${paths.at(-1)}`;
-  return refusal(
+  return statusError(
     501,
     "NotImplemented",
     `boards serve no HTTP: of node "${node}" there are ${served}, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,

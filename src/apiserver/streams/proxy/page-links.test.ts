@@ -4,13 +4,13 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { pageLinks } from "./page-links.ts";
+import { createLinkRewriters } from "./page-links.ts";
 
 /** The page as it comes out, having come in pieces of so many bytes; undefined where it is passed on as it is. */
 async function passed(page: Buffer | string, bytesEach: number, headers: Readonly<Record<string, string>> = {}) {
   const response = new IncomingMessage(new Socket());
   Object.assign(response.headers, { "content-type": "text/html; charset=utf-8", ...headers });
-  const links = pageLinks(response, (link) => (link.startsWith("/") ? `/proxy${link}` : link));
+  const links = createLinkRewriters(response, (link) => (link.startsWith("/") ? `/proxy${link}` : link));
   if (links === undefined) return undefined;
   const bytes = Buffer.from(page);
   const pieces = Array.from({ length: Math.ceil(bytes.length / bytesEach) }, (_, at) =>

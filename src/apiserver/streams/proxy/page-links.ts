@@ -34,8 +34,8 @@ const tagLengthMax = 65_536;
 const attribute = /(\s)([^\s"'>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g;
 const decoders = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress };
 
-/** Rewrites the links in the body of `response` with `proxied`; undefined if it is not a whole HTML page. */
-export function pageLinks(
+/** Returns the transforms that rewrite links with `proxied`; undefined if the response is not a whole HTML page. */
+export function createLinkRewriters(
   response: IncomingMessage,
   proxied: (link: string) => string,
 ): readonly Transform[] | undefined {
@@ -71,36 +71,36 @@ class PageLinks extends Transform {
     done(null, Buffer.from(this.#rest, "latin1"));
   }
 
-  /** The next piece that is complete; empty where there is none yet. */
+  /** Consumes and returns the next complete piece of HTML, with its links rewritten; empty if more input is needed. */
   #nextPiece(): string {
     if (this.#textOf !== undefined) return this.#takeRawText(`</${this.#textOf}`);
     const start = this.#rest.indexOf("<");
-    if (start !== 0) return this.#take(start < 0 ? this.#rest.length : start);
-    if (this.#rest.startsWith("<!--")) return this.#take(this.#rest.indexOf("-->") + 1);
+    if (start !== 0) return this.#consumeText(start < 0 ? this.#rest.length : start);
+    if (this.#rest.startsWith("<!--")) return this.#consumeText(this.#rest.indexOf("-->") + 1);
     if (this.#rest.length < 4) return "";
     const name = /^<([a-z][a-z\d]*)/i.exec(this.#rest)?.[1]?.toLowerCase();
-    if (name === undefined) return this.#take(1);
-    const tag = this.#take(tagEnd(this.#rest));
+    if (name === undefined) return this.#consumeText(1);
+    const tag = this.#consumeText(tagEnd(this.#rest));
     if (tag !== "" && textElements.has(name)) this.#textOf = name;
-    return this.#rewrite(tag, linksOf.get(name) ?? []);
+    return this.#rewriteTagLinks(tag, linksOf.get(name) ?? []);
   }
 
   #takeRawText(end: string): string {
     const at = this.#rest.toLowerCase().indexOf(end);
-    if (at < 0) return this.#take(Math.max(0, this.#rest.length - end.length));
+    if (at < 0) return this.#consumeText(Math.max(0, this.#rest.length - end.length));
     this.#textOf = undefined;
     // Also consume the `<` of the closing tag, so that it is not parsed as an opening tag.
-    return this.#take(at + 1);
+    return this.#consumeText(at + 1);
   }
 
-  #take(length: number): string {
+  #consumeText(length: number): string {
     const isTooLong = length === 0 && this.#rest.length > tagLengthMax;
     const taken = this.#rest.slice(0, isTooLong ? 1 : length);
     this.#rest = this.#rest.slice(taken.length);
     return taken;
   }
 
-  #rewrite(tag: string, links: readonly string[]): string {
+  #rewriteTagLinks(tag: string, links: readonly string[]): string {
     if (links.length === 0) return tag;
     return tag.replace(attribute, (whole, space: string, name: string, equals: string, value: string) => {
       if (!links.includes(name.toLowerCase())) return whole;

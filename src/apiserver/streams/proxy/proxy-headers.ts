@@ -2,10 +2,10 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Backend } from "./backend.ts";
 
-/** The address by which a backend's links name it. */
+/** The backend's host and port, as they appear in its own links. */
 type Address = Pick<Backend, "address" | "port">;
 
-/** RFC 9110, section 7.6.1. `Expect` is answered by this server. */
+/** The hop-by-hop headers, which are not forwarded (RFC 9110, section 7.6.1). This server answers `Expect`. */
 const hopByHop = [
   "connection",
   "expect",
@@ -20,7 +20,7 @@ const hopByHop = [
 ];
 const credentials = /^(authorization$|impersonate-|x-remote-)/u;
 
-/** `prefix` is the proxy's path for the backend's root. */
+/** Builds the request headers for the backend. `prefix` is the proxy path that maps to the backend's root. */
 export function forwardedHeaders(
   request: IncomingMessage,
   { address, port }: Address,
@@ -41,7 +41,7 @@ export function forwardedHeaders(
   };
 }
 
-/** A backend's redirect to itself is rewritten to go through the proxy. The proxy follows no redirects. */
+/** Builds the response headers for the client. A backend's redirect to itself is rewritten to use the proxy. */
 export function returnedHeaders(response: IncomingMessage, backend: Address, prefix: string): OutgoingHttpHeaders {
   const { location } = response.headers;
   const kept = Object.fromEntries(endToEndHeaders(response.headers));

@@ -1,4 +1,4 @@
-/** `web`, `web:8080`, `https:web:` and `https:web:admin`: a proxy's target, its scheme and its port. */
+/** Parses a proxy target of the form `[scheme:]name[:port]`, such as `web:8080` or `https:web:admin`. */
 import { ApiError } from "../../../api/api-error.ts";
 
 export interface ProxyName {
@@ -8,7 +8,7 @@ export interface ProxyName {
   readonly port: string;
 }
 
-/** Throws `ApiError` (400). */
+/** Parses `[scheme:]name[:port]`. Throws `ApiError` (400) if it is malformed. */
 export function parseProxyName(text: string): ProxyName {
   const parts = text.split(":");
   const [scheme, name, port] = parts.length === 3 ? parts : ["http", ...parts];

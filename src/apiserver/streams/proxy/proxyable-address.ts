@@ -2,7 +2,7 @@
 import { BlockList, isIP } from "node:net";
 import { ApiError } from "../../../api/api-error.ts";
 
-/** Throws `ApiError` (400). */
+/** Throws `ApiError` (400) for an address that must not be proxied to, such as loopback or link-local. */
 export function requireProxyable(address: string): void {
   if (!isProxyable(address)) throw ApiError.badRequest(`address not allowed: nothing is proxied to ${address}`);
 }

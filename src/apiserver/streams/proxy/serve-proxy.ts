@@ -7,7 +7,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import { BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
 import type { Backend } from "./backend.ts";
 import { boardSocket } from "./board-socket.ts";
-import { pageLinks } from "./page-links.ts";
+import { createLinkRewriters } from "./page-links.ts";
 import { forwardedHeaders, returnedHeaders, rewriteLinkForProxy } from "./proxy-headers.ts";
 
 export interface ProxiedRequest {
@@ -62,7 +62,7 @@ export async function proxyRequest(
   const incoming = await answered.promise;
   return async () => {
     const headers = returnedHeaders(incoming, backend, proxied.prefix);
-    const links = pageLinks(incoming, (link) => rewriteLinkForProxy(link, backend, proxied.prefix));
+    const links = createLinkRewriters(incoming, (link) => rewriteLinkForProxy(link, backend, proxied.prefix));
     // A page whose links change is longer, and is no longer compressed.
     const { "content-length": _, "content-encoding": __, ...changed } = headers;
     response.writeHead(incoming.statusCode ?? 502, links === undefined ? headers : changed);

@@ -15,8 +15,8 @@ type ServicePort = NonNullable<Service["spec"]["ports"]>[number];
 const podListSchema = z.object({ items: z.array(podSchema) });
 
 /**
- * `turn` grows with each request. Throws `ApiError`: 404 without the Service, 503 without an endpoint, 400 for a
- * forbidden address.
+ * Picks a Service's next pod, round-robin by `turn`. Throws `ApiError`: 404 if there is no such Service, 503 without an
+ * endpoint, 400 for a forbidden address.
  */
 export async function serviceBackend(
   objects: FleetObjects,

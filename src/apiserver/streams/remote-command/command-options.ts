@@ -12,7 +12,7 @@ export interface CommandOptions {
   readonly tty: boolean;
 }
 
-/** Throws `ApiError` (400). */
+/** Parses the options of `exec` or `attach`. Throws `ApiError` (400) if they are invalid. */
 export function parseCommandOptions(query: URLSearchParams): CommandOptions {
   const flag = (name: string) => {
     const value = parseGoBoolean(query.get(name) ?? undefined);
@@ -28,7 +28,7 @@ export function parseCommandOptions(query: URLSearchParams): CommandOptions {
   return { container: query.get("container") ?? "", stdin, stdout, stderr: stderr && !tty, tty };
 }
 
-/** Throws `ApiError` (400). */
+/** Reads the command and its arguments from the query. Throws `ApiError` (400) if there is none. */
 export function parseCommand(query: URLSearchParams): readonly string[] {
   const command = query.getAll("command");
   if (command.length === 0 || command[0] === "") {

@@ -1,6 +1,6 @@
-/** Has a board start a command, or attach to a container's own, before the client's connection changes protocol. */
+/** Starts `exec` or `attach` on the pod's board, before the client's connection is upgraded. */
 import type { BoardStream, BoardStreams } from "../../../protocol/board-stream.ts";
-import { asRefusal } from "../board-refusal.ts";
+import { toApiError } from "../board-refusal.ts";
 import { findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
 import { type CommandOptions, parseCommand, parseCommandOptions } from "./command-options.ts";
@@ -37,6 +37,6 @@ export async function openCommand(
   try {
     return { options, stream: await boards.open(board, request, signal) };
   } catch (thrown) {
-    throw asRefusal(thrown);
+    throw toApiError(thrown);
   }
 }

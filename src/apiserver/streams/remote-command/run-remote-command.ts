@@ -4,23 +4,23 @@
 import type { BoardStream, StreamChannel } from "../../../protocol/board-stream.ts";
 import { LinkClosedError } from "../byte-link.ts";
 import { type Channel, forwardToBoard } from "../channel.ts";
-import { commandEnd, type EndForm } from "./command-end.ts";
+import { type EndForm, encodeExitStatus } from "./command-end.ts";
 import { terminalSizes } from "./terminal-sizes.ts";
 
 export interface CommandChannels {
-  /** Absent where the client did not ask for it. */
+  /** The standard input. Each optional channel is absent if the client did not ask for it. */
   readonly stdin?: Channel | undefined;
   readonly stdout?: Channel | undefined;
   readonly stderr?: Channel | undefined;
   readonly resize?: Channel | undefined;
-  /** Receives the end of the command. */
+  /** The channel on which the command's exit status is sent. */
   readonly error: Channel;
   readonly endForm: EndForm;
   /** Aborts when the client is gone. */
   readonly gone: AbortSignal;
 }
 
-/** Resolves when everything is written, or the client is gone; never rejects. */
+/** Relays a command's input and output until all is written or the client is gone; never rejects. */
 export async function runRemoteCommand(stream: BoardStream, channels: CommandChannels): Promise<void> {
   const { stdin, stdout, stderr, resize, error, endForm, gone } = channels;
   const abandon = () => stream.close();
@@ -35,7 +35,7 @@ export async function runRemoteCommand(stream: BoardStream, channels: CommandCha
     // Finish the output first, because clients treat the end of the error stream as the end of the command.
     stdout?.finish();
     stderr?.finish();
-    await error.write(commandEnd(end, endForm));
+    await error.write(encodeExitStatus(end, endForm));
     error.finish();
   } catch (reason) {
     // Ignore errors caused by a client that has closed its streams.

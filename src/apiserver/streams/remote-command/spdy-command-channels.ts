@@ -43,7 +43,7 @@ export class SpdyCommandStreams {
     if (this.#streams.size === this.#wanted.size) this.#complete.resolve();
   }
 
-  /** Undefined where the client is gone, or does not open what it asked for in time. */
+  /** Waits for the client to open all its streams; undefined if it disconnects or takes too long. */
   async channels(session: SpdySession, clock: Clock): Promise<CommandChannels | undefined> {
     const gone = session.signal;
     const giveUp = () => this.#complete.resolve();

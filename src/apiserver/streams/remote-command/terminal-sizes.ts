@@ -11,7 +11,7 @@ export interface TerminalSize {
   readonly rows: number;
 }
 
-/** Invalid sizes are ignored; a size of zero means that the client does not know its terminal's size. */
+/** Yields the terminal sizes that the client sends, skipping invalid ones and zero (size unknown). */
 export async function* terminalSizes(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TerminalSize, void, undefined> {
   const decoder = new TextDecoder();
   let held = "";

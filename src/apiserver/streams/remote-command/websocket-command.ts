@@ -32,7 +32,7 @@ export const webSocketCommandProtocols: readonly WebSocketCommandProtocol[] = [
   "channel.k8s.io",
 ];
 
-/** stdin, stdout, stderr, error and sizes, in this order. */
+/** The number of channels: stdin, stdout, stderr, error and resize, in this order. */
 export const commandChannelCount = 5;
 
 export function webSocketVersion(protocol: WebSocketCommandProtocol): Version {

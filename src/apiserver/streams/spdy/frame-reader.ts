@@ -13,7 +13,7 @@ import {
   unidirectionalFlag,
 } from "./spdy-frame.ts";
 
-/** Control frames are held until they are whole. */
+/** The size limit of a control frame, which is buffered until it is complete. */
 export const controlBytesMax = 32 * 1024;
 const idMask = 0x7fff_ffff;
 const lengthMask = 0xff_ffff;
@@ -39,7 +39,7 @@ export class SpdyFrameReader {
   #head: Head | undefined;
   #dataLeft = 0;
 
-  /** The frames, and pieces of data frames, that `bytes` complete. Throws `SpdyError`. */
+  /** Parses received bytes, and yields complete control frames and pieces of data frames. Throws `SpdyError`. */
   *read(bytes: Uint8Array): Generator<SpdyFrame, void, undefined> {
     let rest = bytes;
     for (;;) {
@@ -68,14 +68,14 @@ export class SpdyFrameReader {
     }
     this.#head = head;
     this.#dataLeft = head.length;
-    this.#hold(head.isControl ? head.length : frameHeaderBytes);
+    this.#startBuffer(head.isControl ? head.length : frameHeaderBytes);
   }
 
   #onControlBodyComplete(head: Head): SpdyFrame | undefined {
     const body = this.#held;
     this.#head = undefined;
-    this.#hold(frameHeaderBytes);
-    return readControl(head, body, this.#unpacker);
+    this.#startBuffer(frameHeaderBytes);
+    return parseControlFrame(head, body, this.#unpacker);
   }
 
   #dataPiece({ streamId, flags }: Head, bytes: Uint8Array): SpdyFrame {
@@ -85,7 +85,7 @@ export class SpdyFrameReader {
     return { type: "data", streamId, isFinal: isWhole && (flags & finalFlag) !== 0, bytes };
   }
 
-  #hold(length: number): void {
+  #startBuffer(length: number): void {
     this.#held = new Uint8Array(length);
     this.#heldBytes = 0;
   }
@@ -101,8 +101,8 @@ function readHead(bytes: Uint8Array): Head {
   return { isControl, type: view.getUint16(2), streamId: first & idMask, flags: second >>> 24, length };
 }
 
-/** Undefined for an unknown type, which is skipped. */
-function readControl({ type, flags }: Head, body: Uint8Array, unpacker: HeaderUnpacker): SpdyFrame | undefined {
+/** Parses a control frame; undefined for an unknown type, which is skipped. */
+function parseControlFrame({ type, flags }: Head, body: Uint8Array, unpacker: HeaderUnpacker): SpdyFrame | undefined {
   const view = toDataView(body);
   const isFinal = (flags & finalFlag) !== 0;
   const word = (index: number) => {

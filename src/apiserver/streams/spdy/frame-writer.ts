@@ -1,4 +1,4 @@
-/** SPDY/3.1 frames to bytes. One writer a session: header blocks build upon each other. */
+/** Encodes SPDY/3.1 frames. Use one writer per session, because header compression keeps state. */
 import { assert } from "../../../lib/assert.ts";
 import { HeaderPacker } from "./header-block.ts";
 import {
@@ -16,7 +16,7 @@ const priorityShift = 5;
 export class SpdyFrameWriter {
   readonly #packer = new HeaderPacker();
 
-  /** The frame's parts, to be sent in order: data is not copied. */
+  /** Encodes a frame as parts to send in order. The data is not copied. */
   write(frame: SpdyFrame): readonly Uint8Array[] {
     switch (frame.type) {
       case "data": {

@@ -1,8 +1,7 @@
 /**
- * Names and values as SPDY/3 packs them: one zlib stream a direction for the whole session, flushed after every block.
- *
- * A flushed block ends on a whole byte, and what deflate remembers of the past is no more than its last 32 KiB. So each
- * block is packed and unpacked on its own, with those as the dictionary: no state but text, and a bound that zlib keeps.
+ * Compresses SPDY/3 headers: one zlib stream per direction and session, flushed after every block. A flushed block ends
+ * on a byte boundary, and deflate refers only to the last 32 KiB. So each block is processed on its own, with those 32
+ * KiB as the dictionary, and no zlib state is kept.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { concatenate, toDataView } from "../../../lib/byte-arrays.ts";
@@ -13,7 +12,7 @@ const windowBytesMax = 32 * 1024;
 const zlibHeaderBytes = 2;
 const dictionaryIdBytes = 4;
 const wordBytes = 4;
-/** Kubernetes' clients send a handful of short headers a stream. */
+/** The size limit of a header block. Kubernetes' clients send only a few short headers per stream. */
 export const headerBlockBytesMax = 16 * 1024;
 const headersMax = 100;
 
@@ -35,7 +34,7 @@ export class HeaderUnpacker {
   #window: Uint8Array = spdyDictionary;
   #isFirst = true;
 
-  /** Throws `SpdyError` where the block is malformed or unpacks to more than `headerBlockBytesMax`. */
+  /** Decompresses and parses a header block. Throws `SpdyError` if it is malformed or too large. */
   unpack(packed: Uint8Array): SpdyHeaders {
     const body = this.#isFirst ? withoutPreamble(packed) : packed;
     this.#isFirst = false;

@@ -1,7 +1,7 @@
-/** Which of Kubernetes' protocols a SPDY session carries, as its client's headers offer them. */
+/** Chooses the Kubernetes stream protocol of a SPDY session from those that the client offers. */
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { refusal } from "../board-refusal.ts";
+import { statusError } from "../board-refusal.ts";
 import { acceptUpgrade } from "../upgrade-answer.ts";
 
 const protocolHeader = "x-stream-protocol-version";
@@ -13,7 +13,7 @@ export function negotiateSpdy<P extends string>(request: IncomingMessage, served
   if (chosen !== undefined) return chosen;
   if (offered.length === 0) return served.at(-1) ?? served[0];
   const accepted = served.join(" ");
-  throw refusal(
+  throw statusError(
     403,
     "Forbidden",
     `unable to upgrade: unable to negotiate protocol: client supports [${offered.join(" ")}], server accepts [${accepted}]`,
@@ -25,7 +25,7 @@ export function acceptSpdy(request: IncomingMessage, socket: Socket, protocol: s
   acceptUpgrade(socket, { Upgrade: "SPDY/3.1", ...(isOffered && { "X-Stream-Protocol-Version": protocol }) });
 }
 
-/** Clients repeat the header, or name several in one. */
+/** Returns the protocols that the client offers, in repeated headers or separated by commas. */
 function offeredProtocols({ headersDistinct }: IncomingMessage): readonly string[] {
   const lines = headersDistinct[protocolHeader] ?? [];
   return lines

@@ -1,4 +1,4 @@
-/** The text that SPDY/3 header blocks are compressed against, so that the first one is short already (section 2.6.10.1). */
+/** The preset zlib dictionary for SPDY/3 header blocks (SPDY draft 3.1, section 2.6.10.1). */
 
 /** The dictionary's words; each gets a length prefix below. */
 const words =

@@ -1,6 +1,6 @@
 /** SPDY/3.1 frames as values (SPDY protocol draft 3.1, section 2). */
 
-/** Names in lower case; several values of one name stand in one string, a NUL between them. */
+/** Headers by lower-case name. Several values of one name are joined with NUL characters. */
 export type SpdyHeaders = ReadonlyMap<string, string>;
 
 export type SpdyFrame =
@@ -29,7 +29,7 @@ export interface SpdySetting {
   readonly value: number;
 }
 
-/** The numbers of control frames. */
+/** The type codes of SPDY control frames. */
 export const controlType = {
   synStream: 1,
   synReply: 2,

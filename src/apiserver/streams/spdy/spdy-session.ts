@@ -50,7 +50,7 @@ export class SpdySession {
     return this.#ended.signal;
   }
 
-  /** Serves until the connection ends, by either side. Rejects with what `onStream` throws. */
+  /** Serves the session until either side ends the connection. Rejects if `onStream` throws. */
   async run(): Promise<void> {
     try {
       let lateBytes = 0;
@@ -79,7 +79,7 @@ export class SpdySession {
     try {
       for (const frame of this.#reader.read(bytes)) {
         if (this.signal.aborted) return;
-        await this.#handle(frame);
+        await this.#handleFrame(frame);
       }
       await this.#waitForSpace();
     } catch (error) {
@@ -91,10 +91,10 @@ export class SpdySession {
     }
   }
 
-  async #handle(frame: SpdyFrame): Promise<void> {
+  async #handleFrame(frame: SpdyFrame): Promise<void> {
     switch (frame.type) {
       case "synStream":
-        return this.#open(frame);
+        return this.#openStream(frame);
       case "data": {
         const stream = this.#streams.get(frame.streamId);
         if (stream !== undefined) this.#unreadBytes += stream.onData(frame.bytes, frame.isFinal);
@@ -107,7 +107,7 @@ export class SpdySession {
         this.#streams.get(frame.streamId)?.onReset();
         return;
       case "ping":
-        // Even numbers are answers to pings of ours.
+        // Answer only the client's pings, which have odd IDs. Even IDs are replies to this server's pings.
         if (frame.id % 2 === 1) await this.#send(frame);
         return;
       case "goAway":
@@ -120,7 +120,7 @@ export class SpdySession {
     }
   }
 
-  async #open({ streamId, headers, isFinal }: Extract<SpdyFrame, { type: "synStream" }>): Promise<void> {
+  async #openStream({ streamId, headers, isFinal }: Extract<SpdyFrame, { type: "synStream" }>): Promise<void> {
     if (streamId % 2 === 0 || streamId <= this.#lastStreamId)
       throw new SpdyError(`stream ${streamId} has an invalid ID: IDs must be odd and increasing`);
     this.#lastStreamId = streamId;

@@ -10,7 +10,7 @@ const frameBytesMax = 32 * 1024;
 const windowUpdateBytes = 32 * 1024;
 
 export interface SpdyStreamOwner {
-  /** Resolves when there is space for more; rejects when the session has ended. */
+  /** Sends a frame. Resolves when there is space for more; rejects if the session has ended. */
   send(frame: SpdyFrame): Promise<void>;
   /** Called when received bytes have been read, with their memory cost. */
   onTaken(cost: number): void;
@@ -78,7 +78,7 @@ export class SpdyStream implements Channel {
     this.onReset();
   }
 
-  /** Received bytes, with their cost until they are read. */
+  /** Queues received bytes, and returns the memory that they count for until they are read. */
   onData(bytes: Uint8Array, isFinal: boolean): number {
     const cost = this.#isReceiving ? this.#inbox.put(bytes) : 0;
     if (isFinal) this.onFinal();

@@ -10,7 +10,7 @@ import {
   type StreamEnd,
   type StreamRequest,
 } from "../../../protocol/board-stream.ts";
-import { drained } from "../byte-link.ts";
+import { waitUntilDrained } from "../byte-link.ts";
 
 interface ProcessEnds {
   readonly input: Writable | undefined;
@@ -86,7 +86,7 @@ function streamOf(ends: ProcessEnds): BoardStream {
   return {
     async write(_, bytes) {
       if (input === undefined || !input.writable) throw new BoardStreamError("BadRequest", "nobody reads");
-      if (!input.write(bytes)) await drained(input).catch(() => {});
+      if (!input.write(bytes)) await waitUntilDrained(input).catch(() => {});
     },
     finish: () => input?.end(),
     resize: (columns, rows) => ends.resize(columns, rows),

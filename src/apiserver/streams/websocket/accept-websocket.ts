@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import type { WebSocket } from "ws";
 import { ApiError } from "../../../api/api-error.ts";
 
-/** Clients send what they read from files and pipes, mostly 32 to 64 KiB; a message is held until it is whole. */
+/** The size limit of a message, which is buffered until complete. Clients mostly send 32 to 64 KiB at a time. */
 const messageBytesMax = 4 * 1024 * 1024;
 
 /** Picks the client's first subprotocol that is in `served`; the last served one if the client offers none. */
@@ -32,7 +32,7 @@ export function refuseForeignOrigin({ headers }: IncomingMessage): void {
   );
 }
 
-/** Every browser sends one of these with a WebSocket, and no page can take them away. */
+/** Headers that identify a browser: each browser sends one with a WebSocket, and pages cannot remove them. */
 const browserHeaders = ["accept-language", "sec-fetch-mode", "sec-fetch-site"];
 
 /**
@@ -46,7 +46,7 @@ export function refuseForeignPage(request: IncomingMessage): void {
   if (isBrowser) refuseForeignOrigin(request);
 }
 
-/** Answers the handshake. Undefined if it is malformed; the client has got an error then. */
+/** Completes the WebSocket handshake. If it is malformed, sends the client an error and returns undefined. */
 export async function acceptWebSocket(
   request: IncomingMessage,
   socket: Socket,
@@ -58,7 +58,7 @@ export async function acceptWebSocket(
   if (socket.destroyed) return undefined;
   // Compression is off, because a small compressed message can expand to a huge one.
   const server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, perMessageDeflate: false });
-  // Kubernetes names a protocol with a slash, which is no token and which ws refuses to read or write.
+  // Handle the subprotocol header here, because `ws` refuses Kubernetes' protocol name with a slash.
   const isOffered = request.headers["sec-websocket-protocol"] !== undefined;
   const { "sec-websocket-protocol": _, ...headers } = request.headers;
   request.headers = headers;

@@ -10,7 +10,7 @@ import { messageBytes } from "./message-bytes.ts";
 export interface ChannelForm {
   /** Whether messages are text: the channel's digit, then the data in Base64. */
   readonly isBase64: boolean;
-  /** Whether a client may finish a channel, which version 5 of the protocol brought. */
+  /** Whether a client may close a single channel, which is possible since protocol version 5. */
   readonly hasClose: boolean;
 }
 
@@ -33,7 +33,7 @@ export class WebSocketChannels {
     this.#inboxes = Array.from({ length: count }, () => new Inbox((_, cost) => this.#reading.taken(cost)));
     socket.on("message", (data) => this.#receive(messageBytes(data)));
     socket.on("close", () => this.#end());
-    // An invalid frame closes the socket, which reports the error there.
+    // Close the socket on any error, such as an invalid frame.
     socket.on("error", () => socket.terminate());
   }
 

@@ -3,7 +3,7 @@ import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
 import type { OperationSources, ShareRoute } from "../../../apiserver/api-plugin.ts";
-import { outsideShare } from "../../../apiserver/operations/namespace-share.ts";
+import { outsideShareError } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import {
@@ -43,9 +43,9 @@ export const backupShareRoutes: readonly ShareRoute[] = [
     path: backupObjectsPath,
     async answer(sources, { namespace, body }) {
       const request = backupObjectsRequestSchema.safeParse(body).data;
-      if (request?.namespace !== namespace) throw outsideShare();
+      if (request?.namespace !== namespace) throw outsideShareError();
       const { backups } = await listOwnBackups(sources, namespace, request);
-      if (!backups.some(({ id }) => id === request.backup)) throw outsideShare();
+      if (!backups.some(({ id }) => id === request.backup)) throw outsideShareError();
       const { items } = await (await import("./read-backups.ts")).readBackupObjects(sources, request);
       // Other objects, such as Secrets, need rights of their own.
       return { metadata: {}, items: items.filter(({ kind }) => kind === persistentVolumeClaimResource.kind) };

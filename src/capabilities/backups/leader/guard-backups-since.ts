@@ -1,7 +1,7 @@
 /** Only users who may read all backups can give a namespace access to earlier ones, or to another fleet's. */
 import { ApiError } from "../../../api/api-error.ts";
 import { isNamespace } from "../../../api/kinds/kind-guards.ts";
-import { ofKind } from "../../../apiserver/admission/admission.ts";
+import { forKind } from "../../../apiserver/admission/admission.ts";
 import { backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupsOfFleetAnnotation, backupsSinceAnnotation } from "../contract/backups-since.ts";
 
@@ -10,7 +10,7 @@ const guarded = [
   { key: backupsOfFleetAnnotation, owner: "another fleet" },
 ];
 
-export const guardBackupsSince = ofKind(isNamespace, async ({ access }, request, { metadata }) => {
+export const guardBackupsSince = forKind(isNamespace, async ({ access }, request, { metadata }) => {
   const changed = guarded.find(({ key }) => {
     const value = metadata.annotations?.[key];
     return value !== undefined && value !== request.oldObject?.metadata.annotations?.[key];

@@ -6,7 +6,7 @@ import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import type { EncryptionKey } from "../../../apiserver/encryption/keyring.ts";
-import { readPrimary } from "../../../apiserver/encryption/primary-key.ts";
+import { readPrimaryKeyId } from "../../../apiserver/encryption/primary-key.ts";
 import { decryptValue, encryptValue } from "../../../apiserver/encryption/value-cipher.ts";
 import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
@@ -102,7 +102,7 @@ async function updateCredentialsSecret(
   const given = Object.entries(credentials).map(([name, text]) => [name, Buffer.from(text).toString("base64")]);
   const renewed: Secret = { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } };
   const value = encodeObject(renewed);
-  const primary = find(await readPrimary(reader));
+  const primary = find(await readPrimaryKeyId(reader));
   return [{ type: "put", key, value: primary === undefined ? value : encryptValue(key, value, primary) }];
 }
 

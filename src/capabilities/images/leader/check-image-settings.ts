@@ -5,7 +5,7 @@ import type { ConfigMap } from "../../../api/kinds/config-map.ts";
 import { isConfigMap } from "../../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { forbidden } from "../../../api/validation/cause.ts";
-import { ofKind } from "../../../apiserver/admission/admission.ts";
+import { forKind } from "../../../apiserver/admission/admission.ts";
 import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
 
@@ -18,7 +18,7 @@ function isImageSettings(object: ApiObject): object is ConfigMap {
   );
 }
 
-export const checkImageSettings = ofKind(isImageSettings, (_, { resource, name }, { data, binaryData = {} }) => {
+export const checkImageSettings = forKind(isImageSettings, (_, { resource, name }, { data, binaryData = {} }) => {
   const causes = [
     ...readImageSettings(data).faults.map(({ key, why }) => forbidden(`data[${key}]`, why)),
     ...Object.keys(binaryData).map((key) => forbidden(`binaryData[${key}]`, "it is not text: save the file as UTF-8")),

@@ -1,6 +1,6 @@
 /** Relays an image upload between the client and the receiving board (`contract/image-upload.ts`). */
 import { ApiError } from "../../../api/api-error.ts";
-import { asRefusal } from "../../../apiserver/streams/board-refusal.ts";
+import { toApiError } from "../../../apiserver/streams/board-refusal.ts";
 import type { ByteLink } from "../../../apiserver/streams/byte-link.ts";
 import type { StreamSources, Upgrade } from "../../../apiserver/streams/upgrade.ts";
 import { acceptWebSocket } from "../../../apiserver/streams/websocket/accept-websocket.ts";
@@ -15,7 +15,7 @@ export async function openImageUpload(
 ): Promise<() => Promise<void>> {
   if (protocol !== "websocket") throw ApiError.badRequest("images are loaded over a WebSocket");
   const stream = await boards.open(board, { type: "imageUpload" }, signal).catch((thrown: unknown) => {
-    throw asRefusal(thrown);
+    throw toApiError(thrown);
   });
   return async () => {
     const webSocket = await acceptWebSocket(request, socket, head, "");

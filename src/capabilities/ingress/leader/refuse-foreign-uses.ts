@@ -9,8 +9,8 @@ import { ingressClassResource } from "../../../api/kinds/networking/ingress-clas
 import { serviceResource } from "../../../api/kinds/service.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../api/resource.ts";
-import { type AdmissionContext, ofKind, type Submitted } from "../../../apiserver/admission/admission.ts";
-import { authorMay } from "../../../apiserver/admission/author-may.ts";
+import { type AdmissionContext, forKind, type Submitted } from "../../../apiserver/admission/admission.ts";
+import { hasRight } from "../../../apiserver/admission/author-may.ts";
 import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import {
@@ -27,7 +27,7 @@ import type { ForeignUse } from "../contract/sharing.ts";
 /** The label that cert-manager sets on the Ingress that answers an ACME challenge. */
 const solverLabel = "acme.cert-manager.io/http01-solver";
 
-export const refuseForeignUsesOfIngress = ofKind(isIngress, async (context, request, submitted) => {
+export const refuseForeignUsesOfIngress = forKind(isIngress, async (context, request, submitted) => {
   if (request.subresource !== undefined) return undefined;
   const { ingresses, services, isServed } = await readSites(context);
   if (!isServed(submitted)) return undefined;
@@ -52,7 +52,7 @@ export const refuseForeignUsesOfIngress = ofKind(isIngress, async (context, requ
 });
 
 /** Checks Services too, because a new ExternalName can point an unchanged Ingress at another namespace. */
-export const refuseForeignUsesOfService = ofKind(isService, async (context, request, submitted) => {
+export const refuseForeignUsesOfService = forKind(isService, async (context, request, submitted) => {
   const { oldObject } = request;
   const stored = oldObject !== undefined && isService(oldObject) ? oldObject : undefined;
   const externalName = externalNameOf(submitted);
@@ -86,7 +86,7 @@ async function refuseNewUses(
   const existing = new Set(before.map(identify));
   for (const { ingress, message, trustedIn } of after.filter((use) => !existing.has(identify(use)))) {
     const right = { verb: "create", group: "networking.k8s.io", resource: "ingresses" };
-    if (trustedIn !== undefined && (await authorMay(context, request, { ...right, namespace: trustedIn }))) continue;
+    if (trustedIn !== undefined && (await hasRight(context, request, { ...right, namespace: trustedIn }))) continue;
     const why = ingress === request.object ? message : `in the Ingress ${ingressKey(ingress)}, ${message}`;
     throw ApiError.forbidden(request.resource, request.name, why);
   }

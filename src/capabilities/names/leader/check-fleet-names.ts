@@ -8,7 +8,7 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { clusterDnsName, clusterDnsNamespace, fleetNamesMap } from "../../../api/services/cluster-dns.ts";
 import { defaultServiceRange } from "../../../api/services/service-range.ts";
 import { forbidden } from "../../../api/validation/cause.ts";
-import { ofKind } from "../../../apiserver/admission/admission.ts";
+import { forKind } from "../../../apiserver/admission/admission.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
@@ -23,7 +23,7 @@ function isFleetNames(object: ApiObject): object is ConfigMap {
   );
 }
 
-export const checkFleetNames = ofKind(
+export const checkFleetNames = forKind(
   isFleetNames,
   async ({ fleet }, { resource, name, oldObject }, { data, binaryData = {} }) => {
     const isSame =

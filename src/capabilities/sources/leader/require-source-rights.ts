@@ -2,8 +2,8 @@
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { isOfKind } from "../../../api/resource.ts";
-import { ofKind } from "../../../apiserver/admission/admission.ts";
-import { authorMay, type Right } from "../../../apiserver/admission/author-may.ts";
+import { forKind } from "../../../apiserver/admission/admission.ts";
+import { hasRight, type Right } from "../../../apiserver/admission/author-may.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { acceptAnnotation, type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 
@@ -14,7 +14,7 @@ interface RequiredRight extends Required<Right> {
 const isManifestSource = (object: ApiObject) => isOfKind(manifestSourceResource, object);
 
 /** Checks the author's rights on every spec change, because a new URL or path would use the Secret and account. */
-export const requireSourceRights = ofKind(isManifestSource, async (context, request, source) => {
+export const requireSourceRights = forKind(isManifestSource, async (context, request, source) => {
   const { identity, resource, name, namespace = "", oldObject } = request;
   if (
     oldObject !== undefined &&
@@ -23,7 +23,7 @@ export const requireSourceRights = ofKind(isManifestSource, async (context, requ
   )
     return undefined;
   for (const { why, ...need } of requiredRights(source, namespace)) {
-    if (await authorMay(context, request, need)) continue;
+    if (await hasRight(context, request, need)) continue;
     const right = `${need.verb} ${need.resource}${need.group && `.${need.group}`} ${JSON.stringify(need.name)}`;
     const user = JSON.stringify(identity.user);
     throw ApiError.forbidden(resource, name, `${why}, so user ${user} needs the right to ${right}`);

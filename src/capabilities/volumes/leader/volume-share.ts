@@ -9,7 +9,7 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import type { ShareRoute } from "../../../apiserver/api-plugin.ts";
-import { outsideShare } from "../../../apiserver/operations/namespace-share.ts";
+import { outsideShareError } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { hasUnreadableReport, readCopyReports, serializeCopyReports } from "../contract/copy-report.ts";
@@ -58,7 +58,7 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
     isNamed: true,
     async answer({ api }, { namespace, name, body }) {
       const annotations = requestPatchSchema.safeParse(body).data?.metadata.annotations;
-      if (annotations === undefined) throw outsideShare();
+      if (annotations === undefined) throw outsideShareError();
       const client = new ApiClient(api);
       const { uid } = (await readVolume(client, namespace, name)).metadata;
       return client.mergePatch(persistentVolumeResource, { name }, { metadata: { uid, annotations } });

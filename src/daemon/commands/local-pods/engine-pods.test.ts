@@ -6,7 +6,7 @@ import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.
 import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
 import { ApiError } from "../../../api/api-error.ts";
 import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import { refusalOf } from "../../../apiserver/error-reply.ts";
+import { toErrorStatus } from "../../../apiserver/error-reply.ts";
 import { withDeadline } from "../../../apiserver/storage/with-deadline.ts";
 import type { CliActions } from "../../../cli/cli-actions.ts";
 import { brambleCommand } from "../../../cli/testing/bramble-command.ts";
@@ -221,7 +221,7 @@ describe("commands for the fleet, on a board that cannot ask it", () => {
     boardOfFleet: async () => ({ namespace: "default", isRoot }),
   });
   const refusal = (thrown: unknown) => {
-    const { code, status } = refusalOf(thrown, silentLogger);
+    const { code, status } = toErrorStatus(thrown, silentLogger);
     return ApiError.fromReply(code, status);
   };
   beforeEach(() => start("web"));

@@ -2,7 +2,7 @@
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { parseLogOptions } from "../../../../apiserver/streams/log/log-options.ts";
 import { openBoardLog } from "../../../../apiserver/streams/log/serve-log.ts";
-import { readAnswer } from "../../../../apiserver/streams/read-answer.ts";
+import { queryBoard } from "../../../../apiserver/streams/read-answer.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { boardRunsSchema } from "../../../../protocol/log-runs.ts";
@@ -46,7 +46,7 @@ function logRequest({ metadata: { name, namespace = "", uid = "" } }: Pod, conta
 async function lastRunLogRequest(boards: BoardStreams, { metadata, spec }: Pod, signal: AbortSignal) {
   const { name: pod, namespace = "" } = metadata;
   const listing = { type: "logRuns", namespace, filter: { pod } } as const;
-  const answer = await readAnswer(boards, spec.nodeName ?? "", listing, { signal, answerMsMax: timeoutMs });
+  const answer = await queryBoard(boards, spec.nodeName ?? "", listing, { signal, answerMsMax: timeoutMs });
   const run = boardRunsSchema.parse(JSON.parse(answer.toString())).at(-1)?.run;
   if (run === undefined) return undefined;
   return { type: "logRun", namespace, pod, run, timestamps: false, tailLines: linesMax } as const;

@@ -5,7 +5,7 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../../api
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
 import { shareRights } from "../../../../apiserver/operations/namespace-share.ts";
-import { asRefusal } from "../../../../apiserver/streams/board-refusal.ts";
+import { toApiError } from "../../../../apiserver/streams/board-refusal.ts";
 import type { PluginStream } from "../../../../apiserver/streams/plugin-stream.ts";
 import type { StreamSources, Upgrade } from "../../../../apiserver/streams/upgrade.ts";
 import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-websocket.ts";
@@ -48,7 +48,7 @@ export async function openArchiveTransfer(
     if (to !== undefined) sink = await openBoardSink(boards, to, { ...volume, sizeBytes }, signal);
   } catch (thrown) {
     source?.close();
-    throw asRefusal(thrown);
+    throw toApiError(thrown);
   }
   return async () => {
     const webSocket = await acceptWebSocket(request, socket, head, "");
