@@ -24,14 +24,16 @@ it("replaces the credentials in a kubeconfig, and keeps the rest", async () => {
   expect(await readFile(files.kubeconfig, "utf8")).toBe(`# mine\n${writeKubeconfig({ ...place, ...next })}`);
 });
 
-it("writes a new file beside a kubeconfig with a token", async () => {
-  const text = writeKubeconfig({ ...place, ...former }).replace(/client-certificate-data.*\n.*/, "token: mine");
+it("writes a new file beside a kubeconfig with a token, and names the same voters", async () => {
+  const voters = [1, 2, 3].map((number) => ({ node: `b${number}`, server: `https://10.99.0.${number}:6443` }));
+  const text = writeKubeconfig({ ...place, ...former, voters }).replace(/client-certificate-data.*\n.*/, "token: mine");
   const files = await laptopWith(text);
   const target = await openKubeconfigTarget(files);
   expect(target.isNewFile).toBe(true);
   await target.save(next);
   expect(await readFile(files.kubeconfig, "utf8")).toBe(text);
   expect(await kubeconfigUser(target.files)).toMatchObject({ ...place, ...next });
+  expect(await readFile(target.path, "utf8")).toBe(writeKubeconfig({ ...place, ...next, voters }));
 });
 
 it("refuses before the rekey if the file could not be saved", async () => {

@@ -7,7 +7,7 @@ import type { RekeyAnswer } from "../../../protocol/rekey-exchange.ts";
 import { writeDurably } from "../write-durably.ts";
 import { loadKubeconfigFiles } from "./administrator.ts";
 import { toBase64, writeKubeconfig } from "./kubeconfig.ts";
-import { readKubeconfigs } from "./read-kubeconfig.ts";
+import { readKubeconfigs, votersOfKubeconfig } from "./read-kubeconfig.ts";
 
 const parts = ["caPem", "certificatePem", "keyPem"] as const;
 
@@ -22,9 +22,15 @@ export async function openKubeconfigTarget(files: AdministratorFiles): Promise<K
   const own = loaded.find(({ text }) => parts.every((part) => present(part) !== "" && text.includes(present(part))));
   const path = own === undefined ? `${loaded[0]?.path}.${user.fleet}` : await realpath(own.path);
   await requireWritable(path);
+  // The files may also name the voters of other fleets.
+  const servers = [user.server, ...user.otherServers];
+  const named = loaded
+    .flatMap((file) => votersOfKubeconfig(file.text, file.path))
+    .filter(({ server }) => servers.includes(server));
+  const voters = named.filter((voter) => voter === named.find(({ node }) => node === voter.node));
   const render = (answer: RekeyAnswer) =>
     own === undefined
-      ? writeKubeconfig({ fleet: user.fleet, server: user.server, ...answer })
+      ? writeKubeconfig({ fleet: user.fleet, server: user.server, voters, ...answer })
       : parts.reduce((text, part) => text.replaceAll(present(part), toBase64(answer[part])), own.text);
   return {
     path,
