@@ -1,7 +1,14 @@
 /** `bramble telemetry`: grants and revokes read access to the public topics. */
 import { hostOf } from "../lib/endpoint.ts";
 import { telemetryRoot } from "../protocol/telemetry/topics.ts";
-import { createGrant, type GrantedRole, listGrants, revokeGrant, telemetryGrants } from "./access/account-grants.ts";
+import {
+  createGrant,
+  endedGrantNote,
+  type GrantedRole,
+  listGrants,
+  revokeGrant,
+  telemetryGrants,
+} from "./access/account-grants.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
@@ -41,8 +48,9 @@ export async function listTelemetryGrants({ api }: FleetConnection, io: CliConte
     io.err("There are no grants. Create one with: bramble telemetry grant NAME\n");
     return;
   }
-  const rows = grants.map(({ metadata }) => [metadata.name, metadata.creationTimestamp ?? ""]);
-  io.out(textTable([["NAME", "SINCE"], ...rows]));
+  const rows = grants.map(({ name, since = "", hasEnded }) => [name, since, hasEnded ? endedGrantNote : ""]);
+  const noteHeading = grants.some(({ hasEnded }) => hasEnded) ? "NOTE" : "";
+  io.out(textTable([["NAME", "SINCE", noteHeading], ...rows]));
 }
 
 export async function revokeTelemetry({ api }: FleetConnection, name: string, io: CliContext): Promise<void> {

@@ -7,7 +7,8 @@ import { clusterRoleBindingResource } from "../../api/kinds/rbac/cluster-role-bi
 import { roleBindingResource } from "../../api/kinds/rbac/role-binding.ts";
 import { rbacGroup } from "../../api/kinds/rbac/subject.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
-import { type ServiceAccount, serviceAccountResource } from "../../api/kinds/service-account.ts";
+import { serviceAccountResource } from "../../api/kinds/service-account.ts";
+import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { successBody } from "../../client/reply.ts";
 import { collectionPath, objectPath } from "../../client/resource-path.ts";
@@ -87,11 +88,32 @@ export async function createGrant(
   return waitForToken(api, objectPath(secretResource, { namespace, name: grantSecretName(name) }), io);
 }
 
-export async function listGrants(
-  api: ApiTransport,
-  { namespace, label }: GrantKind,
-): Promise<readonly ServiceAccount[]> {
-  return (await new ApiClient(api).list(serviceAccountResource, { namespace, labelSelector: label })).items;
+export interface Grant {
+  readonly name: string;
+  readonly since: string | undefined;
+  /** Whether a rekey has ended the token that its holder was given. */
+  readonly hasEnded: boolean;
+}
+
+export const endedGrantNote = "ended by a rekey: revoke it, and grant it again";
+
+export async function listGrants(api: ApiTransport, { namespace, label }: GrantKind): Promise<readonly Grant[]> {
+  const client = new ApiClient(api);
+  const selection = { namespace, labelSelector: label };
+  const accounts = await client.list(serviceAccountResource, selection);
+  const secrets = await client.list(secretResource, selection).catch((error: unknown) => {
+    // The role `view` may list the grants, but not their Secrets.
+    if (error instanceof ApiError && error.code === 403) return { items: [] };
+    throw error;
+  });
+  const ended = secrets.items.flatMap(({ metadata }) =>
+    metadata.annotations?.[tokenReplacedAnnotation] === undefined ? [] : metadata.name,
+  );
+  return accounts.items.map(({ metadata: { name, creationTimestamp } }) => ({
+    name,
+    since: creationTimestamp,
+    hasEnded: ended.includes(grantSecretName(name)),
+  }));
 }
 
 /** Revokes the token, and with it the open connections. Throws `UsageError` if there is no such grant. */

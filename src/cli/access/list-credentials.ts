@@ -11,16 +11,7 @@ import { deviceSecretType } from "../../protocol/dashboard-sign-in.ts";
 import type { CliContext } from "../cli-actions.ts";
 import { dashboardAccount, listSignInRecords } from "../dashboard-command.ts";
 import { fetchTokens, removeToken } from "../token-commands.ts";
-import {
-  accessGrants,
-  accountAnnotation,
-  type GrantKind,
-  grantSecretName,
-  listGrants,
-  revokeGrant,
-  telemetryGrants,
-  tokenSecretType,
-} from "./account-grants.ts";
+import { accessGrants, accountAnnotation, type GrantKind, grantSecretName, listGrants, revokeGrant, telemetryGrants, tokenSecretType, endedGrantNote } from "./account-grants.ts";
 import { type Binding, describeRoles, listBindings, removeSubject } from "./bindings.ts";
 import { fetchCertificates, revokeCertificates } from "./certificates.ts";
 import type { Credential } from "./credential.ts";
@@ -137,11 +128,11 @@ function isDefaultRole({ metadata, roleRef }: Binding, subjectName: string): boo
 }
 
 async function listGrantCredentials(survey: Survey, kind: GrantKind, prefix: string): Promise<Credential[]> {
-  return (await listGrants(survey.api, kind)).map(({ metadata: { name, creationTimestamp } }) => ({
+  return (await listGrants(survey.api, kind)).map(({ name, since, hasEnded }) => ({
     id: `${prefix}/${name}`,
-    holder: name,
+    holder: hasEnded ? `${name} (${endedGrantNote})` : name,
     ...describeAccount(survey, kind.namespace, name),
-    since: creationTimestamp,
+    since,
     revoke: () => revokeGrant(survey.api, kind, name).then(() => undefined),
   }));
 }

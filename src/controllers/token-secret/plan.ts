@@ -5,6 +5,7 @@
 import type { Secret } from "../../api/kinds/secret.ts";
 import type { ServiceAccount } from "../../api/kinds/service-account.ts";
 import { base64OfText } from "../../api/meta/base64.ts";
+import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
 
 export type TokenSecretStep =
   | { readonly step: "none" }
@@ -34,7 +35,11 @@ export function planTokenSecret(secret: Secret, account: ServiceAccount | undefi
   const isOfFormerCa = knownUid !== undefined && (data?.["ca.crt"] ?? known["ca.crt"]) !== known["ca.crt"];
   const needsToken = (data?.["token"] ?? "") === "" || isOfFormerCa;
   if (isComplete && !needsToken && knownUid === uid) return { step: "none" };
-  const annotations = { ...metadata.annotations, [uidAnnotation]: uid };
+  const annotations = {
+    ...metadata.annotations,
+    [uidAnnotation]: uid,
+    ...(isOfFormerCa && { [tokenReplacedAnnotation]: "true" }),
+  };
   return {
     step: "fill",
     needsToken,
