@@ -109,7 +109,8 @@ Pods keep running, and the API pauses for some seconds. These stop working:
   - join tokens, signed-in browsers, telemetry readers, and copies of service account tokens
 
 A thief also knows what your Secrets contain: change them afterwards. That includes the password of your backups.
-Suspend your BackupSchedules until they have a new repository, or the next backup gives the thief the new keys.
+A repository that a board on \`bramble boards stolen\` could open does not get the new keys. If the thief has a
+password of backups from elsewhere, stop now, and suspend that BackupSchedule until it has a new repository.
 `;
 }
 

@@ -188,6 +188,20 @@ describe("bramble access", { timeout: 90_000 }, () => {
     expect([await statusWith(unused), await statusWith(copy)]).toEqual([403, 403]);
   });
 
+  it("shows the grants whose tokens a rekey has ended, until they are granted again", async () => {
+    await succeed("telemetry grant display");
+    const lists = async () => `${await succeed("access list")}${await succeed("telemetry list")}`;
+    const ended = async () => (await lists()).match(/^\S+(?=.*ended by a rekey)/gm);
+    expect(await ended()).toBeNull();
+    // This is how the leader finds the Secrets after a rekey.
+    for (const secret of ["bramble-access/secrets/kept-token", "bramble-telemetry/secrets/display-token"])
+      await send("PATCH", `/api/v1/namespaces/${secret}`, { stringData: { "ca.crt": "the former CA" } });
+    await expect.poll(ended, patiently).toEqual(["grant/kept", "telemetry/display", "display"]);
+    await succeed("telemetry revoke display");
+    await succeed("telemetry grant display");
+    expect(await ended()).toEqual(["grant/kept"]);
+  });
+
   it("lets a grant revoke itself, once that is confirmed", async () => {
     const own = await voter.save("own", await succeed("access grant own --role cluster-admin"));
     expect((await voter.bramble(`access revoke own --kubeconfig ${own}`)).err).toContain("add --yes");
@@ -266,8 +280,17 @@ describe("bramble boards remove --stolen", { timeout: 90_000 }, () => {
     expect(await onAttention()).toEqual(left);
 
     expect((await voter.bramble("boards dismiss van secret/shop/typo")).err).toContain("has no item");
-    await succeed("boards dismiss van --all");
+    expect((await voter.bramble("boards dismiss van --all")).err).toContain("backup-password/nightly stays");
+    await expect.poll(onAttention, patiently).toEqual(["backup-password/nightly"]);
+  });
+
+  it("keeps the state out of the board's repository, until the schedule has a new place and password", async () => {
+    await send("PATCH", "/api/v1/namespaces/kube-system/secrets/backups", { stringData: { password: "second" } });
+    expect(await succeed("boards stolen van")).toMatch(/backup-password\/nightly .*new spec.repository/);
+    expect((await voter.bramble("backup now")).err).toContain("the stolen board van could open the repository");
+    await send("PATCH", "/apis/bramble.io/v1/backupschedules/nightly", { spec: { repository: "/mnt/second" } });
     await expect.poll(onAttention, patiently).toEqual([]);
+    expect(await succeed("boards dismiss van --all")).toContain("nothing of van is left");
   });
 
   it("keeps no list for a mistyped name", async () => {
@@ -289,5 +312,9 @@ describe("bramble boards remove --stolen", { timeout: 90_000 }, () => {
     expect(out).toMatch(/keys\/fleet .*bramble rekey/);
     expect(out).toMatch(/backups\/nightly .*bramble rekey/);
     expect(out).toMatch(/secret\/shop\/db .*Unchanged: password/);
+
+    expect((await voter.bramble("boards dismiss shed --all")).err).toMatch(/keys\/fleet stays.*bramble rekey/);
+    expect(await succeed("boards stolen shed")).toContain("keys/fleet");
+    expect(await succeed("boards dismiss shed keys/fleet backup-password/nightly")).toContain("nothing of shed");
   });
 });

@@ -26,6 +26,8 @@ export type RunningVoter = Awaited<ReturnType<typeof runVoter>>;
 export async function runVoter() {
   const root = await mkdtemp(join(tmpdir(), "bramble-voter-"));
   const board = await foundFleet(join(root, "b1"));
+  // Schedules run only by a clock that is trusted.
+  board.time.trustMachineClock();
   const { identity, directory, credentials } = board;
   assert(identity.voterId !== undefined, "the founder of a fleet is a voter");
   const voter = await startVoter(board, identity.voterId, (error) => {

@@ -11,7 +11,17 @@ import { deviceSecretType } from "../../protocol/dashboard-sign-in.ts";
 import type { CliContext } from "../cli-actions.ts";
 import { dashboardAccount, listSignInRecords } from "../dashboard-command.ts";
 import { fetchTokens, removeToken } from "../token-commands.ts";
-import { accessGrants, accountAnnotation, type GrantKind, grantSecretName, listGrants, revokeGrant, telemetryGrants, tokenSecretType, endedGrantNote } from "./account-grants.ts";
+import {
+  accessGrants,
+  accountAnnotation,
+  endedGrantNote,
+  type GrantKind,
+  grantSecretName,
+  listGrants,
+  revokeGrant,
+  telemetryGrants,
+  tokenSecretType,
+} from "./account-grants.ts";
 import { type Binding, describeRoles, listBindings, removeSubject } from "./bindings.ts";
 import { fetchCertificates, revokeCertificates } from "./certificates.ts";
 import type { Credential } from "./credential.ts";

@@ -1,7 +1,7 @@
 /** The credentials of repositories that a stolen board was given for its backups. */
 import { destinationNamespace } from "../../monitoring/contract/destination.ts";
 import type { Holding, HoldingFinder, StolenBoard } from "../../theft/contract/holding.ts";
-import { type BackupSchedule, backupScheduleResource } from "./backup-schedule.ts";
+import { type BackupSchedule, backupScheduleResource, formatRepositoryLocation } from "./backup-schedule.ts";
 
 export const backupHoldings: HoldingFinder = {
   subject: "backup passwords",
@@ -26,8 +26,10 @@ function listExposedAccess({ metadata: { name }, spec }: BackupSchedule, board: 
   const password: Holding = {
     id: `backup-password/${name}`,
     what: "the password of a repository of backups",
-    advice: `Start a new repository, with a new password in the Secret ${spec.secretName}.`,
+    advice:
+      "Give the schedule a new spec.repository, and a new password in its Secret. Until then, its backups do not get the fleet's present state.",
     secret: { ...secret, keys: ["password"] },
+    repository: { schedule: name, place: formatRepositoryLocation(spec) },
   };
   const login: Holding = {
     id: `backup-login/${name}`,

@@ -59,6 +59,8 @@ export interface RunContext {
   readonly nodes: ObjectCache<Node>;
   /** Returns the current version of the schedule. */
   readonly current: () => BackupSchedule | undefined;
+  /** Returns an error if a stolen board could open the repository. */
+  readonly findExposure: () => BackupError | undefined;
   readonly timeZone: TimeZone;
   /** Writes the schedule's status during the run. */
   readonly report: (status: Status) => Promise<void>;
@@ -76,6 +78,8 @@ export class BackupRun {
   #status: Status;
   /** A warning that the times of some backups may be wrong. */
   #clockWarning: string | undefined;
+  /** Why the repository must not get the fleet's present state. Once set, it holds for the whole run. */
+  #exposure: BackupError | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -91,6 +95,10 @@ export class BackupRun {
   async run(): Promise<Status> {
     const { client, ports, signal } = this.#context;
     const failure = await catchBackupError(async () => {
+      this.#exposure = this.#context.findExposure();
+      // No repository is created with a stolen password.
+      const isNew = this.#status.repository !== formatRepositoryLocation(this.#schedule.spec);
+      if (this.#exposure !== undefined && isNew) throw this.#exposure;
       using session = await RepositorySession.open(client, ports, this.#schedule, signal);
       const earlier = await this.#openRepository(session);
       const unsaved = await catchBackupError(() => this.#saveClaimsAndState(session, earlier));
@@ -100,6 +108,7 @@ export class BackupRun {
       const unpruned = await catchBackupError(() => this.#removeOldBackups(session));
       const problem =
         unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && pruneFailedError(unpruned));
+      if (unsaved === undefined && this.#exposure !== undefined) throw withProblem(this.#exposure, problem);
       if (problem !== undefined) throw problem;
     });
     const success = [describeSuccessfulRun(statusEntriesByKey(this.#status)), this.#clockWarning ?? []]
@@ -148,7 +157,7 @@ export class BackupRun {
     }
     if (this.#scope === "all" || saved.length > 0) {
       await this.#reportStep("saving the fleet's state");
-      const { parts, keys } = await this.#context.ports.takeState();
+      const { parts, keys } = await this.#takeState(session, earlier);
       const labels = this.#snapshotLabels(
         buildStateTags(this.#owner, saved, { groups, ...computeOrderFields(earlier, this.#startMs) }),
       );
@@ -160,6 +169,16 @@ export class BackupRun {
       };
     }
     this.#status = { ...this.#status, ...toStatusLists(entries) };
+  }
+
+  /** Claims are restorable only through a snapshot of a state, so an exposed repository gets its own last state again. */
+  async #takeState(session: RepositorySession, [last]: readonly Backup[]): ReturnType<BackupPorts["takeState"]> {
+    // The theft may have been reported while the claims were saved.
+    this.#exposure ??= this.#context.findExposure();
+    if (this.#exposure === undefined) return this.#context.ports.takeState();
+    if (last === undefined) throw this.#exposure;
+    const { result, output } = await session.runOnRepositoryBoard({ type: "readState", snapshot: last.id });
+    return { parts: output, keys: result.keys };
   }
 
   /** Yields the groups to save. Rereads each group's claims first, because the run may have begun hours ago. */
@@ -311,6 +330,10 @@ async function catchBackupError(work: () => Promise<unknown>): Promise<BackupErr
     if (thrown instanceof BackupError) return thrown;
     throw thrown;
   }
+}
+
+function withProblem(first: BackupError, second: BackupError | undefined): BackupError {
+  return second === undefined ? first : new BackupError(first.reason, `${first.message}; also, ${second.message}`);
 }
 
 function pruneFailedError({ message }: BackupError): BackupError {

@@ -10,7 +10,9 @@ import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
+import { theftRecord, toExposure } from "../../theft/contract/theft-record.ts";
 import { findLastGroupBackup, parseBackups } from "../contract/backup-catalogue.ts";
+import { backupHoldings } from "../contract/backup-holdings.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { findBackupProblem } from "./backup-troubles.ts";
 import { pathRestoreController } from "./path-restore-controller.ts";
@@ -28,6 +30,7 @@ let ending: AbortController;
 let isClockSet: boolean;
 /** How far the leader's clock is ahead. */
 let skewMs: number;
+let fleetKeys: string;
 
 async function send(method: "POST" | "PATCH", path: string, body: object): Promise<void> {
   const reply = await api.send(method, path, body, method === "PATCH" ? "application/merge-patch+json" : undefined);
@@ -104,6 +107,7 @@ const message = async (): Promise<string> =>
 beforeEach(async () => {
   [api, boards, ending, isClockSet] = [await TestApi.open(), new SimulatedBoards(), new AbortController(), true];
   skewMs = 0;
+  fleetKeys = "old";
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
   await send("POST", "/api/v1/namespaces/kube-system/secrets", {
     metadata: { name: "backups" },
@@ -126,7 +130,7 @@ beforeEach(async () => {
     authority: "ca",
     timeZones: runtimeTimeZone,
     timeMs: () => (isClockSet ? clock.nowMs() : undefined),
-    takeState: async () => ({ parts: [], keys: undefined }),
+    takeState: async () => ({ parts: [], keys: fleetKeys }),
   };
   void runControllers(
     context,
@@ -206,6 +210,59 @@ it("tries again ever more slowly, at once with a new Secret, and calls an old ba
   await send("PATCH", "/api/v1/namespaces/kube-system/secrets/backups", { stringData: { password: "right" } });
   await pass();
   expect(await trouble()).toBeUndefined();
+});
+
+describe("a repository whose password a stolen board had", () => {
+  const secretsPath = "/api/v1/namespaces/kube-system/secrets";
+  const savedKeys = () => Array.from(boards.keysOfStates.values());
+  const changePassword = () => send("PATCH", `${secretsPath}/backups`, { stringData: { password: "new" } });
+
+  beforeEach(async () => {
+    await createSchedule();
+    const list = async () => [(await api.get(schedulePath)).body];
+    const holdings = await backupHoldings.find({ name: "van", node: undefined, holdings: [], list });
+    const secret = (await api.get(`${secretsPath}/backups`)).body;
+    const fleet = { secret: () => secret, rootCa: undefined, schedules: [] };
+    await send(
+      "POST",
+      secretsPath,
+      theftRecord(
+        "van",
+        holdings.map((holding) => toExposure(holding, fleet)),
+      ),
+    );
+    fleetKeys = "new";
+    await pass();
+  });
+
+  it("gets the claims by the schedule, but the present state only once the item is dismissed", async () => {
+    boards.files.set("a", 2);
+    await pass(dayMs);
+    await pass(120 * minuteMs);
+    expect([backups(), savedKeys()]).toEqual([
+      ["a2 b1", "a1 b1"],
+      ["old", "old"],
+    ]);
+    expect((await trouble())?.advice).toMatch(/new spec.repository.*boards dismiss van backup-password\/nightly/);
+    await api.send("DELETE", `${secretsPath}/bramble-stolen-board-van`);
+    await pass();
+    expect([savedKeys(), await trouble()]).toEqual([["old", "old", "new"], undefined]);
+  });
+
+  it("does not get the state with a new password", async () => {
+    await changePassword();
+    await pass(dayMs);
+    expect([savedKeys(), await reasons()]).toMatchObject([["old", "old"], { BackedUp: "RepositoryExposed" }]);
+  });
+
+  it("is replaced only when both the place and the password are new", async () => {
+    await send("PATCH", schedulePath, { spec: { repository: "/mnt/usb/second" } });
+    await pass();
+    expect([jobsOf("open").length, await reasons()]).toMatchObject([1, { BackedUp: "RepositoryExposed" }]);
+    await changePassword();
+    await pass();
+    expect([savedKeys(), await trouble()]).toEqual([["old", "new"], undefined]);
+  });
 });
 
 it("does not pause an application again after a pause that was too long, before the next run", async () => {

@@ -15,6 +15,8 @@ import {
 /** Reasons of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
 export const claimsFailedReason = "ClaimsFailed";
 export const notPrunedReason = "NotPruned";
+/** A reason of `BackedUp`: a stolen board could open the repository, so the fleet's present state was left out. */
+export const exposedReason = "RepositoryExposed";
 
 /** The status reasons for claims that a backup skips on purpose. */
 export const restoringReason = "Restoring";
@@ -54,7 +56,7 @@ export function planRun(
   const condition = findCondition(status.conditions, backedUpCondition);
   if (condition?.status === "True") return undefined;
   if (condition?.reason === notPrunedReason) return "rest";
-  if (condition?.reason !== claimsFailedReason) return "all";
+  if (condition?.reason !== claimsFailedReason && condition?.reason !== exposedReason) return "all";
   const sources = [...(status.claims ?? []), ...(status.hostPaths ?? [])];
   return sources.some(({ reason }) => isRetriableFailure(reason)) ? "rest" : undefined;
 }

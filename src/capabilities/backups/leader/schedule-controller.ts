@@ -20,7 +20,8 @@ import {
   backupScheduleResource,
 } from "../contract/backup-schedule.ts";
 import { Cancellations } from "./cancellations.ts";
-import { backupStaleAtMs, type Failures, planRun, type Scope } from "./plan.ts";
+import { findRepositoryExposure } from "./exposed-repository.ts";
+import { backupStaleAtMs, exposedReason, type Failures, planRun, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
 
 type Status = BackupSchedule["status"];
@@ -39,6 +40,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
   const volumes = informers.for(persistentVolumeResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
+  const secrets = informers.for(secretResource);
   const recorder = new EventRecorder(context, "backup-controller");
   const failures = new Map<string, Failures>();
   const runs = new Cancellations();
@@ -50,8 +52,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     if (schedule === undefined) return done;
     const shownMs = ports.timeMs();
     const nowMs = shownMs !== undefined && shownMs >= earliestMs ? shownMs : undefined;
-    const scope =
-      nowMs === undefined ? undefined : planRun(schedule, failures.get(name), nowMs, scheduleTimeZone(schedule));
+    const scope = nowMs === undefined ? undefined : findDueScope(schedule, nowMs);
     if (nowMs !== undefined && scope !== undefined)
       await runs.run(name, signal, (ended) => run(schedule, scope, nowMs, ended));
     else {
@@ -68,6 +69,15 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     return recheck;
   }
 
+  /** A state that was left out is saved as soon as the repository may get it. */
+  function findDueScope(schedule: BackupSchedule, nowMs: number): Scope | undefined {
+    const { metadata, spec, status } = schedule;
+    const lacksState = findCondition(status.conditions, backedUpCondition)?.reason === exposedReason;
+    if (lacksState && spec.suspend !== true && findRepositoryExposure(schedule, secrets.cache) === undefined)
+      return "all";
+    return planRun(schedule, failures.get(metadata.name), nowMs, scheduleTimeZone(schedule));
+  }
+
   async function run(schedule: BackupSchedule, scope: Scope, nowMs: number, signal: AbortSignal): Promise<void> {
     const { name, generation, annotations } = schedule.metadata;
     const { BackupRun } = await import("./backup-run.ts");
@@ -82,6 +92,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
       report,
       signal,
       current: () => schedules.cache.get(name),
+      findExposure: () => findRepositoryExposure(schedule, secrets.cache),
     };
     // Counts the run as failed in advance, so that a fix made during the run can clear the count.
     failures.set(name, { count: (failures.get(name)?.count ?? 0) + 1, lastMs: nowMs });
@@ -131,7 +142,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
         failures.delete(key);
         return [key];
       }),
-      watch(informers.for(secretResource), ({ object: { metadata } }) =>
+      watch(secrets, ({ object: { metadata } }) =>
         metadata.namespace === destinationNamespace
           ? resetFailedSchedules(({ spec }) => spec.secretName === metadata.name)
           : [],

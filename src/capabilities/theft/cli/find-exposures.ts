@@ -1,4 +1,5 @@
 /** Finds everything that a stolen board had, as far as the fleet can still know it. */
+import { ApiError } from "../../../api/api-error.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
@@ -8,6 +9,7 @@ import { fetchVoters } from "../../../cli/voter-commands.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { type BackupSchedule, backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
 import {
   type Holding,
   type HoldingFinder,
@@ -45,7 +47,18 @@ export async function readFleetSecrets(client: ApiClient): Promise<FleetSecrets 
   const { items: all } = await client.list(secretResource);
   const byKey = new Map(all.map((secret) => [objectKey(secret), secret]));
   const rootCa = await client.find(configMapResource, rootCaMap);
-  return { all, rootCa, secret: (namespace, name) => byKey.get(`${namespace}/${name}`) };
+  const schedules = await listSchedules(client);
+  return { all, rootCa, schedules, secret: (namespace, name) => byKey.get(`${namespace}/${name}`) };
+}
+
+/** A voter of a release without backups answers 404. */
+async function listSchedules(client: ApiClient): Promise<readonly BackupSchedule[]> {
+  try {
+    return (await client.list(backupScheduleResource)).items;
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 404) return [];
+    throw error;
+  }
 }
 
 export async function findExposures(
@@ -75,7 +88,8 @@ function fleetKeys({ rootCa }: FleetSecrets): Exposure {
   return {
     id: "keys/fleet",
     what: "the keys of the CA, of tokens and of Secrets",
-    advice: "The thief can become an administrator. Before you change anything else, run: bramble rekey",
+    advice:
+      "The thief can become an administrator. Run `bramble rekey` first; then move backups to a new repository, and replace the Secrets.",
     caPem: rootCa?.data?.["ca.crt"] ?? "",
   };
 }

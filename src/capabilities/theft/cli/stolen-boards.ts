@@ -64,20 +64,29 @@ export async function describeThefts(
   return texts.join("\n") || "No stolen board is on the list.\n";
 }
 
-/** Dismisses the items, or all of them. The record is deleted with its last open item. Throws `UsageError`. */
-export async function dismiss(client: ApiClient, board: string, ids: readonly string[] | "all"): Promise<number> {
+/**
+ * Dismisses the items, and returns those that are still open. `all` spares open items that would give the thief the
+ * fleet's keys. The record is deleted with its last open item. Throws `UsageError`.
+ */
+export async function dismiss(
+  client: ApiClient,
+  board: string,
+  ids: readonly string[] | "all",
+): Promise<readonly Exposure[]> {
   const record = await client.find(secretResource, theftRecordName(board));
   if (record === undefined) throw noRecordError(board);
   const exposures = readTheftRecord(record);
   const wrong = ids === "all" ? undefined : ids.find((id) => !exposures.some((each) => each.id === id));
   if (wrong !== undefined)
     throw new UsageError(`${board} has no item ${JSON.stringify(wrong)}: see \`bramble boards stolen ${board}\``);
-  const kept = ids === "all" ? [] : exposures.filter(({ id }) => !ids.includes(id));
+  const kept = exposures.filter(({ id, caPem, repository }) =>
+    ids === "all" ? caPem !== undefined || repository !== undefined : !ids.includes(id),
+  );
   const fleet = await readFleetSecrets(client);
-  const openCount = kept.filter((exposure) => isOpen(exposure, fleet)).length;
-  if (openCount === 0) await client.remove(secretResource, record);
+  const open = kept.filter((exposure) => isOpen(exposure, fleet));
+  if (open.length === 0) await client.remove(secretResource, record);
   else await client.update(secretResource, { ...theftRecord(board, kept), metadata: record.metadata });
-  return openCount;
+  return open;
 }
 
 /** Adds to the record of an earlier theft under the same name, whose items may still be open. */

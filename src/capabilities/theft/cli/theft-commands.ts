@@ -53,10 +53,17 @@ function addCommands(program: Command, actions: CliActions, io: CliContext): voi
   addConnectionOptions(boards.command("dismiss").description("take items of a stolen board off the list"))
     .argument("<node>", "the board's name", nameParser("the name"))
     .argument("[items...]", "as `bramble boards stolen` shows them")
-    .option("--all", "dismiss all of its items", false)
+    .option("--all", "dismiss all of its items, apart from the fleet's keys and passwords of backups", false)
     .action(async (board: string, ids: readonly string[], flags: AdministratorFiles & { all: boolean }) => {
       if (flags.all === ids.length > 0) throw new UsageError("give either the items to dismiss, or --all");
-      const openCount = await dismiss(await connect(flags), board, flags.all ? "all" : ids);
-      io.out(openCount === 0 ? `nothing of ${board} is left on the list\n` : `open items of ${board}: ${openCount}\n`);
+      const open = await dismiss(await connect(flags), board, flags.all ? "all" : ids);
+      io.out(
+        open.length === 0 ? `nothing of ${board} is left on the list\n` : `open items of ${board}: ${open.length}\n`,
+      );
+      if (!flags.all) return;
+      for (const { id, advice } of open)
+        io.err(
+          `warning: ${id} stays on the list. ${advice} To accept the risk instead: bramble boards dismiss ${board} ${id}\n`,
+        );
     });
 }

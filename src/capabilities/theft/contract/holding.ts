@@ -15,6 +15,8 @@ export const holdingSchema = z.object({
   advice: z.string().optional(),
   /** The holding is settled when all secret values of this Secret have changed; with `keys`, only these count. */
   secret: z.object({ namespace: z.string(), name: z.string(), keys: z.array(z.string()).optional() }).optional(),
+  /** `secret` has the password of this repository. The holding is settled when its schedule has left both behind. */
+  repository: z.object({ schedule: z.string(), place: z.string() }).optional(),
 });
 export type Holding = z.infer<typeof holdingSchema>;
 

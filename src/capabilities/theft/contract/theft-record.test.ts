@@ -7,10 +7,12 @@ const holding = secretHolding("shop", "db", "a Secret");
 const withSecret = (type: string, data?: Secret["data"]): FleetSecrets => ({
   secret: () => data && { apiVersion: "v1", kind: "Secret", metadata: { name: "db" }, type, data },
   rootCa: undefined,
+  schedules: [],
 });
 const withCa = (pem: string): FleetSecrets => ({
   secret: () => undefined,
   rootCa: { apiVersion: "v1", kind: "ConfigMap", metadata: rootCaMap, data: { "ca.crt": pem } },
+  schedules: [],
 });
 
 it.each([

@@ -7,6 +7,8 @@ import type { ConfigMap } from "../../../api/kinds/config-map.ts";
 import type { Secret } from "../../../api/kinds/secret.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { ownValue } from "../../../lib/own-value.ts";
+import { type BackupSchedule, formatRepositoryLocation } from "../../backups/contract/backup-schedule.ts";
+import { destinationNamespace } from "../../monitoring/contract/destination.ts";
 import { type Holding, holdingSchema } from "./holding.ts";
 
 /** The type of the Secret that lists what a stolen board had. */
@@ -31,6 +33,7 @@ export type Exposure = z.infer<typeof exposureSchema>;
 export interface FleetSecrets {
   secret(namespace: string, name: string): Secret | undefined;
   readonly rootCa: ConfigMap | undefined;
+  readonly schedules: readonly BackupSchedule[];
 }
 
 export function theftRecordName(board: string): { readonly namespace: string; readonly name: string } {
@@ -84,10 +87,37 @@ export function isOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
   if (advice === undefined) return false;
   // After a rekey the founding CA stays in the file, behind the new one.
   if (caPem !== undefined) return fleet.rootCa?.data?.["ca.crt"]?.startsWith(caPem.trim()) ?? true;
+  if (exposure.repository !== undefined) return isRepositoryOpen(exposure, fleet);
   if (place === undefined) return true;
   const secret = fleet.secret(place.namespace, place.name);
   if (secret === undefined) return endsWithSecret !== true;
   return Object.keys(digests).length === 0 || findUnchangedKeys(exposure, fleet).length > 0;
+}
+
+/**
+ * Whether the exposure opens the schedule's repository. A new password at the same place is not enough, because restic
+ * keeps the key that the old password has opened.
+ */
+export function opensRepository(
+  { repository, digests }: Exposure,
+  schedule: BackupSchedule,
+  fleet: Pick<FleetSecrets, "secret">,
+): boolean {
+  if (repository === undefined) return false;
+  if (repository.place === formatRepositoryLocation(schedule.spec)) return true;
+  const password = passwordOf(schedule, fleet);
+  return password !== undefined && contentVersion(password) === digests?.["password"];
+}
+
+/** Deleting the schedule settles nothing, because it may be created again with the same repository. */
+function isRepositoryOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
+  const own = fleet.schedules.find(({ metadata }) => metadata.name === exposure.repository?.schedule);
+  if (own === undefined || passwordOf(own, fleet) === undefined) return true;
+  return fleet.schedules.some((schedule) => opensRepository(exposure, schedule, fleet));
+}
+
+function passwordOf({ spec }: BackupSchedule, fleet: Pick<FleetSecrets, "secret">): string | undefined {
+  return ownValue(fleet.secret(destinationNamespace, spec.secretName)?.data, "password");
 }
 
 /** The exposed keys of the Secret that have no new value yet. */

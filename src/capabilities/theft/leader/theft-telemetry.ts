@@ -4,6 +4,7 @@ import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
 import {
   boardOfRecord,
   type Exposure,
@@ -20,12 +21,14 @@ const caCheckMs = 5_000;
 
 export const theftTelemetry: TelemetryExtension = ({ follow, informers }) => {
   const secrets = follow(secretResource);
+  const schedules = follow(backupScheduleResource);
   const maps = informers.for(configMapResource).cache;
   return {
     findInFleet(found) {
       const fleet: FleetSecrets = {
         secret: (namespace, name) => secrets.get(`${namespace}/${name}`),
         rootCa: maps.get(objectKey({ metadata: rootCaMap })),
+        schedules: schedules.list(),
       };
       for (const record of secrets.values()) {
         const board = boardOfRecord(record);

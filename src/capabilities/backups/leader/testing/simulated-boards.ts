@@ -24,6 +24,8 @@ export class SimulatedBoards implements BoardStreams {
   /** The reasons for which jobs fail. */
   readonly failures = new Map<BackupJob["type"], string>();
   readonly jobs: { readonly node: string; readonly job: BackupJob }[] = [];
+  /** The keys that were saved with each state, by its snapshot. */
+  readonly keysOfStates = new Map<string, string | undefined>();
   readonly #filesOfSnapshots = new Map<string, number>();
 
   async open(node: string): Promise<BoardStream> {
@@ -79,8 +81,13 @@ export class SimulatedBoards implements BoardStreams {
       case "restorePaths":
         for (const { path, snapshot } of job.paths) this.files.set(path, this.#filesOfSnapshots.get(snapshot) ?? -1);
         return { asides: job.paths.map(({ path }) => `${path}.aside-${job.aside}`) };
-      case "saveState":
-        return { snapshot: this.#addSnapshot(job.labels, 0) };
+      case "saveState": {
+        const snapshot = this.#addSnapshot(job.labels, 0);
+        this.keysOfStates.set(snapshot, job.keys);
+        return { snapshot };
+      }
+      case "readState":
+        return { keys: this.keysOfStates.get(job.snapshot) };
       case "restoreClaim":
         this.files.set(job.volume, this.#filesOfSnapshots.get(job.snapshot) ?? -1);
         return { hadData: true };
