@@ -31,7 +31,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       },
       {
         file: "src/capabilities/volumes/board/copies/copy-checks.ts",
-        from: "this.#noteDamage(health.damage);",
+        from: "this.#recordDamage(health.damage);",
         to: "",
       },
     ],

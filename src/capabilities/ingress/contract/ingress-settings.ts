@@ -206,11 +206,7 @@ function parseBooleanSetting(
   return value === "true" || value === "false" ? use(value === "true") : "true or false";
 }
 
-function parseSecondsSetting(
-  value: string,
-  max: number,
-  use: (parseSecondsSetting: number) => Partial<IngressSettings>,
-): Read {
+function parseSecondsSetting(value: string, max: number, use: (seconds: number) => Partial<IngressSettings>): Read {
   const count = Number(/^(\d+)s?$/.exec(value)?.[1] ?? 0);
   if (count === 0) return "a number of seconds";
   return count > max ? { ...use(max), limit: `the maximum of ${max} seconds` } : use(count);
