@@ -30,6 +30,8 @@ export interface FleetFromBackup extends RestoredFleet {
   readonly copied: readonly string[];
   /** Claims whose volumes were made by hand on a board. */
   readonly byHand: readonly string[];
+  /** Set if a theft was reported after the state was saved. `original` is the backup that first had that state. */
+  readonly theft: { readonly original: string | undefined; readonly missingClaims: readonly string[] } | undefined;
 }
 
 export interface BackupActions {

@@ -13,13 +13,12 @@ const claimsNamedMax = 4;
 
 export function formatBackupTable(backups: readonly Backup[]): string {
   if (backups.length === 0) return "The repository has no backups yet.\n";
-  const rows = backups.map(({ id, timeMs, fleet, schedule, claims }) => {
+  const rows = backups.map(({ id, timeMs, stateTimeMs, fleet, schedule, claims }) => {
     const names = claims.slice(0, claimsNamedMax).map(({ claim }) => claim);
     const more = claims.length > claimsNamedMax ? ` and ${claims.length - claimsNamedMax} more` : "";
     const size = byteText(claims.reduce((sum, { bytes }) => sum + bytes, 0));
-    return [id, formatTime(timeMs), fleet, schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) =>
-      oneLine(cell),
-    );
+    const time = formatTime(timeMs) + (stateTimeMs === undefined ? "" : ` (state of ${formatTime(stateTimeMs)})`);
+    return [id, time, fleet, schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) => oneLine(cell));
   });
   return textTable([["BACKUP", "TIME", "FLEET", "SCHEDULE", "DATA", "CLAIMS"], ...rows]);
 }
@@ -50,8 +49,24 @@ export function describeRestoredFleet(
       `Volumes that were created by hand are not restored automatically. Restore their data first: ${byHand.join(", ")}.\n`,
     paths.length > 0 &&
       `These paths of lost boards stay empty until you run \`bramble backup restore path PATH --board BOARD\`: ${paths.join(", ")}.\n`,
+    ...describeStateFromBeforeTheft(restored),
     isCordoned && `When the other boards have joined, run \`bramble uncordon ${node}\`.\n`,
     `Its administrator's kubeconfig is ${kubeconfig}.\nStart it with:\n\n    ${startLine}\n`,
   ];
   return lines.filter((line) => line !== false).join("");
+}
+
+function describeStateFromBeforeTheft({ backup: { stateTimeMs }, theft }: FleetFromBackup): (string | false)[] {
+  if (theft === undefined) return [];
+  const { original, missingClaims } = theft;
+  const otherChoice =
+    original === undefined ? "" : ` For data of that time too, restore into an empty folder with --backup ${original}.`;
+  return [
+    stateTimeMs !== undefined &&
+      `Warning: this backup repeats the state of ${formatTime(stateTimeMs)}, so all objects are older than the claims' data.${otherChoice}\n`,
+    missingClaims.length > 0 &&
+      `These claims are newer than the state. Create each one, then run \`bramble backup restore claim\`: ${missingClaims.join(", ")}.\n`,
+    "Warning: a board was stolen after this state was saved, so the fleet has the keys and Secrets from before the theft. Run `bramble rekey`, and replace the Secrets.\n",
+    "Its BackupSchedules are suspended. Restore all claims first; then give each schedule a new repository and password, and remove `suspend`.\n",
+  ];
 }

@@ -18,7 +18,13 @@ import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { listClaimGroup, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
-import { backupObjectsPath, chooseBackup, findLastGroupBackup, listBackupsUpTo } from "../contract/backup-catalogue.ts";
+import {
+  type Backup,
+  backupObjectsPath,
+  chooseBackup,
+  findLastGroupBackup,
+  listBackupsUpTo,
+} from "../contract/backup-catalogue.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { findManualVolumePaths, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
@@ -175,6 +181,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   await allowEarlierBackups(session, namespace ?? "", oldestAllowedMs({ annotations: itself.metadata.annotations }));
   const backup = chooseBackup(backups, request.backup);
   if (backup.authority !== authority) await allowForeignBackup(session, namespace ?? "", backup);
+  warnOfRepeatedState(io, backup);
   // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
@@ -206,6 +213,13 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   if (!isComplete)
     throw new UsageError(`some objects of ${namespace} are not restored: fix the errors above, then run this again`);
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
+}
+
+function warnOfRepeatedState(io: RestoreSession["io"], { id, stateTimeMs }: Backup): void {
+  if (stateTimeMs === undefined) return;
+  io.err(
+    `Warning: the backup ${id} has the objects of ${formatTime(stateTimeMs)}, from before a theft. Restore newer claims with \`bramble backup restore claim\`\n`,
+  );
 }
 
 /** Reads the claim, if it exists. Throws `UsageError` if it is being deleted. */

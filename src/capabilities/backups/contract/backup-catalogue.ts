@@ -53,6 +53,8 @@ const backupSchema = z.object({
   orderMs: z.number().optional(),
   /** True if the gap since the previous backup is so long that the clock may have jumped ahead. */
   isAfterLeap: z.boolean().optional(),
+  /** The time of the state, if it repeats an earlier one because a stolen board could open the repository. */
+  stateTimeMs: z.number().optional(),
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
@@ -80,7 +82,12 @@ export function buildClaimTags(owner: BackupOwner, claim: string): string[] {
 export function buildStateTags(
   owner: BackupOwner,
   claims: readonly SavedClaim[],
-  { groups = [], orderMs, isAfterLeap }: Pick<Backup, "groups" | "orderMs" | "isAfterLeap"> = {},
+  {
+    groups = [],
+    orderMs,
+    isAfterLeap,
+    stateTimeMs,
+  }: Pick<Backup, "groups" | "orderMs" | "isAfterLeap" | "stateTimeMs"> = {},
 ): string[] {
   return [
     ownerTag(owner),
@@ -92,6 +99,7 @@ export function buildStateTags(
     ...groups.map((group) => `together=${group.map(escapeTagValue).join("+")}`),
     ...(orderMs === undefined ? [] : [`order=${orderMs}`]),
     ...(isAfterLeap === true ? ["leap"] : []),
+    ...(stateTimeMs === undefined ? [] : [`state-of=${stateTimeMs}`]),
   ];
 }
 
@@ -127,12 +135,14 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
       .filter(({ snapshot }) => present.has(snapshot));
     const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescapeTagValue));
     const [, order] = matches(/^order=(\d+)$/)[0] ?? [];
+    const [, stateTime] = matches(/^state-of=(\d+)$/)[0] ?? [];
     const backup = { id: shortId(id), timeMs: Date.parse(time), fleet, authority, schedule, claims, groups };
     return [
       {
         ...backup,
         ...(order !== undefined && { orderMs: Number(order) }),
         ...(tags.includes("leap") && { isAfterLeap: true }),
+        ...(stateTime !== undefined && { stateTimeMs: Number(stateTime) }),
       },
     ];
   });
@@ -182,6 +192,18 @@ export interface ClaimInBackup {
 export function listBackupsUpTo(backups: readonly Backup[], id: string): Backup[] {
   const chosen = backups.find((backup) => backup.id === id);
   return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
+}
+
+/** The last backup up to `id` whose state is of the same moment as its claims. */
+export function findLastBackupWithOwnState(backups: readonly Backup[], id: string): Backup | undefined {
+  return listBackupsUpTo(backups, id).find(({ stateTimeMs }) => stateTimeMs === undefined);
+}
+
+/** Whether a theft was reported after the backup's state was saved: this or a later backup repeats a state. */
+export function hasStateFromBeforeTheft(backups: readonly Backup[], backup: Backup): boolean {
+  return backups
+    .filter(isOwnedBy(backup))
+    .some((each) => each.stateTimeMs !== undefined && sortKeyMs(each) >= sortKeyMs(backup));
 }
 
 /** Finds the claim's data in the backup `id`, or else in the latest earlier backup of the same schedule. */

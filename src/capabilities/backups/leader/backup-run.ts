@@ -80,6 +80,8 @@ export class BackupRun {
   #clockWarning: string | undefined;
   /** Why the repository must not get the fleet's present state. Once set, it holds for the whole run. */
   #exposure: BackupError | undefined;
+  /** The time of the earlier state that this run has saved again instead. */
+  #stateTimeMs: number | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -98,7 +100,7 @@ export class BackupRun {
       this.#exposure = this.#context.findExposure();
       // No repository is created with a stolen password.
       const isNew = this.#status.repository !== formatRepositoryLocation(this.#schedule.spec);
-      if (this.#exposure !== undefined && isNew) throw this.#exposure;
+      if (this.#exposure !== undefined && isNew) throw noBackupError(this.#exposure);
       using session = await RepositorySession.open(client, ports, this.#schedule, signal);
       const earlier = await this.#openRepository(session);
       const unsaved = await catchBackupError(() => this.#saveClaimsAndState(session, earlier));
@@ -108,7 +110,8 @@ export class BackupRun {
       const unpruned = await catchBackupError(() => this.#removeOldBackups(session));
       const problem =
         unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && pruneFailedError(unpruned));
-      if (unsaved === undefined && this.#exposure !== undefined) throw withProblem(this.#exposure, problem);
+      if (unsaved === undefined && this.#exposure !== undefined)
+        throw oldStateError(this.#exposure, this.#stateTimeMs, problem);
       if (problem !== undefined) throw problem;
     });
     const success = [describeSuccessfulRun(statusEntriesByKey(this.#status)), this.#clockWarning ?? []]
@@ -159,7 +162,11 @@ export class BackupRun {
       await this.#reportStep("saving the fleet's state");
       const { parts, keys } = await this.#takeState(session, earlier);
       const labels = this.#snapshotLabels(
-        buildStateTags(this.#owner, saved, { groups, ...computeOrderFields(earlier, this.#startMs) }),
+        buildStateTags(this.#owner, saved, {
+          groups,
+          stateTimeMs: this.#stateTimeMs,
+          ...computeOrderFields(earlier, this.#startMs),
+        }),
       );
       const { snapshot } = await session.use(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
       this.#status = {
@@ -176,7 +183,8 @@ export class BackupRun {
     // The theft may have been reported while the claims were saved.
     this.#exposure ??= this.#context.findExposure();
     if (this.#exposure === undefined) return this.#context.ports.takeState();
-    if (last === undefined) throw this.#exposure;
+    if (last === undefined) throw noBackupError(this.#exposure);
+    this.#stateTimeMs = last.stateTimeMs ?? last.timeMs;
     const { result, output } = await session.runOnRepositoryBoard({ type: "readState", snapshot: last.id });
     return { parts: output, keys: result.keys };
   }
@@ -332,8 +340,21 @@ async function catchBackupError(work: () => Promise<unknown>): Promise<BackupErr
   }
 }
 
-function withProblem(first: BackupError, second: BackupError | undefined): BackupError {
-  return second === undefined ? first : new BackupError(first.reason, `${first.message}; also, ${second.message}`);
+function noBackupError({ reason, message }: BackupError): BackupError {
+  return new BackupError(reason, `no backup is made, not even of claims: ${message}`);
+}
+
+function oldStateError(
+  exposure: BackupError,
+  stateTimeMs: number | undefined,
+  problem: BackupError | undefined,
+): BackupError {
+  const parts = [
+    stateTimeMs !== undefined && `claims and paths are saved with the state of ${formatTime(stateTimeMs)}`,
+    exposure.message,
+    problem !== undefined && `also, ${problem.message}`,
+  ];
+  return new BackupError(exposure.reason, parts.filter((part) => part !== false).join("; "));
 }
 
 function pruneFailedError({ message }: BackupError): BackupError {

@@ -132,6 +132,28 @@ it("suspends the schedules of a copy, which would write to the original's reposi
   });
 });
 
+it("suspends the schedules of a state from before a theft, and lists the claims that it lacks", () => {
+  const claims = ["shop/on-lost", "shop/newer", "lost:/srv"].map((claim) => ({
+    claim,
+    snapshot: "c",
+    files: 1,
+    bytes: 1,
+  }));
+  const repeating = { ...fleet.backup, id: "0000000b", timeMs: 1, stateTimeMs: 0, claims };
+  const later = { ...fleet.backup, id: "0000000d", timeMs: 2 };
+  const backups = [later, repeating, fleet.backup];
+  const outcomes = backups.map((backup) => {
+    const { put, missingClaims } = planLostBoardRemoval(objects, { ...fleet, backup, backups });
+    const schedule: Loose = put.at(-1);
+    return [schedule.spec.suspend, missingClaims];
+  });
+  expect(outcomes).toEqual([
+    [undefined, []],
+    [true, ["shop/newer"]],
+    [true, []],
+  ]);
+});
+
 it("brings a namespace back without what controllers make, but with their Secrets", () => {
   const stored = [
     ...objects.pods,

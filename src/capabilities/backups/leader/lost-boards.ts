@@ -14,7 +14,7 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { getCopyPlan } from "../../volumes/contract/copy-plan.ts";
 import { readCopyReports } from "../../volumes/contract/copy-report.ts";
-import { type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
+import { type Backup, findLastGroupBackup, hasStateFromBeforeTheft } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
   backedUpCondition,
@@ -22,6 +22,7 @@ import {
   formatRepositoryLocation,
 } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
+import { parsePathKey } from "../contract/host-paths.ts";
 import { toStatusLists } from "../contract/source-entries.ts";
 import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
 import { adjustKeptVolumesAndClaims, withoutPathRestore } from "./kept-volumes.ts";
@@ -59,6 +60,8 @@ export interface FleetChanges {
   readonly copied: readonly string[];
   /** The claims whose volumes were created manually on a board. */
   readonly byHand: readonly string[];
+  /** The claims whose data is in the backup, but which its state lacks. */
+  readonly missingClaims: readonly string[];
 }
 
 /**
@@ -108,6 +111,9 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
     waiting: waiting.map(objectKey),
     copied: claimsBoundTo(stranded.filter(isCopied)).map(objectKey),
     byHand: claimsBoundTo(byHand).map(objectKey),
+    missingClaims: backup.claims
+      .map(({ claim }) => claim)
+      .filter((key) => parsePathKey(key) === undefined && !objects.claims.some((claim) => objectKey(claim) === key)),
   };
 }
 
@@ -125,7 +131,9 @@ function hasUsableCopy(node: Node, volume: PersistentVolume, { claims }: Backup)
 /** Updates a schedule for the restored fleet, and adds the result of the run during which the state was saved. */
 function adjustRestoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
   const { backup, node, repository, isSecondFleet } = fleet;
-  const spec = { ...schedule.spec, ...(isSecondFleet && { suspend: true }) };
+  // Such a state lacks the list of stolen boards and the newer claims, so a run would expire the backups of those claims.
+  const suspends = isSecondFleet || hasStateFromBeforeTheft(fleet.backups, backup);
+  const spec = { ...schedule.spec, ...(suspends && { suspend: true }) };
   if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };
   const isOnDisk = repository.startsWith("/");
   const board = isOnDisk ? node : undefined;

@@ -12,16 +12,20 @@ const owner = { fleet: "home", authority: "ca", schedule: "nightly" };
 const idOf = (day: string, kind: "a" | "c") => `${kind}${day.replaceAll(/\D/g, "").slice(-7).padStart(7, "0")}`;
 
 /** `day`: `03-01`, of 2026, perhaps with its hour: `03-01T23`. */
-function backupAt(day: string, of: BackupOwner = owner): ResticSnapshot[] {
+function backupAt(day: string, of: BackupOwner = owner, stateTimeMs?: number): ResticSnapshot[] {
   const time = `2026-${day.includes("T") ? day : `${day}T03`}:00:00Z`;
   const saved = { claim: "default/db", snapshot: idOf(day, "c"), files: 1, bytes: 1 };
   return [
     { id: saved.snapshot.padEnd(64, "0"), time, tags: buildClaimTags(of, saved.claim) },
-    { id: idOf(day, "a").padEnd(64, "0"), time, tags: buildStateTags(of, [saved]) },
+    { id: idOf(day, "a").padEnd(64, "0"), time, tags: buildStateTags(of, [saved], { stateTimeMs }) },
   ];
 }
 
-function backupsToKeep(days: readonly string[], retention: Partial<Retention>): string[] {
+function backupsToKeep(
+  days: readonly string[],
+  retention: Partial<Retention>,
+  repeating: readonly string[] = [],
+): string[] {
   const usual = {
     owner,
     keep: { last: 1 },
@@ -32,7 +36,7 @@ function backupsToKeep(days: readonly string[], retention: Partial<Retention>): 
     timeZone: () => 0,
   };
   const forgotten = snapshotsToForget(
-    { snapshots: days.flatMap((day) => backupAt(day)), unreadable: [] },
+    { snapshots: days.flatMap((day) => backupAt(day, owner, repeating.includes(day) ? 1 : undefined)), unreadable: [] },
     { ...usual, ...retention },
   );
   const kept = days.filter((day) => !forgotten.includes(idOf(day, "a")));
@@ -62,6 +66,12 @@ it("lets no backup from the future push out today's", () => {
 it("keeps the backup that a claim waits for", () => {
   const awaited = [{ claim: "default/db", backup: idOf("01-31", "a") }];
   expect(backupsToKeep(days, { awaited })).toEqual(["01-31", "03-02T02"]);
+});
+
+it("keeps the last backup with its own state for as long as the newest one repeats that state", () => {
+  const repeating = ["03-03", "03-04"];
+  expect(backupsToKeep(["03-01", "03-02", ...repeating], {}, repeating)).toEqual(["03-02", "03-04"]);
+  expect(backupsToKeep(["03-02", ...repeating, "03-05"], {}, repeating)).toEqual(["03-05"]);
 });
 
 it("removes first passes, and nothing of other programs, schedules, or an earlier fleet of the same name", () => {

@@ -5,7 +5,9 @@ import {
   type Backup,
   type BackupOwner,
   containsAllClaims,
+  findLastBackupWithOwnState,
   findLastClaimBackup,
+  findLastGroupBackup,
   isOwnedBy,
   ownerTag,
   parseBackups,
@@ -49,6 +51,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
   );
   const kept = [
     ...doubted,
+    ...backupsOfRepeatedState(own),
     ...own.filter(({ id }) => retention.pinned.includes(id)),
     ...[past, ...histories].flatMap((history) => backupsToKeep(history, retention)),
     ...own.filter(({ id }) => awaited.some(({ backup }) => backup === id)),
@@ -62,6 +65,15 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
     .filter(({ id, tags }) => tags?.includes(ownerTag(owner)) === true && !needed.has(shortId(id)))
     .filter(({ time }) => isAccountedFor(time))
     .map(({ id }) => shortId(id));
+}
+
+/** While the newest backup repeats a state, lists the backups that restore the fleet as it was at that state's time. */
+function backupsOfRepeatedState(own: readonly Backup[]): Backup[] {
+  const [newest] = own;
+  const original = newest?.stateTimeMs === undefined ? undefined : findLastBackupWithOwnState(own, newest.id);
+  if (original === undefined) return [];
+  const keys = new Set(own.flatMap(({ claims }) => claims.map(({ claim }) => claim)));
+  return [original, ...Array.from(keys).flatMap((key) => findLastGroupBackup(own, original.id, key) ?? [])];
 }
 
 /** Applies the retention rules to `history`, which is sorted newest first. */

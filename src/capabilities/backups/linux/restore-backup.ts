@@ -20,7 +20,9 @@ import type { BackupRestoreOptions, FleetFromBackup } from "../cli/backup-action
 import {
   chooseBackup,
   describeUnreadableSnapshots,
+  findLastBackupWithOwnState,
   findLastGroupBackup,
+  hasStateFromBeforeTheft,
   parseBackups,
 } from "../contract/backup-catalogue.ts";
 import type { Repository } from "../contract/backup-jobs.ts";
@@ -84,7 +86,10 @@ export async function restoreFleetFromBackup(
   assert(changes !== undefined, "a restored state has been amended");
   const { lostBoards, waiting, copied, byHand } = changes;
   const claims = waiting.map((claim) => ({ claim, timeMs: findLastGroupBackup(backups, backup.id, claim)?.timeMs }));
-  return { ...restored, backup, lostBoards, claims, copied, byHand };
+  const theft = hasStateFromBeforeTheft(backups, backup)
+    ? { original: findLastBackupWithOwnState(backups, backup.id)?.id, missingClaims: changes.missingClaims }
+    : undefined;
+  return { ...restored, backup, lostBoards, claims, copied, byHand, theft };
 }
 
 /** Updates the Secret with the credentials that just opened the repository, as the backup's may be outdated. */
