@@ -2,7 +2,6 @@
  * Applies a rekey to a board's files. The running board saves the rekey in one file; the other files change only before
  * its services start. So old connections never use a new key, and the change is repeated after a power cut.
  */
-import { createPrivateKey } from "node:crypto";
 import { z } from "zod";
 import { BoardCredentials } from "../../platform/board/board-credentials.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
@@ -31,17 +30,10 @@ export async function openCredentials(directory: FleetDirectory): Promise<BoardC
 
 async function completeRekey(directory: FleetDirectory, { succession, certificatePem, sealedKey }: BoardRekey) {
   const { voterId } = await directory.readIdentity();
-  if (sealedKey !== undefined && voterId !== undefined) await addEncryptionKey(directory, sealedKey);
+  if (sealedKey !== undefined && voterId !== undefined) {
+    const { addEncryptionKey } = await import("./add-encryption-key.ts");
+    await addEncryptionKey(directory, sealedKey);
+  }
   const { caPem } = latestRekey(succession);
   await directory.completeRekey(caPem, `${certificatePem.trim()}\n${caPem}`);
-}
-
-async function addEncryptionKey(directory: FleetDirectory, sealedKey: string): Promise<void> {
-  // Imported late, because only voters need these modules.
-  const { compactDecrypt } = await import("jose");
-  const { parseEncryptionKey } = await import("../../apiserver/encryption/keyring.ts");
-  const { openKeyring } = await import("../voter/voter-keyring.ts");
-  const { plaintext } = await compactDecrypt(sealedKey, createPrivateKey((await directory.readPki()).keyPem));
-  const keyring = await openKeyring(directory);
-  await keyring.add(parseEncryptionKey(Buffer.from(plaintext).toString()));
 }

@@ -155,7 +155,8 @@ it("after two rekeys, a board with a clock from 1970 follows, unless it has no N
   timeout: 120_000,
 }, async () => {
   const fleet = await fleetOfOne();
-  const [away, deleted] = [await fleet.join("away"), await fleet.join("deleted")];
+  const away = await fleet.join("away");
+  const deleted = await fleet.join("deleted");
   await fleet.addNode("away", bramble.kubeletVersion);
   await fleet.rekey();
   const caPem = await fleet.rekey();

@@ -23,7 +23,7 @@ export type PathRestoreRequest = z.infer<typeof requestSchema>;
 
 export const pathRestoreOrder = defineJsonAnnotation(restorePathsAnnotation, requestSchema);
 
-/** The annotation with the result of a path restore. `failure` is the reason, if the restore has failed. */
+/** On a schedule: the result of a path restore. `failure` is the reason, if the restore has failed. */
 export const pathRestoreReport = defineJsonAnnotation(
   "bramble.io/restored-paths",
   z.object({ id: z.string(), message: z.string(), failure: z.string().optional() }),

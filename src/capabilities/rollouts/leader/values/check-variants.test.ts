@@ -123,7 +123,7 @@ describe("a variant", () => {
         })
       ).status;
     };
-    expect([await relabel({ room: "hall" }), await relabel({ shelf: "3" })]).toEqual([403, 200]);
+    expect([await relabel({ room: "hall" }), await relabel({ shelf: "3" })]).toEqual([403, 403]);
     await relabel({ "kubernetes.io/hostname": "b2" });
     const replies = await Promise.all(names.map((name) => server.ask(`${secrets}/${name}`, { as: server.board })));
     expect(replies.map(({ status }) => status)).toEqual([200, 200, 403, 403]);
