@@ -317,7 +317,7 @@ cd /run; timeout 4 rsyslogd -n -f /run/collector.conf -i /run/collector.pid || t
     const inode = await shell("b2", `stat -L -c %i /var/log/containers/${pod}_*`);
     await lab.kubectl(["delete", "daemonset", "ticker", "--cascade=foreground"]);
     await expect.poll(() => shell("b2", "find /var/log/pods /var/log/containers")).not.toContain("ticker");
-    const kept = `$(docker info -f '{{.DockerRootDir}}')/bramble-logs/default/daemonsets/ticker/${pod}/*`;
+    const kept = `$(docker info -f '{{.DockerRootDir}}')/bramble-logs/default/daemonsets/ticker/${pod}/*/*.log`;
     await expect.poll(() => shell("b2", `stat -c %i ${kept}`)).toBe(inode);
     const lines = (await bramble("logs --history --timestamps daemonset/ticker"))
       .trim()
