@@ -10,11 +10,11 @@ const listener = `require("node:net").createServer((socket) => socket.resume()).
 /** Says one thing, and prints again and again how often the kernel has repeated it. */
 const speaker = `
 import { connect } from "node:net";
-import { resentPackets } from ${JSON.stringify(join(import.meta.dirname, "resent-packets.ts"))};
+import { countRetransmissions } from ${JSON.stringify(join(import.meta.dirname, "resent-packets.ts"))};
 const socket = connect(7000, "10.1.0.2", () => console.log("connected"));
 process.stdin.once("data", () => {
   socket.write("anybody there?");
-  setInterval(async () => console.log((await resentPackets(["b"], () => socket)).get("b")), 50);
+  setInterval(async () => console.log((await countRetransmissions(["b"], () => socket)).get("b")), 50);
 });`;
 
 let boards: readonly BareBoard[] = [];
