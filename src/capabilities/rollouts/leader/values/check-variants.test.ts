@@ -126,6 +126,6 @@ describe("a variant", () => {
     expect([await relabel({ room: "hall" }), await relabel({ shelf: "3" })]).toEqual([403, 403]);
     await relabel({ "kubernetes.io/hostname": "b2" });
     const replies = await Promise.all(names.map((name) => server.ask(`${secrets}/${name}`, { as: server.board })));
-    expect(replies.map(({ status }) => status)).toEqual([200, 200, 403, 403]);
+    expect(replies.map(({ status }) => status)).toEqual([403, 200, 403, 403]);
   });
 });
