@@ -26,7 +26,7 @@ async function outputOf(command: string, args: string[], cwd = root): Promise<{ 
 const typesOf = (config: string) => ["-p", config, "--singleThreaded"];
 
 /** The tools read all files, which takes a busy machine a while. */
-describe("the tree", { timeout: 120_000 }, () => {
+describe("the tree", { timeout: 360_000 }, () => {
   it.each([
     ["type-checks", "tsc", typesOf("tsconfig.json")],
     ["type-checks in a browser", "tsc", typesOf("tsconfig.dashboard.json")],
