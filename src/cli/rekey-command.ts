@@ -82,7 +82,7 @@ async function checkFleet(api: ApiTransport): Promise<RekeyCheck> {
   const reply = await api.request({ method: "POST", path: rekeyCheckPath, body: {} });
   if (reply.status !== 404) return rekeyCheckSchema.parse(successBody(reply));
   throw new UsageError(
-    "this voter cannot rekey, or not for this user: upgrade the fleet, and ask as its administrator",
+    "this voter's release is too old to rekey, or you lack the right: upgrade the fleet, and ask as its administrator",
   );
 }
 
@@ -109,8 +109,8 @@ Pods keep running, and the API pauses for some seconds. These stop working:
   - join tokens, signed-in browsers, telemetry readers, and copies of service account tokens
 
 A thief also knows what your Secrets contain: change them afterwards. That includes the password of your backups.
-A repository that a board on \`bramble boards stolen\` could open does not get the new keys. If the thief has a
-password of backups from elsewhere, stop now, and suspend that BackupSchedule until it has a new repository.
+Backups will not store the new keys in a repository that a board in \`bramble boards stolen\` could open. If the thief
+has a password of backups from elsewhere, stop now, and suspend that BackupSchedule until it has a new repository.
 `;
 }
 

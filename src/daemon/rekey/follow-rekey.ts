@@ -47,7 +47,8 @@ async function prepareRekey(board: Board, succession: Succession, brokers: reado
   const { credentials, directory, environment } = board;
   if (credentials.superseded.aborted) return;
   const rekey = verifiedRekey(succession, credentials.current.caPem);
-  if (rekey === undefined) throw new OperationalError("its CA does not succeed the one that this board trusts");
+  if (rekey === undefined)
+    throw new OperationalError("its CA is not a signed replacement of the one that this board trusts");
   const { caPem, voters } = rekey;
   const { keyPem } = credentials.current;
   const key = createPrivateKey(keyPem);
