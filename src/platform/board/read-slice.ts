@@ -44,7 +44,9 @@ export function votersOfSlice(objects: readonly SliceObject[]): readonly SliceVo
 }
 
 export function isSliceOfRekeyedFleet(objects: readonly SliceObject[]): boolean {
-  return objects.some((object) => fleetSchema.safeParse(object).data?.spec.voters.some(({ isRekeyed }) => isRekeyed));
+  return objects
+    .filter(({ kind }) => kind === "Fleet")
+    .some((object) => fleetSchema.safeParse(object).data?.spec.voters.some(({ isRekeyed }) => isRekeyed));
 }
 
 /** This board's own control broker; undefined if it is not a voter. */

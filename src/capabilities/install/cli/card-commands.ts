@@ -10,7 +10,7 @@ import { FleetUnreachableError } from "../../../lib/errors.ts";
 import { parseJoinToken } from "../../../lib/join-token.ts";
 import type { CardActions } from "./card-actions.ts";
 import { addReleaseOptions } from "./install-release.ts";
-import { type PrepareFlags, prepareCard } from "./prepare-card.ts";
+import type { PrepareFlags } from "./prepare-card.ts";
 import { kubeconfigLine } from "./print-results.ts";
 
 const askAgainMs = 3_000;
@@ -41,7 +41,10 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
       new Option("--engine <name>", "by default podman on boards under 1 GB, else docker").choices(engineNames),
     )
     .addOption(new Option("--arch <name>", "the board's architecture").choices(["arm64", "amd64"]).default("arm64"))
-    .action((path: string, flags: PrepareFlags) => prepareCard(path, flags, actions, io));
+    .action(async (path: string, flags: PrepareFlags) => {
+      const { prepareCard } = await import("./prepare-card.ts");
+      await prepareCard(path, flags, actions, io);
+    });
 
   const waitValue = durationParser("--wait");
   card
