@@ -1,9 +1,11 @@
 /** The schema of `bramble.yaml` on a card's boot partition: the settings for a board's first start. Pure. */
+
 import { parseDocument } from "yaml";
 import { z } from "zod";
 import { findBoardLabelProblem } from "../api/board-labels.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
 import { textOfBytes } from "../lib/text-of-bytes.ts";
+import { utf8Length } from "../lib/utf8-length.ts";
 import { laptopRequestSchema } from "../protocol/first-sign-in.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
 import { parseServer } from "./option-values.ts";
@@ -114,8 +116,4 @@ export function withoutSecrets(file: Uint8Array): string {
   if (!document.commentBefore?.includes(removalNote))
     document.commentBefore = [document.commentBefore ?? [], removalNote].flat().join("\n");
   return document.toString();
-}
-
-function utf8Length(text: string): number {
-  return new TextEncoder().encode(text).byteLength;
 }

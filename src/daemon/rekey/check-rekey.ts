@@ -1,7 +1,7 @@
 /** Checks that every machine of the fleet can switch to new keys, before anything is changed. */
 import { X509Certificate } from "node:crypto";
 import { ApiError } from "../../api/api-error.ts";
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
+import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
 import { compareVersions, versionOfKubelet } from "../../api/release-version.ts";
 import { nextKey } from "../../apiserver/encryption/primary-key.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "../../apiserver/joining/board-record.ts";
@@ -49,7 +49,7 @@ export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
   const voters = await Promise.all(
     store.members.map(async (member) => ({ member, certificate: await voterCertificate(context, member) })),
   );
-  const boards = new Map(nodes.map((node) => [node.metadata.name, !isReady(node)]));
+  const boards = new Map(nodes.map((node) => [node.metadata.name, !isNodeReady(node)]));
   for (const { node } of store.members) boards.set(node, false);
   return { voters, boards: Array.from(boards, ([node, isAway]) => ({ node, isAway })) };
 }
@@ -95,8 +95,4 @@ function oldReleaseError(node: string): ApiError {
 async function recordedKey({ store }: VoterState, node: string): Promise<string | undefined> {
   const record = await store.reader.get(boardRecordKey(node));
   return record && parseBoardRecord(record.value).publicKeySha256;
-}
-
-function isReady({ status }: Node): boolean {
-  return status.conditions?.some(({ type, status }) => type === "Ready" && status === "True") ?? false;
 }

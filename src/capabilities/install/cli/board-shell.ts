@@ -35,8 +35,3 @@ export class LinkError extends UsageError {}
 
 /** The login may succeed if ssh can ask the user. */
 export class LoginPromptError extends UsageError {}
-
-/** Quotes words for a shell, so that it reads each of them literally. */
-export function quoteForShell(...words: readonly string[]): string {
-  return words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
-}

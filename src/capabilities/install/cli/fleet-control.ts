@@ -10,9 +10,9 @@ import { hostOf } from "../../../lib/endpoint.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { parseJoinToken } from "../../../lib/join-token.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { fleetVotersSchema } from "../../../protocol/operations-exchange.ts";
 import type { BoardLink } from "./board-link.ts";
-import { quoteForShell } from "./board-shell.ts";
 import type { FleetMembers } from "./plan.ts";
 
 /** Fleet operations. Each returns the text that the corresponding `bramble` command prints. */

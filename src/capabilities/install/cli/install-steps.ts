@@ -6,9 +6,9 @@ import type { EngineName } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardLink, outputOrThrow } from "./board-link.ts";
-import { quoteForShell } from "./board-shell.ts";
 import type { CheckedFile } from "./install-release.ts";
 import type { BoardFacts } from "./plan.ts";
 

@@ -2,7 +2,7 @@
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import { ExitCode } from "../../../cli/objects/exit-code.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { quoteForShell } from "./board-shell.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import type { DoctorFinding } from "./install-steps.ts";
 
 /** The results of `boards add`. The maps are keyed by each board's SSH address. */

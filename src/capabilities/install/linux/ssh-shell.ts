@@ -2,15 +2,17 @@
  * A root shell on a board, through one connection of the user's own ssh: so a password or a key is needed once, on every
  * system that has ssh. Scripts, files and sudo's password go to its standard input. A random mark ends each answer.
  */
+
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { randomHex } from "../../../platform/host/secure-random.ts";
-import { type BoardShell, quoteForShell, type ScriptResult, type ShellRequest } from "../cli/board-shell.ts";
+import type { BoardShell, ScriptResult, ShellRequest } from "../cli/board-shell.ts";
 import type { CheckedFile } from "../cli/install-release.ts";
 import { linkFailure, loginFailure } from "./ssh-failure.ts";
 

@@ -1,6 +1,7 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
+import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
 import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize, parseDurationSeconds } from "../units.ts";
@@ -129,9 +130,7 @@ function convertHooks(hooks: readonly Value[]): Fields | undefined {
       .map((word) => word.text()),
   );
   if (commands.length <= 1) return commands[0] && { exec: { command: commands[0] } };
-  const shellCommandLine = (words: readonly string[]) =>
-    words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
-  return { exec: { command: ["/bin/sh", "-c", commands.map(shellCommandLine).join(" && ")] } };
+  return { exec: { command: ["/bin/sh", "-c", commands.map((words) => quoteForShell(...words)).join(" && ")] } };
 }
 
 function convertResources(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {

@@ -1,4 +1,5 @@
 /** Admission checks for variants. Writing one requires rights on the ConfigMap or Secret that it overrides. */
+
 import { ApiError } from "../../../../api/api-error.ts";
 import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
@@ -11,6 +12,7 @@ import type {
   Submitted,
   ValidatingStep,
 } from "../../../../apiserver/admission/admission.ts";
+import { hasRight } from "../../../../apiserver/admission/author-may.ts";
 import { objectKey } from "../../../../apiserver/storage/object-key.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
@@ -108,21 +110,14 @@ async function authorizeVariantChange(
 }
 
 async function isAnyVerbAllowed(
-  { access }: AdmissionContext,
-  { identity, resource, namespace = "" }: Submitted,
+  context: AdmissionContext,
+  request: Submitted,
   verbs: readonly string[],
   name: string,
 ): Promise<boolean> {
-  const place = { group: "", version: "v1", resource: resource.plural, subresource: "", namespace, name };
-  for (const verb of verbs) {
-    const decision = await access.authorizer.authorize(identity, {
-      type: "resource",
-      verb,
-      ...place,
-      fields: new Map(),
-    });
-    if (decision.type === "allowed") return true;
-  }
+  const { resource, namespace = "" } = request;
+  for (const verb of verbs)
+    if (await hasRight(context, request, { verb, group: "", resource: resource.plural, namespace, name })) return true;
   return false;
 }
 
