@@ -239,7 +239,7 @@ export class ApiError extends Error {
 
   /** The error for a well-formed request that cannot be applied to the current object. */
   static unprocessable(message: string, cause: Cause): ApiError {
-    // kubectl prints only the causes, not the message.
+    // Attach the cause, because kubectl prints only the causes and not the message.
     return new ApiError("Invalid", `${message}: ${causesText([cause])}`, withCauses({}, [cause]));
   }
 

@@ -68,7 +68,7 @@ function withValidationCauses(
   const found = tryValidate(resource, parsed);
   if (found === undefined) return undefined;
   const all = [...faults.map(({ cause }) => cause), ...found];
-  // A missing object is reported through its missing fields.
+  // Omit the error for a missing object if its missing fields have errors of their own.
   const hasNestedCause = ({ field }: Cause) => all.some((other) => other.field.startsWith(`${field}.`));
   const own = faults
     .filter(({ standIn, cause }) => !isPlainObject(standIn) || !hasNestedCause(cause))

@@ -22,12 +22,12 @@ export function toErrorStatus(thrown: unknown, log: Logger): Refusal {
 
 function asApiError(thrown: unknown, log: Logger): ApiError {
   if (thrown instanceof ApiError) return thrown;
-  // Without a Retry-After: kubectl would wait ten more times before it shows the message.
+  // Send no Retry-After header: kubectl would retry ten times before it shows the message.
   if (thrown instanceof NoMajorityError) return ApiError.serviceUnavailable(thrown.message);
   if (thrown instanceof NoLeaderError) {
     return ApiError.serviceUnavailable("the fleet has no leader at the moment; try again", noLeaderRetrySeconds);
   }
-  // Without a Retry-After: a person must free space.
+  // Send no Retry-After header, because a person must free space first.
   if (thrown instanceof DiskFullError) return ApiError.serviceUnavailable(thrown.message);
   // No Retry-After, because clients would retry automatically although the change may have happened.
   if (thrown instanceof OutcomeUnknownError) {

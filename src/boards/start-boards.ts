@@ -61,7 +61,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   // hundred boards reconnect at once and share a read.
   const podsShown = new SharedRead(async () => {
     await pods.caughtUp(latestVersion(await client.list(podResource, {}, signal)), signal);
-    // A cached list is enough, since the voter has just caught up. Policies older than the pods would leave pods open.
+    // Wait for the policies too, or new pods would be unprotected. The voter has caught up, so its cache is enough.
     const policies = await client.list(networkPolicyResource, { resourceVersion: "0" }, signal);
     await networkPolicies.caughtUp(latestVersion(policies), signal);
   });
@@ -107,7 +107,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
       } else if (kind === "token") {
         const request = tokenRequestSchema.parse(body);
         const answer = () => answerTokenRequest({ client, links, cachedPod, log }, board, request, signal);
-        // A voter that has just started has no pods in its cache yet, and would refuse.
+        // Wait for the cache: a voter that has just started knows no pods yet, and would refuse the token.
         informers.whenSynced(signal).then(
           () => turns.take(answer),
           () => {},

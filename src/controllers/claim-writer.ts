@@ -19,7 +19,7 @@ export async function writeOwnerChanges<W extends ApiObject, T extends ApiObject
   signal: AbortSignal,
 ): Promise<void> {
   if (claims.length === 0) return;
-  // The cache may be behind, and a workload that is being deleted must neither adopt nor release objects.
+  // Read the workload from the API, as the cache may lag: one that is being deleted must not adopt or release objects.
   const { metadata: wanted } = workload.object;
   const current = await client.find(workload.resource, wanted, signal);
   if (current?.metadata.uid !== wanted.uid || current?.metadata.deletionTimestamp !== undefined)

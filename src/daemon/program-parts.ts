@@ -62,7 +62,7 @@ export function partLoader(
     try {
       Reflect.apply(compile(part), undefined, [requirePart, module.exports, module]);
     } catch (error) {
-      // Otherwise the next `require` would get empty exports instead of the error.
+      // Forget the failed part. Otherwise the next `require` would get empty exports instead of the error.
       loaded.delete(name);
       throw error;
     }

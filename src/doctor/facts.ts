@@ -203,7 +203,7 @@ export interface PowerFacts {
   readonly temperatureC: number | undefined;
 }
 
-/** How other boards find this voter. */
+/** Facts that show whether other boards can find this voter after its address changes. */
 export interface MembershipFacts {
   readonly address: string;
   /** Whether the address is a DHCP lease. */

@@ -143,7 +143,7 @@ export class BoardMesh {
     const publicKey = await ports.tunnel.publicKey();
     // The first check tries again, and reports the cause. Pods of this board run meanwhile.
     await ports.tunnel.open().catch(() => {});
-    // Rules of an earlier process stay until they are replaced.
+    // Start from the rules that an earlier process left in the kernel. They stay until they are replaced.
     const routes = readRoutes((await ports.ruleTable.read()) ?? "");
     return new BoardMesh(ports, options, { publicKey, routes }, onChecked);
   }

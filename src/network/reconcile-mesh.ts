@@ -44,7 +44,7 @@ export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: Tun
   const { podCidr, peers, addresses, declared, mtuLimits } = request;
   let actualPeers = await tunnel.peers();
   const routes = actualPeers === undefined ? [] : await links.routesVia(tunnelName);
-  // An interface that is down has no routes.
+  // Open the tunnel if it is missing, or if it has no routes, which shows that it is down.
   if (actualPeers === undefined || (routes.length === 0 && peers.length > 0)) await tunnel.open();
   if (actualPeers === undefined) declared.clear();
   actualPeers ??= (await tunnel.peers()) ?? [];

@@ -48,7 +48,7 @@ export function seekLeader(raft: Raft): void {
 
 /** Whether this peer may vote for the candidate: it needs a configuration, and the candidate's log must be up to date. */
 function mayVoteFor(raft: Raft, message: MessageOf<"preVote"> | MessageOf<"requestVote">): boolean {
-  // A peer without a configuration has lost its disk (new peers are not asked), and may have voted in this term.
+  // Refuse without a configuration. New peers are not asked, so this one has lost its disk and may have voted already.
   return peersOf(raft).length > 0 && isUpToDate(raft.log, message.lastIndex, message.lastTerm);
 }
 

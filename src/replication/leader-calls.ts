@@ -39,7 +39,7 @@ export class LeaderCalls {
     const raft = this.#raft;
     const leads = raft.role === "leader" && raft.term === term;
     if (leads) this.#forwarded.startTerm(term);
-    // This voter cannot tell what was appended in a term that it did not lead, or led before its last start.
+    // Give no answer for a term that this process did not lead, because it cannot tell what was appended then.
     else if (this.#forwarded.term !== term) return undefined;
     const admissions = proposals.map((proposal) => ({
       proposal,

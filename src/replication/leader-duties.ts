@@ -100,7 +100,7 @@ interface Sample {
   readonly atMs: number;
 }
 
-/** Samples taken within the maximum age. History is kept longer than that age by up to one sample's interval. */
+/** The number of samples per maximum age. History may outlast that age by the interval between two samples. */
 const samplesPerAge = 16;
 
 /** Remembers roughly when each revision was reached. */

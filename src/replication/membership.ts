@@ -63,7 +63,7 @@ export function memberProgress(raft: Readonly<Raft>): MemberProgress | undefined
   const recentlyHeard = new Set([self]);
   for (const [id, progress] of raft.progress) {
     matchIndex.set(id as VoterId, progress.matchIndex);
-    // A new leader first counts every member as active, whether it is there or not.
+    // Require a real answer, because a new leader starts by marking every member as active.
     const hasAnswered = progress.matchIndex > 0 || progress.ackedRound > 0;
     if (!hasAnswered) continue;
     // `recentlyActive` is cleared once a period, so an answer to the latest heartbeat round counts, too.

@@ -261,8 +261,8 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   async #changeMembers(change: MemberChange, signal?: AbortSignal): Promise<void> {
-    // The applied configuration may be old, and the log may hold a newer one that is not committed yet: a member that
-    // is still being added must not count as removed.
+    // Check both the applied configuration and the log's newer, uncommitted one. Otherwise a member that is still being
+    // added would count as already removed.
     await this.readBarrier(signal);
     const { applier, raft } = this.#options;
     if (isInEffect(applier.peers, change) && isInEffect(peersOf(raft), change)) return;

@@ -53,7 +53,7 @@ export class TickTimer {
 
   #fire(): void {
     this.#runTicks(this.#awaited);
-    // A late timer does not make the following ticks shorter.
+    // Count from now, so that a late timer does not shorten the following ticks.
     this.#countedMs = this.#options.clock.monotonicMs();
     this.update();
   }

@@ -30,8 +30,8 @@ export interface ReplicationTuning {
   readonly restAfterTicks: number;
   readonly restOverlaySize: number;
   /**
-   * Entries before the checkpoint that stay on disk, so that a restarted leader can send them instead of a snapshot;
-   * fewer if they are too large for the window in memory.
+   * How many entries before the checkpoint stay on disk, so that a restarted leader can send them instead of a
+   * snapshot. Fewer stay if they do not fit into the window in memory.
    */
   readonly retainedEntries: number;
   /** With less free disk space a voter refuses writes, makes no checkpoints and hands leadership over. */

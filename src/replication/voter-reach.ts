@@ -26,7 +26,10 @@ export class VoterReach {
     else this.#leaderlessSinceMs ??= this.#clock.monotonicMs();
   }
 
-  /** Returns an error if too many voters are silent, but not right after losing a leader: followers were silent too. */
+  /**
+   * Returns an error if too many voters are silent. Returns none just after the leader is lost, because followers do
+   * not send to each other while they have a leader.
+   */
   missingMajority(self: VoterId, members: readonly Member[]): NoMajorityError | undefined {
     const sinceMs = this.#clock.monotonicMs() - this.#silenceMs;
     if (this.#leaderlessSinceMs === undefined || this.#leaderlessSinceMs > sinceMs) return undefined;

@@ -203,7 +203,7 @@ export class Telemetry {
     if (!this.#hasReaders) return;
     this.#markDue([...before.keys(), ...attentions.keys()].map((id) => ({ about: "attention", id })));
     this.#markDue([{ about: "fleet" }]);
-    // Verdicts also change with time, and with the runs of a CronJob.
+    // Publish each application whose verdict has changed. Time alone, or a CronJob's run, can change it.
     const judged = new Map<string, string>();
     for (const { resource, namespace, name, verdict, running } of view.applications) {
       const topic = { about: "workload", resource, namespace, name } as const;

@@ -58,7 +58,7 @@ function findRefusal(
   const [sysctl] = hostWideSysctls(securityContext.sysctls, pod.spec);
   if (sysctl !== undefined)
     return { reason: "SysctlForbidden", message: `forbidden sysctl: "${sysctl}" belongs to the whole board` };
-  // // The engine would ignore a named profile. A pod that asks for the default profile runs without one.
+  // Without AppArmor, refuse a named profile, which the engine would ignore. The default profile is not required.
   const profile = hasAppArmor
     ? undefined
     : containersOf(pod)

@@ -30,7 +30,7 @@ export interface EngineStopOptions {
 export class EngineStop {
   readonly #options: EngineStopOptions;
   #ending: Promise<void> | undefined;
-  /** The pods have ended, and wait for the engine to be back. */
+  /** True from when the pods have ended until the engine is back. */
   #isAwaited = false;
   #cancelReturn = () => {};
 

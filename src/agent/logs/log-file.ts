@@ -27,7 +27,7 @@ export function readLogFiles(paths: readonly string[], options: Options): AsyncG
   async function* written(): Chunks {
     for (const path of paths) {
       yield* createReadStream(path);
-      // The file may end in the middle of an entry.
+      // Add a line break, because the file may end in the middle of an entry.
       yield Buffer.from("\n");
     }
   }

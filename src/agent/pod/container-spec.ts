@@ -72,7 +72,7 @@ export function imageHolderSpec(pod: Pod, volume: string, image: string): Runtim
     ...sandboxSpec(pod, undefined, 0),
     name: engineContainerName(pod, `volume-${volume}`, 0),
     image,
-    // No container of a pod can have this name.
+    // The label has a space, so it cannot match the name of a pod's container.
     labels: { ...podLabels(pod, "init"), [label.container]: `volume ${volume}` },
     command: ["none"],
     network: "own",
@@ -123,7 +123,8 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
   const { container, role, sandbox, attempt, backoffLevel, boardRestarts, targetId } = start;
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace } = pod.spec;
   const runtime = ownValue(pod.metadata.annotations, runtimeHandlerAnnotation);
-  // A shim exits with its last container and could kill the next one. Only a sandbox keeps it alive between starts.
+  // Use the sandbox's containerd shim, which stays alive between starts. Any other shim exits with its last container,
+  // and could kill the next one.
   const shim = sandbox.labels[label.shim];
   const inSandbox = { sandbox: sandbox.id };
   const ownProcesses = targetId === undefined ? "own" : { sandbox: targetId };

@@ -26,7 +26,7 @@ export interface PodHooks<Context> {
 
   /** Decides which containers wait, stop or start at once. Called before each plan, unless the pod is terminating. */
   judge?(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> | undefined;
-  /** Returns the container with other `volumeMounts`, and further mounts. Throws `StepError`. */
+  /** Returns the container with changed `volumeMounts`, and any additional mounts. Throws `StepError`. */
   changeMounts?(start: StartingContainer<Context>): Promise<ChangedMounts | undefined>;
   /** Called when the container's volumes exist, just before it is created. Throws `StepError`. */
   prepareContainer?(start: StartingContainer<Context>): Promise<ContainerAdditions | undefined>;

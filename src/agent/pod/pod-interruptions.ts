@@ -22,7 +22,7 @@ export class PodInterruptions {
   async stopForBoard(pod: Pod | undefined): Promise<void> {
     const observed = await this.#observePod();
     await this.#stopRunning(pod, observed, "boardStops");
-    // A sandbox ignores SIGTERM. Podman leaves it to systemd, which would wait 90 s for it.
+    // Kill the sandboxes, which ignore SIGTERM. Podman would leave them to systemd, which would wait 90 s.
     for (const { id } of observed.sandboxes) await this.#context.runtime.stop(id, 0);
   }
 

@@ -50,7 +50,7 @@ export class PolicyPublisher {
       const { data } = policyPeerSchema.safeParse(object);
       if (data === undefined) continue;
       const key = `${policyPeerKind} ${data.metadata.namespace}/${data.metadata.name}`;
-      // A StatefulSet's pod may have moved here from another board.
+      // Drop the remote peer if the pod is on this board: a StatefulSet's pod may have moved here.
       if (data.spec.node === this.#options.node) removedPeers.push(key);
       else peers.set(key, data.spec);
     }

@@ -41,7 +41,7 @@ export async function prepareImageVolume(
   const imageId = (await recordedImage(directory, images)) ?? (await images.ensure(image));
   const aside = join(dirname(directory), `.copying-${basename(directory)}`);
   await rm(aside, { recursive: true, force: true });
-  // Flushed: after a power cut, the file might exist without its content.
+  // Flush the file. Otherwise it might exist without its content after a power cut.
   if (await images.canMount()) await writeFile(aside, imageId, { flush: true });
   else {
     if (images.archiver === undefined) throw failedMount("this board cannot copy the files of images");

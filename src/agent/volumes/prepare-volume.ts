@@ -50,8 +50,8 @@ export async function prepareVolume(
   if (files !== undefined) {
     await makeDirectory(directory, 0o755);
     if (holdsSecrets(volume)) await context.mounts.mountMemory(directory, { sizeBytes: undefined, mode: "0755" });
-    // Only root can enter the directories above. This one must be readable for the container's user, also if the power
-    // failed right after it was created.
+    // Set the mode again, in case the power failed right after the directory was created. The container's user must be
+    // able to read it; only root can enter the directories above.
     else if (((await stat(directory)).mode & 0o777) !== 0o755) await chmod(directory, 0o755);
     await publishFiles(directory, files, group);
     return directory;

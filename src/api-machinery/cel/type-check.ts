@@ -25,7 +25,7 @@ export function typeCheckFor(resource: AnyResource, variables: Variables): TypeC
     try {
       parsed = environment.parse(text);
     } catch {
-      // Validation accepted a rewritten form of this expression; the original cannot be parsed here.
+      // Skip the type check: validation has accepted a rewritten form, but the original cannot be parsed here.
       return undefined;
     }
     const { error } = parsed.check();

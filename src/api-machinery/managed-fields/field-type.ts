@@ -26,7 +26,7 @@ export type FieldType =
   | { readonly type: "list"; readonly keys: readonly KeyField[]; readonly element: FieldType }
   /** A list of values that occur once. */
   | { readonly type: "set" }
-  /** A schema without annotation: objects are maps, everything else is one value. */
+  /** A value of unknown type. Objects are merged like maps; all other values are atomic. */
   | { readonly type: "unknown" };
 
 export interface KeyField {

@@ -69,7 +69,7 @@ function toV3Operation(
     ...same,
     ...(others.length > 0 && {
       parameters: others.map((parameter) =>
-        // kubectl looks for this parameter, and does not follow references.
+        // Write `fieldValidation` inline, because kubectl looks for it and does not follow references.
         isPatch && parameter.name === "fieldValidation" ? toV3Parameter(parameter) : sharedParameter(parameter, shared),
       ),
     }),

@@ -137,7 +137,7 @@ function changeAt(root: Root, pointer: string, change: Change): void {
   }
   const container = valueAtParts(root.value, parts, pointer);
   if (Array.isArray(container)) {
-    // An insertion or removal shifts all later elements.
+    // Charge by the array's length, because an insertion or removal shifts all later elements.
     root.cost.spend(container.length / movedElementsAtOnce);
     changeElement(container, last, change, pointer);
   } else if (isPlainObject(container)) changeField(container, last, change, pointer);

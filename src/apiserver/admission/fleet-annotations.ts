@@ -16,7 +16,7 @@ export const protectFleetAnnotations: MutatingStep = (context, request) => {
   if (!isPod(object)) return object;
   if (oldObject !== undefined) return withStoredValues(request, object, [...ofStaticPods, runtimeHandlerAnnotation]);
   if (ofStaticPods.every((key) => object.metadata.annotations?.[key] === undefined)) return object;
-  // Controllers have all rights, but their pods come from users' templates.
+  // A controller may not set them either: it has all rights, but its pods come from users' templates.
   if ((controllerOf(object)?.kind ?? "Node") !== "Node") return withStoredValues(request, object, ofStaticPods);
   return hasRight(context, request, { verb: "update", group: "", resource: "nodes" }).then((isAllowed) =>
     isAllowed ? object : withStoredValues(request, object, ofStaticPods),

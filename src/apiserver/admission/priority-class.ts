@@ -11,7 +11,7 @@ const unclassed = { value: 0, preemptionPolicy: "PreemptLowerPriority" } as cons
 
 export const setPriority: MutatingStep = forNewPods(async ({ defaultPriority, fleet }, { resource, name }, object) => {
   const { priorityClassName: asked = "", priority, preemptionPolicy } = object.spec;
-  // A pod with its own priority is refused if that differs from its class, so the class must be the current one.
+  // If the pod sets its own priority, read the default class afresh: a mismatch with it refuses the pod.
   const hasOwn = priority !== undefined || preemptionPolicy !== undefined;
   const byDefault = () => (hasOwn ? defaultPriority.fresh() : defaultPriority.current());
   const found = await (asked === "" ? byDefault() : readPriorityClass(fleet, asked));

@@ -104,7 +104,7 @@ export async function revokeCertificates({ store, clock }: RecordOptions, body: 
   await store.readBarrier();
   const records = (await readRecords(store.reader)).filter(isAsked);
   if (records.length === 0 && "key" in asked) throw ApiError.notFound({ group: "", plural: "certificates" }, asked.key);
-  // The records stay until they expire, because they show which boards have been voters.
+  // Revoke the keys, but keep their records until they expire: these show which boards have been voters.
   const mutations = records.map(({ key }) => put(removedBoardKey(key)));
   if (mutations.length > 0) await store.transact({ compares: [], mutations });
   return { keys: records.map(({ key }) => key) };

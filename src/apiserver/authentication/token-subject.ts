@@ -33,7 +33,7 @@ export async function resolveTokenUser(
     isThere(serviceAccountResource, serviceaccount),
     isThere(podResource, pod),
     isThere(secretResource, secret),
-    // A pod's token names the pod's node; that Node need not outlive the pod.
+    // Do not check the Node for a pod's token: the token stays valid if the Node is deleted before the pod.
     pod === undefined ? isThere(nodeResource, node) : true,
   ]);
   if (standing.includes(false)) return undefined;

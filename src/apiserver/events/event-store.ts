@@ -110,7 +110,7 @@ export class EventStore {
       const { key, value, ageMs } = copy;
       if (this.lacks(copy)) this.#apply({ compares: [], mutations: [{ type: "put", key, value }] }, ageMs);
     }
-    // Events from other voters may be older than all present ones.
+    // Schedule the sweep again, because events from other voters may expire before all present ones.
     this.#cancelSweep?.();
     this.#cancelSweep = undefined;
     this.#scheduleSweep();

@@ -92,7 +92,7 @@ export class Extensions {
     signal: AbortSignal,
     begin: (outgoing: ClientRequest) => Promise<T>,
   ): Promise<T> {
-    // The caller's body, or what follows an upgrade, can be read only once.
+    // A request with a body or an upgrade cannot be retried, because its data can be read only once.
     const readOnce = ["content-length", "transfer-encoding", "upgrade"];
     const isRepeatable =
       /^(GET|HEAD)$/u.test(call.method) && readOnce.every((name) => call.headers?.[name] === undefined);

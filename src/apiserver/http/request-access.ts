@@ -42,7 +42,7 @@ export interface OperationsCaller {
 
 /** The access levels that a route may require, each with the type of caller that its check returns. */
 export interface Callers {
-  /** No credentials are read. */
+  /** Any caller. No credentials are read. */
   readonly anybody: undefined;
   /** Boards and administrators, by certificate or token; others get 403. */
   readonly boardOrAdministrator: OperationsCaller;

@@ -60,7 +60,7 @@ export function createRequestHandler(options: HttpServices) {
     const trail = options.apiServer.access.audit?.trailOf(request);
     let isAnswered = false;
     response.on("close", () => {
-      // No abort if the route has sent its whole response: nothing is left to cancel, and it costs 2 % of a write.
+      // Skip the abort after a complete response: nothing is left to cancel, and it adds 2 % to a write's cost.
       if (!isAnswered || !response.writableFinished) gone.abort(clientGone);
       end(response.headersSent ? response.statusCode : 0);
       trail?.complete(response.headersSent ? response.statusCode : undefined);

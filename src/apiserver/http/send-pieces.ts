@@ -29,7 +29,7 @@ export class ResponseBudget {
   #heldBytes = 0;
   readonly #waiting: (() => void)[] = [];
 
-  /** `readsAtOnce` reads may overshoot the limit together, because a size is known only after the read. */
+  /** `readsAtOnce` limits concurrent reads. They may exceed the memory limit, as a size is known only after its read. */
   constructor(readsAtOnce: number) {
     this.#reads = new Semaphore(readsAtOnce);
   }

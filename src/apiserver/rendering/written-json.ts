@@ -12,7 +12,7 @@ export class WrittenJson {
 }
 
 export interface Piece {
-  /** The last piece ends with a line break. */
+  /** A part of the JSON text. The last part ends with a line break. */
   readonly bytes: Uint8Array;
   readonly isLast: boolean;
 }

@@ -1,7 +1,7 @@
 /** Detects that a client has gone while nothing is read from its connection. */
 import type { Clock } from "../../lib/clock.ts";
 
-/** The interval of probes. At the latest, the second write to a closed connection fails. */
+/** The interval between probes. A closed connection is detected by the second probe at the latest. */
 const probeMs = 5000;
 
 /** Calls `ask` periodically to write something that needs no reply. Returns a function that stops this. */

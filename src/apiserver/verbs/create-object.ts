@@ -188,6 +188,6 @@ async function namespaceCompares(
   if (found.object.metadata.deletionTimestamp !== undefined) {
     throw ApiError.namespaceTerminating(resource, name, namespace);
   }
-  // Events have a separate store, which a transaction cannot compare with. An event that comes too late expires.
+  // Events get no such condition, as they are in a separate store. An event left in a deleted namespace expires.
   return resource.backing === "store" ? [{ key, modRevision: found.modRevision }] : [];
 }

@@ -57,7 +57,8 @@ const foregroundFinalizer = "foregroundDeletion";
 /** Makes the garbage collector release or delete the dependents before the object; by default it deletes them after. */
 function withDependentsFinalizer(object: ApiObject, choices: DeletionChoices): ApiObject {
   const { metadata } = object;
-  // A deletion that has begun keeps its policy. Events have no dependents, and a store of their own.
+  // A deletion in progress keeps its propagation policy. Events need no finalizer: they have no dependents, and are in
+  // a separate store.
   if (metadata.deletionTimestamp !== undefined || object.kind === "Event") return object;
   const present = metadata.finalizers ?? [];
   const desired = dependentsFinalizer(object, choices);

@@ -55,7 +55,7 @@ export function applyRecorder(
   };
 }
 
-/** The fields of a server-side apply, or else the new object as its creator sent it, with defaults. */
+/** What a client sent: the field set of a server-side apply, or else the whole new object, with defaults. */
 export type SentFields = FieldSet | { readonly object: ApiObject };
 
 /** Records the field manager of a new object. Its creator owns the fields it sent, but none from admission. */

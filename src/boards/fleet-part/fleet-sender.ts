@@ -47,7 +47,7 @@ export class FleetSender {
     };
     this.#followers.set(board, follower);
     const { signal } = follower.ended;
-    // Rejects only if the signal aborts: the board has disconnected or started a new session.
+    // Ignore a rejection: it only means that the board has disconnected or started a new session.
     this.#options.caughtUp(held.revisions, signal).then(
       () => this.#answerHello(board, follower, held),
       () => {},

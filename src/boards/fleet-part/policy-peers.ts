@@ -1,4 +1,4 @@
-/** Fills the fleet part with the pods and proxies that NetworkPolicies name as peers. Without policies there are none. */
+/** Adds the pods and proxies that NetworkPolicies name as peers to the data that every board receives. */
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
@@ -120,7 +120,7 @@ function proxyAsPeer(node: Node, named: ReturnType<typeof collectAllPeers>): Sli
   const range = parsePrefix(node.spec.podCIDR ?? "");
   const groups = groupsOfProxies(named);
   if (range === undefined || groups.length === 0) return undefined;
-  // Other boards see the address of the board's bridge.
+  // Use the address of the board's bridge, because other boards see the proxy's traffic come from there.
   return peerObject(proxyPeerName(node), { node: node.metadata.name, address: addressAt(range, 1), groups, ports: {} });
 }
 

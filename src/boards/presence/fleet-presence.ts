@@ -75,7 +75,7 @@ export class FleetPresence {
       clock: this.#clock,
     });
     this.#silentVoters = silent;
-    // The previous leader's machine may have lost its power.
+    // Probe all other voters at once, because the previous leader's machine may have lost its power.
     for (const id of others.ids()) silent.doubt(id);
     signal.addEventListener("abort", () => silent.close(), { once: true });
   }

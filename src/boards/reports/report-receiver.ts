@@ -72,7 +72,7 @@ export class ReportReceiver {
     const desk = this.#desks.get(board);
     if (desk === undefined || desk.session !== report.session || desk.applying !== undefined) return;
     if (report.sequence <= desk.committed) {
-      // The board repeats the report, because the acknowledgement was lost.
+      // Acknowledge again: the board has repeated the report because the first acknowledgement was lost.
       this.#acknowledge(board, desk);
       return;
     }

@@ -15,7 +15,7 @@ export interface SliceChange {
 
 type Around = readonly [before: Uint8Array, after: Uint8Array];
 
-/** One text for each Node, concatenated. */
+/** The texts of all Nodes, concatenated into one buffer. */
 interface Joined {
   readonly bytes: Uint8Array;
   /** The start offset of each text, followed by the total length. */

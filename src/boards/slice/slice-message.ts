@@ -13,7 +13,7 @@ const end = "]}";
 
 /** Encodes a whole slice. The peers' bytes are encoded once and shared, because a thousand boards may reconnect at once. */
 export function encodeWhole(head: Omit<Whole, "type" | "objects">, { own, peers }: Slice): Pieces {
-  // `own` is never empty: it contains the voters. So the peers' first comma always follows an object.
+  // The peers' JSON begins with a comma. That is valid because `own` always contains the voters.
   const message: Whole = { type: "whole", ...head, objects: Array.from(own.values()) };
   const text = JSON.stringify(message).slice(0, -end.length);
   return [Buffer.from(text), ...peers.jsonAround(ownNodeKey(own)), Buffer.from(end)];

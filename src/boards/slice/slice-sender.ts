@@ -34,7 +34,7 @@ interface Session {
 export interface SliceSenderOptions {
   readonly links: Pick<BoardLinks, "send">;
   readonly source: SliceSource;
-  /** Resolves once `source` shows every pod that was committed before the call. An older slice would end pods. */
+  /** Resolves once `source` has every pod committed before the call. A board would stop pods that its slice lacks. */
   readonly refresh: (signal: AbortSignal) => Promise<void>;
   /** Returns the time for boards to set their clocks by; undefined if this voter's clock is not trusted. */
   readonly trustedNowMs?: () => number | undefined;

@@ -171,8 +171,8 @@ function formatTestArgument(attempt: Attempt, { boards, servers, services }: Tar
     case "name":
       return `resolve ${service?.metadata.name}.${namespace}.svc.${clusterDomain} ${service?.spec.clusterIP}`;
     case "outsideName":
-      // No cache has this name. The board's name server forwards home.arpa, unlike `invalid`, and resolvers answer it
-      // without asking the internet (RFC 8375).
+      // Use a name that no cache has. The board's name server forwards `home.arpa`, unlike `invalid`, and resolvers
+      // answer it without asking the internet (RFC 8375).
       return `resolve ${namespace}.home.arpa`;
   }
 }

@@ -43,7 +43,7 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: 
   const surges = wanted.every(({ target }) => canSurge(target.set)) && canSurge(set);
   const busy = reachable.filter((board) => (surges ? isSurging(board) : !board.available)).length + awaited.length;
   const budget = Math.max(0, maxConcurrentUpdates(set, reachable.length) - busy);
-  // Replacing a pod that does not work makes no further board unavailable.
+  // Broken pods do not count against the budget, because their boards are unavailable already.
   const next = [...broken, ...working.slice(0, budget)];
   const begun = surges
     ? // A failed new pod is replaced only after its back-off.

@@ -29,7 +29,7 @@ export function planJob(snapshot: JobSnapshot): JobStep {
   const { job } = snapshot;
   if (isManagedElsewhere(job)) return rest;
   const tally = countJobPods(snapshot);
-  // The garbage collector deletes the pods of a Job that is being deleted, and waits for their finalizers.
+  // Only release the pods. If the Job is being deleted, the garbage collector deletes them and awaits their finalizers.
   if (isJobFinished(job) || job.metadata.deletionTimestamp !== undefined)
     return releasePodsOrWait(tally.tracked, undefined);
 

@@ -120,7 +120,7 @@ export function nodeLifecycleController(
       if (board === undefined) {
         for (const node of nodes.cache.values()) {
           const { metadata, status } = node;
-          // The previous leader may have begun to wait for the end of a slow restart.
+          // A board in a slow restart counts as newly lost, so that this leader waits for it as the previous one did.
           const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayRestartSlowly(node);
           if (isNews && presence.state(metadata.name) === "lost") losses.lost(metadata.name, clock.monotonicMs());
           updateLostSet(metadata.name);

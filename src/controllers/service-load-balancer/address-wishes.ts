@@ -17,7 +17,7 @@ export function requestedAddress({ metadata, spec }: Service): string | undefine
 
 export function sharingKey({ metadata: { annotations = {} } }: Service): string | undefined {
   const key = sharingAnnotations.map((name) => annotations[name]?.trim()).find((each) => each);
-  // kube-vip shares an address among all Services that ask for it.
+  // Use kube-vip's address as the sharing key, because kube-vip lets all Services that request it share it.
   return key ?? annotations[kubeVipAnnotation];
 }
 

@@ -53,7 +53,7 @@ export async function openBoardAlone({
 }: Pick<RunOptions, "dataDir" | "staticPods">): Promise<string | undefined> {
   const path = join(dataDir, "alone");
   if (existsSync(identityPath(dataDir))) {
-    // The board has joined a fleet, where its pods get other addresses.
+    // Remove the standalone state: the board has joined a fleet, in which its pods get other addresses.
     if (existsSync(identityPath(path))) await resetBoard({ dataDir: path });
     return undefined;
   }

@@ -32,7 +32,7 @@ export const ownAddresses: AddressSource = {
 
 export interface AddressQuestion {
   readonly identity: Pick<BoardIdentity, "address" | "voterId" | "sharedBroker">;
-  /** True if the board has no address now, so that its old address also ends the wait. */
+  /** True if the board has no address now. The return of its old address then also ends the wait. */
   readonly isWaiting: boolean;
   /** How many times the address has changed recently. */
   readonly changes: () => number;

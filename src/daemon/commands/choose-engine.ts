@@ -57,7 +57,7 @@ export async function chooseEngine(
 
   const old = engines[chosenEngine(root)];
   const runtime = await context.open(old.socket);
-  // Undefined if the engine does not answer but cannot have pods: it is not installed, or never had a pod log.
+  // Whether the old engine has pods. Undefined if it is silent and cannot have any: not installed, or no pod logs.
   const hasPods = await runtime.list(label.uid).then(
     (containers) => containers.length > 0,
     async (cause: unknown) => {

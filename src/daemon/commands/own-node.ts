@@ -59,7 +59,7 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
       const overview = withOverview ? await readOverview(transport) : undefined;
       return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "", overview };
     } catch (error) {
-      // The board was removed from the fleet, so every voter would refuse it.
+      // Try no other voter if the board was removed from the fleet: all of them would refuse it.
       if (isFinalRefusal(error)) throw new UsageError(messageOf(error), { cause: error });
       // Prefers an API error to a connection error, because it may name the missing voters.
       if (!(refusal instanceof ApiError)) refusal = error;

@@ -39,7 +39,7 @@ export async function handOverLeadership(
 }
 
 async function tryHandOver(store: Store, signal: AbortSignal): Promise<void> {
-  // After the barrier, a majority has answered in this term.
+  // Wait for a read barrier, which ensures that a majority has answered in this term.
   await store.readBarrier(signal);
   const boards: Member[] = [];
   for (const member of store.members) {

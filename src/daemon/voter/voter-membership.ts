@@ -199,7 +199,7 @@ export class VoterMembership {
     const others = await this.#otherVoterBrokers();
     const asked = [...others, ...this.#found];
     const standing = await fetchMembershipStatus(this.#board, asked, voterId, signal).catch((error: unknown) =>
-      // The whole board was removed from the fleet.
+      // A final refusal means that the whole board was removed from the fleet.
       isFinalRefusal(error) ? { isMember: false, hasMembership: false } : undefined,
     );
     if (standing === undefined || standing.isMember || signal.aborted) return;

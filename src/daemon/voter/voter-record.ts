@@ -34,7 +34,7 @@ export function keepVoterRecord(store: ReplicatedVoter, dataDir: string): void {
   let written = "";
   let writing: Promise<void> = Promise.resolve();
   const keep = () => {
-    // A new voter with an empty log has nothing to lose yet.
+    // Write no record while the log is empty: a new voter has no data to lose yet.
     if (lastIndex(store.raft.log) === 0) return;
     const others = store.members.filter(({ id }) => id !== store.self).map(({ address }) => address);
     const record: VoterRecord = { voterId: store.self, others };

@@ -26,7 +26,7 @@ export interface FeedOptions {
   readonly namespaces: () => Promise<readonly string[]>;
   readonly onConnection: (connection: Connection) => void;
   readonly onMessages: (messages: readonly RawMessage[]) => void;
-  /** Called with the topics of all retained messages, once they have arrived. Objects without a topic are deleted ones. */
+  /** Called with the topics of all retained messages once they have arrived. Any other object has been deleted. */
   readonly onWhole: (topics: ReadonlySet<string>) => void;
   readonly onScope: (scope: Scope) => void;
 }

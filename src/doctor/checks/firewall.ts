@@ -43,7 +43,7 @@ export function checkFirewall(facts: HostFacts): readonly Finding[] {
   const board = { ...facts.wanted, isVoter: facts.fleet.identity?.isVoter, lanLinks: lanLinks(facts), webPorts };
   return blockingTables(facts.firewall, [...linkNeeds(board), ...portNeeds(board)]).map(
     ({ table, name, fix, blocked, uses }) => {
-      // An optional port may be closed on purpose.
+      // The automatic fix leaves optional ports closed, because they may be closed on purpose.
       const needed = blocked.filter(({ severity }) => severity !== "note");
       const commands = needed.length === 0 ? undefined : suggestFix(table, needed).commands;
       return {

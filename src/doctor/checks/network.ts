@@ -81,7 +81,7 @@ function checkPorts(facts: HostFacts): readonly Finding[] {
   const { network, fleet, requirements } = facts;
   // Only root can see which process listens, and it may be bramble itself.
   if (requirements.uid !== 0) return [];
-  // A running board itself uses these ports; its WireGuard port belongs to the kernel and to no process.
+  // Skip the check while bramble runs: it uses these ports itself, and its WireGuard port shows no process.
   if (fleet.processId !== undefined) return [];
   const isMere = fleet.identity?.isVoter === false;
   return wantedPorts(facts).flatMap(({ protocol, port, use, option, isForVoters }) => {

@@ -122,7 +122,7 @@ function bridgeFailure(board: FleetBoard, own: readonly Outcome[]): Failure {
 }
 
 function pathFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
-  // Reaching a Service whose pod is on the same board needs forwarding, but no tunnel.
+  // A board that cannot reach a Service with a local pod has a forwarding fault, because that needs no tunnel.
   const notForwarding = new Set(
     failedOutcomes(outcomes, "service")
       .filter(isWithinBoard)

@@ -131,7 +131,7 @@ export class PartLoop {
     const left = await probe?.run();
     if (left !== undefined) throw new Error(`${left}, and a repair did not help`);
     this.#damage = undefined;
-    // After failed attempts, something else may have made the repair.
+    // Report the repair only if the first attempt succeeded. Later, something else may have fixed the damage.
     if (this.#failures === 0) this.#context.health.repaired(this.#part.name, damage);
     return outcome;
   }

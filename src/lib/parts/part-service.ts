@@ -21,7 +21,7 @@ export interface Offer<T> {
 
 export interface PartService<T> extends Need<T>, Offer<T> {}
 
-/** The values of one board's services. */
+/** Holds the values that the parts of one board provide to each other, by service. */
 export class BoardServices {
   /** Receives the errors that subscribers of a feed throw. */
   readonly onError: (error: unknown) => void;

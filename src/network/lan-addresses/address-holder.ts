@@ -127,7 +127,7 @@ export class AddressHolder {
       cancelTimer: () => {},
     };
     if (this.#answered.has(plan.address) && this.#mayHold(contest)) contest.ownTerm = 1;
-    // Waits only for this board's turn, not for a holder's timeout, because nobody advertises a new address.
+    // A new address has no holder whose timeout must pass, so wait only for this board's turn.
     else contest.askAtMs += this.#takeoverDelayMs(contest);
     this.#scheduleArpCheck(contest);
     return contest;

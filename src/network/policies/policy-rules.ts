@@ -147,7 +147,7 @@ export class PolicyRules {
     if (this.#applied === this.#changes) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#waiters = [...this.#waiters, { change: this.#changes, resolve, reject }];
-      // A pod does not wait for the end of a back-off.
+      // Apply at once, so that a starting pod does not wait for a batching delay or a back-off.
       if (this.#cancelApply !== undefined || this.#hasFailed) this.#apply();
     });
   }
@@ -356,7 +356,7 @@ function totalRuleLength({ chains }: TableShape): number {
   return chains.flatMap(({ rules }) => rules).reduce((sum, rule) => sum + rule.length, 0);
 }
 
-/** Whether a change may forbid existing connections. New peers cannot; removals and a pod's own new elements can. */
+/** Whether a change may forbid existing connections. Any removal or addition may, except the addition of peers. */
 function mayForbidConnections({ removes, adds }: Difference): boolean {
   return removes.length > 0 || !Array.from(adds.keys()).every(isPeerElement);
 }

@@ -56,8 +56,8 @@ export const policyTableShape = ({ resets, rechecks = false }: PolicyTableForm):
           : ["ct state established,related accept"]),
         // Allows a pod to reach itself through a Service.
         "ip saddr . ip daddr @selves accept",
-        // The kernel's state of this connection was deleted because a policy forbids it. Without this rule, the next
-        // packet from the server would count as a new connection to the client.
+        // Refuse packets of connections whose conntrack entry was deleted because a policy forbids them. Otherwise the
+        // server's next packet would count as a new connection to the client.
         `${isMidstream} ip saddr @pods goto refuse`,
         `${isMidstream} ip daddr @pods goto refuse`,
         "ip saddr vmap @egress",

@@ -11,7 +11,7 @@ export const portSet = (id: string) => `ports-${id}`;
 
 interface RenderedTraffic {
   readonly rules: readonly string[];
-  /** Blocks without exceptions, each with the match for its ports. */
+  /** The IP blocks that have no `except` list, each with the nftables match for its ports. */
   readonly blocks: readonly (Block & { readonly ports: string })[];
 }
 

@@ -27,7 +27,7 @@ export class UnprotectedPods {
     this.#protected = pods;
     if (this.#cutOff === "none") return;
     await this.#options.cutoff.set([]).catch((error: unknown) => {
-      // A kernel may have no routing rules at all.
+      // Ignore the error unless pods are known to be cut off: the kernel may not support routing rules at all.
       if (this.#cutOff === "some") throw error;
     });
     this.#cutOff = "none";

@@ -7,7 +7,7 @@ import type { PathReport, ReportingBoard } from "../render/relays.ts";
 
 /** A peer as the tunnel and the Nodes show it now. */
 export interface PathSight extends ReportingBoard {
-  /** The keys and endpoints of both boards. If one changes, the path is a new one. */
+  /** Identifies the path by the keys and endpoints of both boards. If this changes, the path counts as new. */
   readonly place: string;
   /** The time of the last handshake, in seconds since 1970; undefined before the first one. */
   readonly handshakeSeconds: number | undefined;
@@ -39,7 +39,7 @@ export type PathStates = ReadonlyMap<string, PathState>;
 const handshakeMsMax = 180_000;
 /** WireGuard tries a first handshake three times within this time. */
 const newPathMs = 15_000;
-/** A direct path is used again after a second handshake, at least this long after the first one. */
+/** The minimum time between the two handshakes that a direct path needs before it is used again. */
 const provenMs = 60_000;
 
 export interface PathClock {

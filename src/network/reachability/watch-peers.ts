@@ -84,7 +84,7 @@ export function peersPart(options: WatchPeersOptions): Part {
     },
     // Another part reports a missing program.
     isReportedElsewhere: (error) => error instanceof UsageError,
-    // The only command of this part has its own timeout.
+    // No time limit is needed: the only command that this part runs has its own timeout.
     reconcileMsMax: Number.POSITIVE_INFINITY,
     async reconcile() {
       await check();
@@ -95,7 +95,7 @@ export function peersPart(options: WatchPeersOptions): Part {
   };
 }
 
-/** The checks in a row before packets count as unsent. The kernel sometimes sends a packet that belongs to no peer. */
+/** How many checks in a row must find unsent packets. The kernel sometimes sends a packet that belongs to no peer. */
 const unsentChecksMin = 3;
 const unsentPacketBytes = 100;
 

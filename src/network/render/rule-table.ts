@@ -13,7 +13,7 @@ export interface RuleTableRequest {
 
 export interface ApiRoute {
   readonly service: Endpoint;
-  /** A voter that answers. */
+  /** The API endpoint of a reachable voter, to which the Service's traffic is sent. */
   readonly voter: Endpoint;
 }
 

@@ -127,7 +127,7 @@ function sourceNatChains({ podCidr, podCidrFleet }: ShapeRequest, features: Serv
       rules: [
         `ct mark & ${serviceMark.mask} != ${serviceMark.value} return`,
         ...includeIf(remembers, "ct mark vmap @kept"),
-        // A pod that reaches itself would drop a packet with its own address as source.
+        // Use source NAT when a pod reaches itself, because it would drop a packet from its own address.
         `ip saddr . ip daddr @selves snat to ${gateway}`,
         `ip saddr 127.0.0.0/8 oifname != "lo" snat to ${gateway}`,
         // No source NAT for local pods, so that they see the client's address. Their replies pass through this board

@@ -26,7 +26,7 @@ export class EnginePulse {
     const containerd = this.#engine === "docker" ? containerdSockets.find(existsSync) : undefined;
     if (containerd === undefined) return;
     this.#askedLast = ["containerd", containerd];
-    // The engine answers pings even if containerd is frozen. A containerd that has exited restarts automatically.
+    // Ping containerd too: Docker answers even if it is frozen. Ignore errors, as an exited one is restarted.
     await sendAndAwaitReply(containerd, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", signal).catch(() => {});
   }
 

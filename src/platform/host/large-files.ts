@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { bufferCollector } from "./heap-tuning.ts";
 
-/** The chunk size. Far less than is read between two garbage collections: a buffer that survives two is freed late. */
+/** The chunk size. It is small, because a buffer that survives two garbage collections is freed late. */
 const chunkBytes = 256 * 1024;
 
 export async function* readLargeFile(path: string, signal?: AbortSignal): AsyncGenerator<Buffer> {

@@ -15,7 +15,7 @@ export function ownTimeZone(environment: NodeJS.ProcessEnv = process.env, root =
         .trim()
         .replace(/^:?(.*zoneinfo\/)?(posix\/)?/, "");
       if (/^(Etc\/)?UTC$/.test(name)) return "UTC";
-      // Without tzdata, Node's built-in tables still cover the names of places.
+      // Accept names such as Europe/Berlin even without tzdata, because Node's built-in tables have them.
       const isKnown = /^[A-Z][a-z]+\//.test(name) || existsSync(join(root, "usr/share/zoneinfo", name));
       if (/^[\w+-]+(\/[\w+-]+)*$/.test(name) && isKnown) return name;
     } catch {

@@ -53,7 +53,7 @@ function joinMulticastGroup(socket: Socket, address: string): boolean {
   try {
     socket.setMulticastInterface(address);
     socket.setMulticastTTL(hops);
-    // Voters on this board itself need not be found.
+    // Turn loopback off, because a board need not find its own voter.
     socket.setMulticastLoopback(false);
     socket.addMembership(group, address);
     return true;

@@ -57,7 +57,7 @@ export function admitConnection(
   identity: PeerIdentity,
   attempt: ConnectAttempt,
 ): Peer | { readonly refusal: string } {
-  // A stored session, another last will or a retained message would act for a board that is gone.
+  // Refuse stored sessions, other last wills and retained messages: they would act for a board that is gone.
   if (!attempt.clean) return { refusal: "sessions are not stored" };
   if (attempt.clientId === boardClientId(identity.node)) {
     if (attempt.will !== undefined && !isSameWill(attempt.will, boardWill(fleet, identity.node))) {

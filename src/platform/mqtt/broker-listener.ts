@@ -86,7 +86,7 @@ export class BrokerListener {
   async close(endSessions: () => void | Promise<void>): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     await endSessions();
-    // A connection that has not finished its handshake is no client yet, and would keep the server open.
+    // Close the connections that are still in their handshake too, or they would keep the server open.
     for (const connection of this.#connections) connection.destroy();
     await closed;
   }

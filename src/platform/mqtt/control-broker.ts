@@ -148,7 +148,7 @@ export class ControlBroker {
     this.#pingHandlers.push(handler);
   }
 
-  /** Accepts boards from now on. Earlier, their first messages would be lost, because the voter is still starting. */
+  /** Starts accepting boards. Call it once the voter has started, or their first messages would be lost. */
   serveBoards(): void {
     this.#servesBoards = true;
   }

@@ -76,7 +76,7 @@ export class MqttConnection {
       protocolVersion: 4,
       clean: true,
       keepalive: options.keepAliveSeconds ?? keepAliveSeconds,
-      // Otherwise a voter's heartbeats would postpone the ping for ever, and a dead host would go unnoticed.
+      // Ping even while sending. Otherwise heartbeats would postpone the ping for ever, and hide a dead host.
       reschedulePings: false,
       connectTimeout: options.timeoutMs ?? connectTimeoutMs,
       reconnectPeriod: 0,

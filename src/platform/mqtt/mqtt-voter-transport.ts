@@ -107,7 +107,7 @@ export class MqttVoterTransport implements VoterTransport {
       onMessage: () => {},
       onConnection: () => {},
       onRefused: ({ endpoint }) => {
-        // A refusal at any other address does not concern this voter.
+        // Only a refusal at the voter's own address shows that its process has ended.
         if (formatEndpoint(endpoint) !== this.#links.get(id)?.address) return;
         for (const handler of this.#endedHandlers) handler(id);
       },

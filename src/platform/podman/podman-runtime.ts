@@ -103,7 +103,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     async start(id) {
       const container = await inspect(id);
       if (container?.state === "running") return;
-      // The container joins namespaces by process id, and those ids may have been reused.
+      // Check that the joined containers still run: namespaces are joined by process id, which may have been reused.
       const joins = joinsSchema.parse(JSON.parse(container?.labels[joinsLabel] ?? "{}"));
       for (const [joined, pid] of Object.entries(joins)) await requireRunning(joined, pid);
       try {
@@ -211,7 +211,7 @@ function callLibpodApi(docker: Dockerode, method: "POST" | "DELETE", path: strin
 const startErrorFile = "bramble-start-error";
 
 function recordStartError(directory: string, error: string): Promise<void> {
-  // If the disk is full, the container counts as new, and is created again.
+  // Ignore write errors, such as a full disk. The container then counts as new, and is created again.
   return writeFile(join(directory, startErrorFile), error).catch(() => {});
 }
 

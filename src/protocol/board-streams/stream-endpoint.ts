@@ -131,7 +131,7 @@ export class StreamEndpoint implements BoardStream {
       // Even the final frame could not be sent, so give up.
       this.drop(silence);
     } else if (nowMs - this.#lastHeardMs > silentMsMax) {
-      // There is no answer, but the other end may still be receiving.
+      // The other end is silent. Send it the failure anyway, because it may still be receiving.
       this.fail(silence);
     } else if (nowMs - this.#lastSentMs >= aliveMs && !this.#outgoing.hasControlFrames) {
       // Keep-alives continue while the final frame waits for a slow reader.
@@ -177,7 +177,7 @@ export class StreamEndpoint implements BoardStream {
   #handleFrame(frame: StreamFrame): boolean {
     switch (frame.type) {
       case "data":
-        // After an end frame, the other side reads nothing more.
+        // Tolerate refused data once the stream has ended, because nothing more is read then.
         return this.#receive[frame.channel].accept(frame.bytes) || this.#end !== undefined;
       case "finish":
         this.#receive[frame.channel].finish();

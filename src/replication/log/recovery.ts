@@ -67,7 +67,7 @@ async function readSegment(disk: Disk, ordinal: number, recovery: Recovery): Pro
   for (;;) {
     const reading = readFrame(segment, found.end, checksum);
     if (reading.kind === "end") break;
-    // A segment is begun only after the one before it holds a record.
+    // An empty earlier segment means damage: a new segment is begun only after the previous one has a record.
     if (emptyBefore !== undefined)
       throw damagedLogError(segmentName(emptyBefore.ordinal), 0, "its records are missing");
     const broken = unfinishedBefore ?? found;

@@ -76,7 +76,7 @@ export class SegmentLog {
     this.#writing = true;
     try {
       const payload = packLogRecord(record);
-      // Awaits nothing if the present segment has space, so that the write begins at once.
+      // Avoid `await` if the current segment has space, so that the write begins at once.
       const segment =
         this.#segmentWithSpace(frameBytes(payload.byteLength), record) ?? (await this.#nextSegment(payload));
       if (this.#failure !== undefined) throw this.#failure;

@@ -148,7 +148,7 @@ export class BoardStates {
       ...(mesh && { mesh }),
       ...(uplink && { uplink }),
       ...(downloads && { downloads }),
-      // `heardMs` dates the measurements, so a message about downloads does not renew it.
+      // `heardMs` is the time of the measurements, so a message about downloads does not change it.
       heardMs: downloads === undefined ? heardMs : (before?.heardMs ?? heardMs),
     });
     if (downloads === undefined) this.#options.onTelemetry(board);

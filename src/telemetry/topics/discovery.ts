@@ -105,7 +105,7 @@ export function boardDiscovery(
       sw_version: node.status.nodeInfo.kubeletVersion,
     },
     origin: { name: "Bramble", sw_version: version },
-    // Without the fleet's availability, a user's own broker would show the boards' last states when all voters are off.
+    // Add the fleet's availability. Otherwise a user's broker would show stale states when all voters are off.
     ...(hasWill
       ? { availability: [{ topic: topic("availability") }, { topic: fleetAvailability }], availability_mode: "all" }
       : { availability_topic: topic("availability") }),

@@ -14,7 +14,7 @@ const ownFamily: Family = "IPv4";
 export function withFamilies(service: Service): Service {
   const { spec } = service;
   if (spec.type === "ExternalName") return service;
-  // A Service without a selector has no pods of its own: both families are fine, as in Kubernetes.
+  // A headless Service without a selector may have both IP families, as in Kubernetes: it has no pods of its own.
   const isElsewhere = isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0;
   const policy = spec.ipFamilyPolicy ?? (isElsewhere ? "RequireDualStack" : "SingleStack");
   const families = requestedFamilies(spec);

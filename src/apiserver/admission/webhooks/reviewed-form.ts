@@ -12,7 +12,7 @@ export interface ReviewedForm {
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
   /** Converts `object` from the request's version to the form that the webhook sees. */
   show(object: ApiObject): object | Promise<object>;
-  /** Converts the webhook's changed form back to the request's version. Throws if it is invalid. */
+  /** Converts the object that the webhook has changed back to the request's version. Throws if it is invalid. */
   adopt(changed: unknown, object: ApiObject): ApiObject | Promise<ApiObject>;
 }
 

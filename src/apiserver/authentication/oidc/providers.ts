@@ -83,7 +83,10 @@ export class Providers {
   }
 }
 
-/** Reports settings whose author was never checked. Stored keys count as proof, as older releases kept no record. */
+/**
+ * Returns a problem if the rights of the settings' author were never checked. Stored provider keys count as proof of
+ * that check, because older releases kept no record of it.
+ */
 async function findAuthorProblem(
   text: string | undefined,
   providers: readonly Provider[],

@@ -91,7 +91,7 @@ async function reviewToken(access: Access, review: TokenReview): Promise<TokenRe
 
 async function tokenOwner({ tokens, providerTokens }: Access, token: string, audiences: readonly string[]) {
   const found = await tokens.read(token, audiences);
-  // A provider's token is for the API itself, whatever audience its provider gave it.
+  // An OIDC token counts only for the API server's own audience, whatever audience the token names.
   if (found !== undefined || !audiences.includes(issuer)) return found;
   const identity = await providerTokens.read(token);
   return identity && { identity, audiences: [issuer] };

@@ -51,7 +51,7 @@ export async function serveLogRuns(
   return () => write(httpLogClient(response));
 }
 
-/** Reads a namespace's creation time; 0 if it was deleted, when only users with fleet-wide rights get here. */
+/** Reads a namespace's creation time, or 0 if it was deleted. Only users with fleet-wide rights reach that case. */
 async function readCreationMs({ objects }: LogSources, name: string, signal: AbortSignal): Promise<number> {
   try {
     const { metadata } = await objects.get(namespaceResource, { namespace: "", name }, signal);

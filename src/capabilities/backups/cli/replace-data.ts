@@ -41,7 +41,7 @@ export interface ReplaceFlags extends VolumeFlags {
 /** A claim whose pod exists gets its volume within this time. */
 const bindingMsMax = 5_000;
 
-/** The value of `copyingAnnotation` until the pods of all claims have stopped, and the paths are restored. */
+/** The value of `copyingAnnotation` while the restore stops the claims' pods and restores the host paths. */
 const preparing = "preparing a restore";
 const noOutcome = { [restoredAnnotation]: null, [restoreFailureAnnotation]: null };
 
@@ -135,7 +135,7 @@ export async function restoreClaimsTogether(
   } catch (thrown) {
     for (const { claim, mustWait } of mayBeMixed ? [] : held) {
       const earlier = readRestoreRequest(claim);
-      // The leader ignores a claim in the `preparing` state, so no claim may be left in that state.
+      // Restore the earlier request or release the claim: the leader ignores a claim that is left in `preparing`.
       if (isPreparing && earlier !== undefined)
         await retryUntilVoterAnswers(session, () => annotate(session, claim, restoreAnnotations(earlier)));
       else if (isPreparing || !mustWait) await session.claims.release(claim);

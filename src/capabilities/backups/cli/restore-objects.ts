@@ -129,7 +129,7 @@ async function restoreClaimsAndPaths(
     if (claim === undefined) deleted.push(await fetchClaimManifest(session, request, namespace, name));
     else present.push({ claim, request });
   }
-  // Ignores `--to` if the group has claims on a connected board: they do not move, and paths stay with them.
+  // Ignore `--to` if the group has claims on a connected board. Those claims do not move, so the paths stay too.
   const { to: _to, ...staying } = flags;
   const stays = place !== undefined && present.length > 0 && (await isConnected(session, place.board));
   const replacePaths =

@@ -199,7 +199,7 @@ export function findLastBackupWithOwnState(backups: readonly Backup[], id: strin
   return listBackupsUpTo(backups, id).find(({ stateTimeMs }) => stateTimeMs === undefined);
 }
 
-/** Whether a theft was reported after the backup's state was saved: this or a later backup repeats a state. */
+/** Whether a theft was reported after this backup. Then this or a later backup contains an older state again. */
 export function hasStateFromBeforeTheft(backups: readonly Backup[], backup: Backup): boolean {
   return backups
     .filter(isOwnedBy(backup))
@@ -230,7 +230,7 @@ export function findLastGroupBackup(backups: readonly Backup[], id: string, clai
 export const backupListPath = "/bramble/v1/backups/list";
 export const backupListRequestSchema = z.object({ schedule: z.string().min(1) });
 export const backupListSchema = z.object({
-  /** The ID that marks the answering fleet's own backups. 0.6.0 does not send it. */
+  /** The ID with which this fleet tags its own backups. Release 0.6.0 does not send it. */
   authority: z.string().optional(),
   backups: z.array(backupSchema),
   unreadable: z.array(z.string()).optional(),

@@ -17,7 +17,10 @@ export function oldestAllowedMs({ creationTimestamp = "", annotations }: Partial
 /** On a Namespace, by restores: the `authority` of another fleet whose backups its claims may get. */
 export const backupsOfFleetAnnotation = "bramble.io/backups-of-fleet";
 
-/** Whether a namespace may restore another fleet's backup. For older backups, only `oldestAllowedMs` decides. */
+/**
+ * Whether a namespace may restore another fleet's backup. A backup older than the namespace always passes here, because
+ * `oldestAllowedMs` decides on it.
+ */
 export function mayUseForeignBackup(
   { creationTimestamp = "", annotations }: Partial<ObjectMeta>,
   { timeMs, authority }: Pick<Backup, "timeMs" | "authority">,

@@ -80,7 +80,7 @@ export class BackupRun {
   #clockWarning: string | undefined;
   /** Why the repository must not get the fleet's present state. Once set, it holds for the whole run. */
   #exposure: BackupError | undefined;
-  /** The time of the earlier state that this run has saved again instead. */
+  /** Set if this run has saved an earlier fleet state instead of the present one: the time of that state. */
   #stateTimeMs: number | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
@@ -98,7 +98,7 @@ export class BackupRun {
     const { client, ports, signal } = this.#context;
     const failure = await catchBackupError(async () => {
       this.#exposure = this.#context.findExposure();
-      // No repository is created with a stolen password.
+      // Do not create a new repository with a password that a stolen board had.
       const isNew = this.#status.repository !== formatRepositoryLocation(this.#schedule.spec);
       if (this.#exposure !== undefined && isNew) throw noBackupError(this.#exposure);
       using session = await RepositorySession.open(client, ports, this.#schedule, signal);
@@ -180,7 +180,7 @@ export class BackupRun {
 
   /** Claims are restorable only through a snapshot of a state, so an exposed repository gets its own last state again. */
   async #takeState(session: RepositorySession, [last]: readonly Backup[]): ReturnType<BackupPorts["takeState"]> {
-    // The theft may have been reported while the claims were saved.
+    // Check again: a theft may have been reported while the claims were saved.
     this.#exposure ??= this.#context.findExposure();
     if (this.#exposure === undefined) return this.#context.ports.takeState();
     if (last === undefined) throw noBackupError(this.#exposure);
@@ -258,7 +258,8 @@ export class BackupRun {
         claim.spec.volumeName !== undefined && claim.metadata.annotations?.[restoreFailureAnnotation] === undefined;
       return request === undefined ? [] : [{ ...request, claim: objectKey(claim), isUnderWay }];
     });
-    // Removes nothing after damage (only old backups may be intact), or during a restore (which takes no lock).
+    // Remove no backups from a damaged repository, where only old ones may be intact, or during a restore, which takes
+    // no lock.
     const restoresPaths = pathRestoreOrder.read(this.#context.current() ?? this.#schedule).value !== undefined;
     if (this.#isRepositoryDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
     const present = await session.list(listMsMax);

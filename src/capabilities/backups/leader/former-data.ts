@@ -16,8 +16,9 @@ export function claimDataId({ metadata: { uid = "", annotations } }: PersistentV
 }
 
 /**
- * The last backup of each former content of a claim or path, newest first. `own` has the schedule's backups, newest
- * first. `claim` is undefined for a path, whose board reports its origin with each backup.
+ * Finds the last backup from before each time that a claim or path was recreated or emptied, newest first. `own` has
+ * the schedule's backups, newest first. `claim` is undefined for a path, whose board reports its origin with each
+ * backup.
  */
 export function findBackupsOfFormerData(
   own: readonly Backup[],
@@ -29,7 +30,7 @@ export function findBackupsOfFormerData(
   const present = claim === undefined ? newest && findSavedClaim(newest, key)?.origin : claimDataId(claim);
   const { annotations, creationTimestamp } = claim?.metadata ?? {};
   const beganMs = parseTime(annotations?.[startedEmptyAnnotation] ?? creationTimestamp ?? "") ?? 0;
-  // A backup of 0.6.0 records no origin.
+  // Backups of release 0.6.0 record no origin, so their time decides which data they have.
   const dataIdInBackup = (backup: Backup) =>
     findSavedClaim(backup, key)?.origin ?? (backup.timeMs < beganMs ? "" : present);
   const former = history.filter(

@@ -46,7 +46,7 @@ export function withoutPathRestore(schedule: BackupSchedule): BackupSchedule {
 /** Returns the adjusted volume, or undefined if it needs no change. */
 function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefined {
   const { metadata, spec } = volume;
-  // Prevents deletion, because the volume's directory may hold another claim's data by now.
+  // Set the policy to Retain, because the volume's directory may hold another claim's data by now.
   if (boardsToReclaim(volume).length > 0)
     return { ...volume, spec: { ...spec, persistentVolumeReclaimPolicy: "Retain" } };
   if (metadata.labels?.[boardLabel] === undefined) return undefined;

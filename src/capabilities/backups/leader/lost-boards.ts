@@ -46,7 +46,7 @@ export interface NewFleet {
   readonly allowSystemDisk: boolean;
   /** Boards that still have their data. */
   readonly keptBoards: readonly string[];
-  /** The old fleet may still be running. */
+  /** Whether the original fleet may still be running beside the restored one. */
   readonly isSecondFleet: boolean;
 }
 
@@ -131,7 +131,8 @@ function hasUsableCopy(node: Node, volume: PersistentVolume, { claims }: Backup)
 /** Updates a schedule for the restored fleet, and adds the result of the run during which the state was saved. */
 function adjustRestoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
   const { backup, node, repository, isSecondFleet } = fleet;
-  // Such a state lacks the list of stolen boards and the newer claims, so a run would expire the backups of those claims.
+  // Suspend the schedule of a second fleet, or of a state from before a theft. That state lacks the list of stolen
+  // boards and the newer claims, so a run would expire the backups of those claims.
   const suspends = isSecondFleet || hasStateFromBeforeTheft(fleet.backups, backup);
   const spec = { ...schedule.spec, ...(suspends && { suspend: true }) };
   if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };

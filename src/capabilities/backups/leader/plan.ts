@@ -82,7 +82,7 @@ export function backupStaleAtMs({ metadata, spec, status }: BackupSchedule, time
 export function isCheckDue({ spec, status }: BackupSchedule, scope: Scope, nowMs: number): boolean {
   const lastMs = parseTime(status.lastCheckTime ?? "") ?? Number.NEGATIVE_INFINITY;
   const hasFailed = findCondition(status.conditions, readableCondition)?.status === "False";
-  // Due an hour early; otherwise a weekly check would miss its day by seconds.
+  // The check is due an hour early. Otherwise a weekly check could miss its day's run by seconds.
   return scope === "all" && (hasFailed || Math.abs(nowMs - lastMs) >= spec.checkEveryDays * dayMs - hourMs);
 }
 

@@ -58,7 +58,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
     ...awaited.flatMap(({ backup, claim }) => findLastClaimBackup(all, backup, claim)?.backup ?? []),
   ];
   const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
-  // If the list may be incomplete, only snapshots with a known backup's time (so of its run) may be deleted.
+  // If the list may be incomplete, delete only snapshots of known backups. They have the same time as their backup.
   const isAccountedFor = (time: string) =>
     unreadable !== undefined || own.some(({ timeMs }) => timeMs === Date.parse(time));
   return snapshots
@@ -67,7 +67,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
     .map(({ id }) => shortId(id));
 }
 
-/** While the newest backup repeats a state, lists the backups that restore the fleet as it was at that state's time. */
+/** If the newest backup holds an older fleet state again, lists the backups needed to restore the fleet to that time. */
 function backupsOfRepeatedState(own: readonly Backup[]): Backup[] {
   const [newest] = own;
   const original = newest?.stateTimeMs === undefined ? undefined : findLastBackupWithOwnState(own, newest.id);

@@ -30,7 +30,7 @@ type Status = BackupSchedule["status"];
 const recheck: Outcome = { kind: "after", delayMs: 10_000 };
 /** A board that has just started may need this long to synchronize its clock. */
 const clockMsMax = 120_000;
-/** A clock that shows an earlier time has been reset, even if it was synchronized before. */
+/** The earliest plausible time. A clock that shows less has been reset, even if it was synchronized before. */
 const earliestMs = Date.UTC(2020, 0, 1);
 
 export function backupScheduleController(context: ControllerContext, ports: BackupPorts): Controller {

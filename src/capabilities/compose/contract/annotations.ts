@@ -11,7 +11,7 @@ export const appNameLabel = "app.kubernetes.io/name";
 /** On every object of a project; an apply prunes by it. */
 export const projectLabel = "bramble.io/compose-project";
 
-/** Claim sizes are not enforced here, so the size only has to fit on the smallest card. */
+/** The spec of generated claims. Sizes are not enforced, so the request only has to fit on the smallest SD card. */
 export const composeClaimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
 
 /** The folder on each board that holds the volume `name` of a global service. */

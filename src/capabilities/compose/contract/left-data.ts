@@ -7,7 +7,7 @@ import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel } fr
 interface Change {
   readonly key: string;
   readonly objects: readonly PlainObject[];
-  /** Services that stay although they are not among the objects. */
+  /** The Compose services that are missing from `objects`, but are not removed. */
   readonly inactive: readonly string[];
   /** The claims and workloads of the namespace. */
   readonly live: readonly PlainObject[];

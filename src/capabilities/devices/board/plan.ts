@@ -12,7 +12,7 @@ export const absenceMsMax = 15_000;
 export const resetMsMax = 8_000;
 /** A device that disappears this soon after a container's start may have been reset by that container. */
 const startingMs = 60_000;
-/** The container is replaced immediately for up to this many resets in a row. */
+/** The most device resets in a row after which the container is still replaced immediately. */
 export const resetsMax = 3;
 
 /** The last time that a device disappeared or changed. */
@@ -36,7 +36,7 @@ export interface DeviceUse {
 }
 
 export interface RunningUse extends DeviceUse {
-  /** The given files still exist, but the device is no longer offered, such as when an identical one is added. */
+  /** The container's device files still exist, although the device is not offered, as after adding an identical one. */
   readonly isIntact: boolean;
   /** One of the container's device numbers now belongs to another device. */
   readonly isNumberTaken: boolean;

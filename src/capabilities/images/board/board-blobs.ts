@@ -11,7 +11,7 @@ import type { BlobStore } from "./store/blob-store.ts";
 import type { BlobUses } from "./store/blob-uses.ts";
 import type { Catalogue } from "./store/catalogue.ts";
 
-/** The board as its slice describes it. */
+/** The board's peers and image settings, read from its slice. */
 export interface BoardView {
   readonly peers: readonly Peer[];
   readonly shares: boolean;

@@ -33,7 +33,7 @@ export interface ProxySettings {
 /** The file name for a Secret's certificate, or for the board's own certificate if `secret` is undefined. */
 export function certificateFile(secret: string | undefined): string {
   if (secret === undefined) return "own.pem";
-  // A namespace and a name together may be longer than a file's name.
+  // Shorten a long name, because namespace and name together may exceed the length limit of a file name.
   const name = secret.length > fileNameLengthMax ? `${secret.slice(0, fileNameLengthMax)}_${hashName(secret)}` : secret;
   return `${name.replace("/", "_")}.pem`;
 }
@@ -203,7 +203,7 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
   return [
     "  http-request deny deny_status 400 unless { req.hdr(host) -m reg ^[A-Za-z0-9._:[\\]-]*$ }\n",
     setVariable("host", "req.hdr(host),lower"),
-    // HAProxy 2.4 has no converter `host_only`.
+    // Remove the port with `regsub`, because HAProxy 2.4 has no converter `host_only`.
     setVariable("host", "var(txn.host),regsub(:[0-9]*$,)", "{ var(txn.host) -m sub : }"),
     setVariable("host", "var(txn.host),regsub(\\.$,)", "{ var(txn.host) -m end . }"),
     ...(plan.challenges.size > 0 ? renderChallengeRules(directory) : []),

@@ -33,7 +33,8 @@ export class HostOwners {
       if (owner === undefined) return [];
       const message = `the host ${host} belongs to the older Ingress ${ingressKey(owner)}: choose another host, or ${formatSharingAdvice(ingress)}`;
       const use: ForeignUse = { ingress, reason: "HostNotShared", target: host, message, hostOwner: owner };
-      // Helm charts often list one wildcard certificate in many namespaces. Without a rule, that takes no requests.
+      // A wildcard that is only listed for a certificate takes no requests. Helm charts often list one in many
+      // namespaces.
       const isCertificateOnly = host.startsWith("*.") && !hasRuleFor(ingress, host);
       if (!isCertificateOnly) return use;
       return { ...use, target: `certificate of ${host}`, trustedIn: owner.metadata.namespace ?? "" };

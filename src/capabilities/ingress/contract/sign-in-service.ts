@@ -35,7 +35,7 @@ export function findSignInService(
       : { protocol, external: { host, port } };
   const { settings, isClosed, ingress, service } = route;
   const { signIn, password } = settings.access;
-  // The protected application must not be asked in place of the service: it would admit everybody.
+  // Refuse a protected or rewritten path: the check could reach the application itself, which admits everybody.
   if (isClosed || (signIn ?? password ?? settings.rewriteTarget) !== undefined)
     return `Ingress ${ingress.metadata.name} protects or rewrites ${path} itself: name the Service in the address, as in http://NAME.NAMESPACE.svc.cluster.local${path}`;
   return { protocol: settings.protocol, namespace: ingress.metadata.namespace ?? "", service };

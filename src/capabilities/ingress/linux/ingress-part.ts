@@ -29,7 +29,7 @@ async function startIngress(context: BoardPartContext): Promise<RunningPart> {
     httpsPort: board.ingressPorts.https || undefined,
     onState: createStateReporter(context, view),
   });
-  // The proxy of an earlier process may still be serving Ingresses.
+  // Report the ports at once, because the proxy of an earlier process may still be serving Ingresses.
   if (proxy.ports.length > 0) reporter.node.annotate({ [ingressPortsAnnotation]: proxy.ports.join(",") });
   // The proxy of an earlier process keeps running until the Services are known.
   let hasServices = false;

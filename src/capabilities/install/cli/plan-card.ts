@@ -44,7 +44,7 @@ export function planCard(card: Card): CardPlan {
   // A card that was prepared before is usable without `firstrun.sh`, which installed the service and deleted itself.
   const wasPrepared = readCardText(card, hookPath).includes(ownMark);
   if (!hasCloudInit && !hasFirstRun && !wasPrepared) throw new UsageError(explainUnusable(card));
-  // FAT ignores the case of names.
+  // Compare in lower case, because the FAT file system ignores the case of names.
   if (!wasPrepared && card.names.some((name) => name.toLowerCase() === installFolder))
     throw new UsageError(`${card.path} has a ${installFolder} of its own, and Bramble needs that name: move it away`);
   if (card.names.some((name) => /^kernel7l?\.img$/.test(name)))

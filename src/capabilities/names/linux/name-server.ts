@@ -16,7 +16,7 @@ import { detectSupportedSettings, startServer } from "./server-process.ts";
 import { type RecordedServer, writeServerRecord } from "./server-record.ts";
 import type { NameServerAddress } from "./zone-primary.ts";
 
-/** Ports on the bridge's address, where other programs rarely listen. */
+/** The name server's possible ports. It listens on the bridge's address, where other programs rarely do. */
 const ports = [10_053, 10_054, 10_055, 10_056] as const;
 const answersWithinMs = 15_000;
 const askMs = 500;

@@ -35,7 +35,7 @@ export function stripPodForSaving({ apiVersion, kind, metadata, spec }: Pod): Po
   const { name, namespace, uid, labels, ownerReferences, creationTimestamp } = metadata;
   const { [nextVersionAnnotation]: _next, [trialAnnotation]: _trial, ...annotations } = metadata.annotations ?? {};
   const { ephemeralContainers: _ephemeral, readinessGates: _gates, ...kept } = spec;
-  // The claim of an ephemeral volume is deleted with its pod.
+  // Replace each ephemeral volume with an emptyDir, because its claim is deleted with the pod.
   const volumes = spec.volumes?.map((volume) => (volume.ephemeral ? { name: volume.name, emptyDir: {} } : volume));
   return {
     apiVersion,
@@ -90,7 +90,7 @@ export function addStandInPod(view: SliceView, good: GoodPod, uid: string): Slic
     claim: (namespace, name) => view.claim(namespace, name) ?? kept.claim(namespace, name),
     persistentVolume(name) {
       const former = kept.persistentVolume(name);
-      // A local volume of this board is missing only if it was deleted, so its saved version is not used.
+      // Do not fall back on the saved version of a local volume: if the slice lacks it, it was deleted.
       return view.persistentVolume(name) ?? (former?.metadata.labels?.[boardLabel] === undefined ? former : undefined);
     },
   };

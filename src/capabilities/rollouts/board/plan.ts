@@ -18,7 +18,7 @@ import {
 export const linkAwayMs = 45_000;
 /** How long to wait for the first connection before a rollback: after a power cut, voters and routers start slowly. */
 const linkAwayAfterStartMs = 90_000;
-/** How long a board must be offline between an old pod and its replacement before it runs the saved pod. Low risk. */
+/** How long a board that awaits a replacement pod must be offline before it runs the saved pod, which is safe. */
 const gapAwayMs = 15_000;
 /** If the connection returns within this time after a rollback, the new pod is taken to have caused the outage. */
 const linkBackMs = 60_000;

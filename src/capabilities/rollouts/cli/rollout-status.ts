@@ -104,7 +104,7 @@ function createProgressPrinter(
     const wait = known && formatWaitReason(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;
-    // Boards that have rolled back never count as updated.
+    // Stop waiting if only rolled-back or offline boards remain: rolled-back boards never count as updated.
     const isSettled =
       known?.phase !== "Stopped" &&
       steps.some(({ step }) => step === "gone back") &&

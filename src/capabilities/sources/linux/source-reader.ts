@@ -100,7 +100,7 @@ async function readCommit(
     const isRewritten = after !== undefined && !(await isKnownDescendant(session, revision, after));
     return { revision, origin: formatGitLocation(git), ...parsed, isRewritten };
   } catch (thrown) {
-    // An interrupted git leaves lock files and partial downloads.
+    // Discard the clone after a git failure, because an interrupted git leaves lock files and partial downloads.
     if (!(thrown instanceof SourceError && thrown.reason === "InvalidManifest")) await session.discard();
     const { reason, message } = rethrowUnlessPermanent(thrown);
     return new SourceError(reason, prefix + message);

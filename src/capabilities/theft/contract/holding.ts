@@ -13,7 +13,7 @@ export const holdingSchema = z.object({
   what: z.string(),
   /** What to do about it; absent if the removal of the board settles it. */
   advice: z.string().optional(),
-  /** The holding is settled when all secret values of this Secret have changed; with `keys`, only these count. */
+  /** The exposed Secret. The risk ends when all its secret values have changed, or only those in `keys` if given. */
   secret: z.object({ namespace: z.string(), name: z.string(), keys: z.array(z.string()).optional() }).optional(),
   /** `secret` has the password of this repository. The holding is settled when its schedule has left both behind. */
   repository: z.object({ schedule: z.string(), place: z.string() }).optional(),

@@ -1,6 +1,6 @@
 /**
- * A theft is noticed hours later, when the board's pods have long been evicted. So the leader notes their Secrets and
- * claims in a ConfigMap for as long as the board is not Ready.
+ * A ConfigMap in which the leader records the Secrets and claims of a board's pods while the board is not Ready. A
+ * theft may be noticed hours later, long after those pods were evicted.
  */
 import { z } from "zod";
 import type { ConfigMap } from "../../../api/kinds/config-map.ts";

@@ -24,10 +24,10 @@ const exposureSchema = holdingSchema.extend({
   digests: z.record(z.string(), z.string()).optional(),
   /** The Secret holds a token of the fleet, which ends when the Secret is deleted. */
   endsWithSecret: z.boolean().optional(),
-  /** The holding is settled when the fleet has replaced this CA. */
+  /** The exposed CA. The risk ends when the fleet has replaced it. */
   caPem: z.string().optional(),
 });
-/** A holding, with the facts that show later whether it has been changed. */
+/** Something that a stolen board had, with the facts that later show whether it has been replaced. */
 export type Exposure = z.infer<typeof exposureSchema>;
 
 export interface FleetSecrets {
@@ -85,7 +85,7 @@ export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
 export function isOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
   const { advice, secret: place, digests = {}, endsWithSecret, caPem } = exposure;
   if (advice === undefined) return false;
-  // After a rekey the founding CA stays in the file, behind the new one.
+  // Check only the first certificate: after a rekey, the old CA stays in the file after the new one.
   if (caPem !== undefined) return fleet.rootCa?.data?.["ca.crt"]?.startsWith(caPem.trim()) ?? true;
   if (exposure.repository !== undefined) return isRepositoryOpen(exposure, fleet);
   if (place === undefined) return true;

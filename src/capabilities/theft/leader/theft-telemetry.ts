@@ -14,9 +14,9 @@ import {
   rootCaMap,
 } from "../contract/theft-record.ts";
 
-/** A voter had every Secret of the fleet, and each problem may become an alert. */
+/** Limits the reported problems: a stolen voter had every Secret, and each problem may become an alert. */
 const problemsMax = 50;
-/** Changes of ConfigMaps start no check, so the CA is looked at this often while a voter's keys are open. */
+/** How often to check the CA while a stolen voter's keys are still valid. A ConfigMap change triggers no check. */
 const caCheckMs = 5_000;
 
 export const theftTelemetry: TelemetryExtension = ({ follow, informers }) => {

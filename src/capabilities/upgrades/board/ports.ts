@@ -8,7 +8,7 @@ export interface Installed {
   readonly running: string;
   /** The version that the board can roll back to without a download. */
   readonly previous?: string;
-  /** The version that is complete in the other slot, and not yet started. */
+  /** The version that is fully installed in the inactive slot, but has not been started yet. */
   readonly staged?: string;
   /** Set while the running version is on trial. If it is not confirmed in time, `previous` runs again. */
   readonly trial?: {

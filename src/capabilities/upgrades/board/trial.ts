@@ -56,7 +56,7 @@ export function evaluateTrial(
   return { type: hasLasted ? "confirm" : "wait" };
 }
 
-/** Returns what is worse than before the upgrade. The old version reached a voter, since a voter ordered the trial. */
+/** Describes a problem that is new since the upgrade. Reaching no voter is always new: a voter ordered the trial. */
 function findTrialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
   const fault = board.faults.find(
     (row) => row.part !== "upgrade" && !faultsOfSite.includes(row.reason) && !before.faults.includes(faultKey(row)),

@@ -99,7 +99,7 @@ function boardStateFromAnswer({ state, message }: UpgradeAnswer, { spec }: Upgra
   const why = message === undefined ? {} : { message };
   switch (state) {
     case "unfit":
-      // Many boards have no two-slot system, so they are skipped. Skipping a program upgrade must be the user's choice.
+      // Skip unfit boards in a system upgrade, as many have no two-slot system. In a program upgrade, the user decides.
       return { state: spec.target === "system" || spec.back ? "Skipped" : "Refused", ...why };
     case "refused":
       return { state: "Refused", ...why };

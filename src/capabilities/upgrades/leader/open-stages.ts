@@ -42,7 +42,10 @@ export function unreadyUpgradedBoards({ stages, boards, skip }: StageFacts, flee
     .map(({ name }) => name);
 }
 
-/** Finds the started stages. A stage with a wait passes when a board stays Ready that long, or all are skipped. */
+/**
+ * Finds the stages that have started. A stage with a wait passes once one of its boards has stayed Ready that long, or
+ * if all its boards are skipped.
+ */
 export function findOpenStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const stages = [...facts.stages];
   const stageNamesFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));

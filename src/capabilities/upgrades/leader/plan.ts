@@ -65,7 +65,10 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
   };
 }
 
-/** Returns the check phase's status; undefined if the rollout may run. A refusal is final, to avoid a late start. */
+/**
+ * Returns the status of the check phase; undefined if the upgrade may run. A refusal is final, so that the upgrade does
+ * not start unexpectedly later.
+ */
 function planCheckPhase(
   upgrade: Upgrade,
   boards: readonly ObservedBoard[],

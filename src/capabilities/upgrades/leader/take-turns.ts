@@ -108,7 +108,10 @@ function isReadyToStage({ step, answer, state }: ObservedBoard, { back }: Upgrad
   return answer === (back ? "staged" : "fetched");
 }
 
-/** Whether the board may restart beside those in `taken`. Voters restart alone, as does a file's first board. */
+/**
+ * Whether the board may restart together with those in `taken`. A voter restarts alone, and so does the first board
+ * that installs each release file.
+ */
 function mayRestartTogether(
   board: ObservedBoard,
   taken: readonly ObservedBoard[],

@@ -22,7 +22,7 @@ export interface ProgramSlotsOptions {
   readonly packageDirectory: string;
   /** The version that the starter chose for this process. */
   readonly running: string;
-  /** The starter's timeout for a trial. */
+  /** How long `packaging/starter` gives a new version to be confirmed. */
   readonly trialMs: number;
   readonly restart: () => Promise<void>;
 }
@@ -90,7 +90,7 @@ export class ProgramSlots implements Slots {
     await this.#requireNoTrial();
     if (!(await this.#hasVersion(version))) throw new OperationalError(`version ${version} is not on this board`);
     await this.#linkRunning();
-    // Record the installed package's version, so that this package does not override the choice, even if it is newer.
+    // Record the installed package's version, so that the starter prefers `version` to it, even if it is newer.
     if (existsSync(this.#path(version))) {
       await writeDurably(this.#path(version, "package"), await this.#readPackageVersion());
       await chmod(this.#path(version, "package"), 0o644);

@@ -10,7 +10,7 @@ const slotVersion = z.object({ slot: slotName, version: z.string() });
 /** The systems in both slots read and write this record, so fields may be added but never changed. */
 export const slotRecord = z.object({
   staged: slotVersion.optional(),
-  /** The last call of `start`. The system `previous` wrote it during the boot `bootId`, before changing the counter. */
+  /** The last call of `start`, saved before the boot counter changed. `previous` and `bootId` identify the caller. */
   started: slotVersion.extend({ note: z.string(), previous: z.string(), bootId: z.string() }).optional(),
   /** The last failure, kept while its slot is rewritten. */
   returned: z.object({ from: z.string(), cause: z.string(), note: z.string() }).optional(),

@@ -1,4 +1,4 @@
-/** Starts the board's upgrade and reboot code once the board has an order or keys. A board in a trial has keys. */
+/** Starts the upgrade and reboot code once the board has an order or trusted keys, as it always has in a trial. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -51,7 +51,7 @@ export interface BoardVolumesOptions extends PartContext {
 }
 
 interface SeenStray extends Stray {
-  /** When the stray was first seen, by the monotonic clock. */
+  /** When this directory without a volume was first seen, by the monotonic clock. */
   readonly seenMs: number;
   /** Undefined until the size is measured. */
   bytes: number | undefined;

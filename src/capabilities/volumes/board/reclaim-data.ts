@@ -34,7 +34,7 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
     for (const each of doomed) await calls.removeTree(each);
   } finally {
     await mounts.unmountBelow(aside);
-    // Not recursively: anything that is still mounted must stay.
+    // Use `rmdir` instead of a recursive removal, so that anything that is still mounted stays.
     await rmdir(join(aside, "data")).catch(() => {});
     await rmdir(aside).catch(() => {});
   }

@@ -33,7 +33,7 @@ export interface ClaimFlags extends VolumeFlags {
   readonly namespace?: string;
   /** The name of the new claim; by default its former one. */
   readonly as?: string;
-  /** An existing claim of that name gets the data. Its present data goes to the trash. */
+  /** If true, the data goes into an existing claim of that name, whose present data moves to the trash. */
   readonly replace: boolean;
 }
 

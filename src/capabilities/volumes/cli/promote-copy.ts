@@ -248,7 +248,7 @@ async function awaitPromotion(
     const plan = getCopyPlan(volume);
     if (plan?.source === to && plan.takeover === undefined) return true;
     const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;
-    // Looks for damage as the cause of a refusal, because the board checks its copy again before a promotion.
+    // If the promotion was refused, look for damage: the board checks its copy again before it is promoted.
     for (const member of isRefused ? members : []) {
       const damage = (await readCopyReport(session, to, member.volume))?.copy?.damage;
       if (damage !== undefined) throw damagedCopyError(member.name, to, damage);

@@ -14,7 +14,7 @@ export interface ArchiveRequest {
   readonly partial?: boolean;
   /** Reads while pods use the volume. */
   readonly live?: boolean;
-  /** If set, nothing is transferred. This board moves its old directory of the volume to the trash. */
+  /** A board that must move its old directory of the volume to the trash. If set, nothing is transferred. */
   readonly remove?: string;
 }
 

@@ -18,7 +18,8 @@ const progressEveryMs = 5_000;
 
 export function addVolumeCommands(program: Command, actions: CliActions & VolumeActions, io: CliContext): void {
   const open = sessionOpener(actions, io);
-  // Opens a namespace user's session. Not for writing archives (unpacked as root) or the trash (outlives namespaces).
+  // Opens a session that also works with the rights of one namespace. Do not use it to write archives, which are
+  // unpacked as root, or for the trash, which outlives namespaces.
   const openShare = sessionOpener(withNamespaceFallback(actions), io);
   const volume = program
     .command("volume")

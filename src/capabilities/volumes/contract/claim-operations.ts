@@ -11,7 +11,7 @@ export interface VolumeFlags {
 }
 
 export interface HoldReason {
-  /** Shown as the reason for which pods wait. */
+  /** The text that tells users why the claim's pods wait. */
   readonly why: string;
   /** More annotations to write on the claim, together with the one that blocks its pods. */
   readonly annotations?: Readonly<Record<string, string>>;

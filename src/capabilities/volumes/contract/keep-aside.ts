@@ -34,7 +34,7 @@ export async function createClaimForAsideData(
   let place = `the claim ${claim.metadata.name}`;
   await client.create(persistentVolumeClaimResource, claim, signal).catch((error: unknown) => {
     if (isAlreadyExists(error)) return;
-    // A quota may refuse the claim, or its namespace may be gone.
+    // Tolerate a refused claim: a quota may forbid it, or its namespace may be gone.
     if (!(error instanceof ApiError) || ![403, 404, 422].includes(error.code)) throw error;
     place = `the volume ${volume.metadata.name}, whose claim was refused: ${error.message}`;
   });

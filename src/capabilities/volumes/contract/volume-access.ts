@@ -22,7 +22,7 @@ export interface VolumeAccess {
 /** A claim, or a function that selects other volumes of pods. */
 export type HeldData = ClaimName | ((pod: Pod, volume: Volume) => boolean);
 
-/** Runs `lastPass` while the writers are paused: `VolumeAccess.holdStill` with its data already chosen. */
+/** Runs `lastPass` while the writers are paused. This is `VolumeAccess.holdStill`, bound to specific data. */
 export type HoldStill = <T>(lastPass: () => Promise<T>) => Promise<T>;
 
 /** A PersistentVolume, and its `spec.local.path`. */

@@ -25,7 +25,7 @@ export const volumesApiPlugin: ApiPlugin = {
       name: "copies of claims",
       since: "0.6.0",
       onOlderBoards: "they neither send nor keep copies",
-      // The StorageClass does not count, because every new leader creates it.
+      // Only claims count as a use. The StorageClass itself does not, because every new leader creates it.
       isUsedBy: (object) =>
         isClaim(object) &&
         (object.spec.storageClassName === copiedClassName ||

@@ -108,7 +108,7 @@ function tunnelPart(context: Context, counters: Counters): Part {
       asked = sight.unreachable;
       if (fault === undefined) return {};
       const againMs = metered ? meteredCheckMs : checkMs / 2;
-      // A voter is always connected to itself, so only a known leader proves that other voters run.
+      // Report no fault without a leader. A voter always reaches itself, so only a leader proves that others run.
       if (lacksLeader()) return { againMs };
       suspectSinceMs = sinceMs;
       return { faults: metered && clock.monotonicMs() - sinceMs < meteredCheckMs ? [] : [fault], againMs };

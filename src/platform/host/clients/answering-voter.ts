@@ -30,7 +30,7 @@ export async function findRespondingVoter(
     return await Promise.any([asked, ...others.map((server) => silence.then(() => tried(server)))]);
   } catch (cause) {
     const failures: readonly unknown[] = cause instanceof AggregateError ? cause.errors : [cause];
-    // After a rekey, the first voter of an old kubeconfig may be the stolen one, which does not answer at all.
+    // Check all voters for an unknown CA: after a rekey, the first one may be the stolen board, which is silent.
     const [unknownCa] = servers.flatMap((server, index) => unknownCaError(server, failures[index]) ?? []);
     if (unknownCa !== undefined) throw unknownCa;
     const [first] = failures;

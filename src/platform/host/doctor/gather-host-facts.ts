@@ -18,7 +18,7 @@ export interface HostQuestion {
   /** The board's intended settings. The identity of a board that has joined a fleet overrides them. */
   readonly wanted: Wanted;
   readonly nowMs: number;
-  /** A clock that shows an earlier time is wrong. */
+  /** The earliest plausible time. A clock that shows an earlier time is wrong. */
   readonly floorMs: number;
 }
 

@@ -18,7 +18,7 @@ export async function readKernelBuild(root: HostRoot): Promise<KernelBuild> {
       if (module !== undefined && loaded.includes(module)) return "present";
       if (value === "n") return "notBuilt";
       if (value === "y" || module === undefined) return "present";
-      // In a container, the modules are the host's.
+      // The lists of modules may be missing, as in a container, which uses the host's modules.
       if (builtin === undefined || installed === undefined) return "unlisted";
       return `${builtin}${installed}`.includes(`/${module}.ko`) ? "present" : "notInstalled";
     },

@@ -42,7 +42,7 @@ export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
     const isListed = (rule: Rule) => listed.includes(`-A ${chain} ${rule.join(" ")}`);
     let refused: Error | undefined;
     for (const rule of wanted) {
-      // The listing saves one process per rule. `-C` is the fallback: other versions may print rules differently.
+      // Look in the listing first, which saves a process. Then try `-C`: other versions may print rules differently.
       if (isListed(rule) || (await ask("-C", chain, ...rule)) !== undefined) continue;
       await run(["iptables", "-w", "-I", chain, ...rule]).catch(async (error: unknown) => {
         if (!(error instanceof CommandError)) throw error;

@@ -18,7 +18,7 @@ export const networkProbes: NetworkProbes = {
       sender ??= createSocket("udp4")
         .on("error", () => {})
         .unref();
-      // The rules drop this test packet. Any error counts as a drop: only a successful send proves them missing.
+      // The rules must drop this test packet. Any error counts as a drop; only a successful send shows missing rules.
       sender.send("", discardPort, canaries[canary], (error) => resolve(error !== null));
     }),
 

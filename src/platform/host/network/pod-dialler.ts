@@ -117,7 +117,7 @@ async function connectOnHost(hosts: readonly string[], port: number, signal: Abo
 }
 
 function toPodConnection(socket: Socket): PodConnection {
-  // A socket loses this setting when it is passed between processes.
+  // Set this again, because a socket loses it when it is passed between processes.
   socket.allowHalfOpen = true;
   socket.setNoDelay(true);
   socket.on("error", () => {});

@@ -110,7 +110,7 @@ function firstErrorMessage({ error, stderr }: ProcessEnd): string {
 /** Runs a program and returns its output. Has no time limit, because a directory may hold any number of files. */
 async function runForOutput(file: string, args: readonly string[]): Promise<string> {
   const end = await finishProcess(startProcess([file, ...args], { env }));
-  // Files that vanish or cannot be read do not matter for an estimate.
+  // Accept a failed program that has printed a result: vanished or unreadable files do not matter for an estimate.
   if (end.status !== 0 && end.output.length === 0)
     throw new OperationalError(`${file} failed: ${firstErrorMessage(end)}`);
   return end.output.toString();

@@ -99,7 +99,7 @@ export class SharedVoterLink implements VoterTransport {
   /** Nothing to do: all voters are reached through the same broker. */
   setMembers(): void {}
 
-  /** Accepts boards from now on. Earlier, their first messages would be lost, because the voter is still starting. */
+  /** Starts accepting boards. Call it once the voter has started, or their first messages would be lost. */
   serveBoards(): void {
     this.#servesBoards = true;
     this.#announce();

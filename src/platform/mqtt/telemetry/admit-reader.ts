@@ -34,7 +34,7 @@ export function admitReader(packet: IConnectPacket): Explanation | ConnectProper
   if (will !== undefined) {
     return { reason: "notAuthorized", text: "readers may not publish: turn off the last will" };
   }
-  // Clients of MQTT 5 usually ask for a stored session; CONNACK tells them that it ends with the connection.
+  // Accept a stored session in MQTT 5, whose clients usually ask for one. CONNACK tells them that it will not be kept.
   if (clean !== true && protocolVersion !== 5) {
     return { reason: "notAuthorized", text: "sessions are not stored: connect with a clean session" };
   }

@@ -79,7 +79,7 @@ export class Restic implements AsyncDisposable {
     signal.throwIfAborted();
     if (end.status !== undefined && [0, run.tolerates].includes(end.status))
       return { output, stderr: end.stderr, status: end.status };
-    // restic's output before the timeout may name the cause.
+    // After a timeout, use restic's output only if it shows retries, because it may then name the cause.
     if (!isLate || end.stderr.includes("retrying"))
       throw explainResticFailure(
         { ...end, sshLog, command: args[0] ?? "" },
@@ -133,7 +133,7 @@ export class Restic implements AsyncDisposable {
     });
     const { status, error, stderr, output, isLate, isStopped } = await finishProcess(restic);
     if (error !== undefined) return { status: 1, stderr: `Fatal: ${error.message}`, output, isLate };
-    // An interrupted restic may end with any status, also with 0.
+    // Count an interrupted restic as failed, because it may exit with any status, even 0.
     return { status: isStopped ? 1 : status, stderr, output, isLate };
   }
 

@@ -99,7 +99,7 @@ async function sendFile(path: string, request: IncomingMessage, response: Server
 
 /** Stores an upload if its SHA-256 equals its name, so no client can replace a file with other content. */
 async function saveUpload(path: string, name: string, body: AsyncIterable<Buffer>): Promise<number> {
-  // Not recursively: the disk may have been unmounted.
+  // Do not create parent directories: if they are missing, the disk may have been unmounted.
   await mkdir(dirname(path), 0o700).catch(ignoreCodes("EEXIST"));
   const aside = `${path}-tmp-${randomBytes(4).toString("hex")}`;
   try {

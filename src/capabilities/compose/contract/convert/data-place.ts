@@ -18,7 +18,7 @@ export function bindMountLocation(pod: DraftPod, { options, project }: Conversio
 export function explainDataMove(live: PlainObject, next: PlainObject): string | undefined {
   const [before, after] = [live, next].map(({ metadata }) => metadata.annotations?.[dataPlaceAnnotation]);
   if (before === undefined || after === undefined || before === after) return undefined;
-  // Adding the first relative path to absolute ones moves no data.
+  // No data moves if only the folder was added or removed, as when a file gets its first relative path.
   if (after.startsWith(`${before}:`) || before.startsWith(`${after}:`)) return undefined;
   const describeLocation = (place: string) => {
     const [board, ...folder] = place.split(":");

@@ -192,7 +192,7 @@ function warnOfUnusedDockerVolume(declared: Value, claim: string, conversion: Co
   try {
     if (project.reader.files.stat(folder) === undefined) return;
   } catch {
-    // Only root can read Docker's volume directory.
+    // Skip the note if Docker's volume directory is unreadable, as it is for everybody but root.
     return;
   }
   conversion.note(

@@ -196,7 +196,7 @@ function buildPodTemplate(
       securityContext: podSecurityContext(pod, conversion),
       os: all("stop_signal").length > 0 ? { name: "linux" } : undefined,
       terminationGracePeriodSeconds: graces.length > 0 ? Math.max(...graces) : 10,
-      // Applications would mistake variables such as REDIS_PORT=tcp://… for settings.
+      // Turn off Service variables: applications would mistake one such as REDIS_PORT=tcp://… for a setting.
       enableServiceLinks: false,
       automountServiceAccountToken: false,
     },

@@ -5,7 +5,7 @@ import type { Value } from "../value.ts";
 
 export type Variables = (name: string) => string | undefined;
 
-/** Without a limit, variables that expand to one another could exhaust the memory. */
+/** Limits the expanded text, because variables that expand to one another could exhaust the memory. */
 const textLengthMax = 1_000_000;
 const nestingMax = 32;
 

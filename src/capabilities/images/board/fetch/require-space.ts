@@ -24,7 +24,7 @@ export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, re
   const sizes = layers.map(({ size }) => size);
   const packedBytes = sizes.reduce((sum, size) => sum + size, 0);
   const findShortage = async (growth: number) => {
-    // The engine copies a layer before it unpacks it.
+    // Add the size of the largest layer, because the engine copies a layer before it unpacks it.
     const engineBytes = packedBytes * growth + Math.max(0, ...sizes);
     const own = await store.space();
     const engines = engineBytes === 0 ? own : await engine.space();

@@ -26,7 +26,7 @@ export interface SendProgress {
 
 export interface SendOptions {
   readonly client: UploadClient;
-  /** The layers that boards already have, by `diffID`, and the boards that have them. */
+  /** The layers that the boards in `holders` already have, by `diffID`. */
   readonly known: ReadonlyMap<string, Blob>;
   readonly holders: readonly string[];
   /** The platforms of the build that this one replaces. */

@@ -60,7 +60,7 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
     ? chosen
     : boards.filter((board) => chosen.includes(board) || isStoringBoard(board));
   const holders = boards.filter((board) => hasBuild(board));
-  // A new build is not lost just because no board reports it: the receiving board reports it only once chosen.
+  // A new build that no board reports is not lost: its receiver reports it only after being chosen to store it.
   const wasNeverHeld =
     isNew || (status.builds?.[0]?.holders?.length === 0 && status.conditions?.[0]?.reason === "Copying");
   const isArriving = wasNeverHeld && storing.some(({ name, isLost }) => name === spec.receivedBy && !isLost);

@@ -152,7 +152,7 @@ class AlertSender {
     };
     let failure = await deliverBatch(this.#context, receiver, { status: "firing", alerts: [alert] }, this.#job.signal);
     if (failure === undefined && receiver.spec.type === "alertmanager") {
-      // Long enough for Alertmanager to forward the test alert.
+      // End the test alert a little later, so that Alertmanager has time to forward it.
       const alerts = [{ ...alert, endsAt: formatTime(clock.nowMs() + reminderMs) }];
       failure = await deliverBatch(this.#context, receiver, { status: "resolved", alerts }, this.#job.signal);
     }

@@ -77,7 +77,7 @@ export function statefulSetView(
     .reverse();
   const membersFor = (version: string) => {
     const byName = Map.groupBy(pods, ({ metadata }) => metadata.name);
-    // A missing pod counts only if all others are Ready: otherwise it may be waiting for its turn.
+    // A pod counts as missing only if all others are Ready. Otherwise the StatefulSet may be waiting to create it.
     const isIdle = pods.every(isPodReady);
     return names.map((name) => {
       const own = byName.get(name) ?? [];

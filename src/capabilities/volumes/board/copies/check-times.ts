@@ -4,7 +4,7 @@ import type { EntryRange } from "../transfer/ports.ts";
 export const readEveryMs = 3_600_000;
 /** The period in which a whole copy is read once. Not whole days, so nightly shutdowns skip different parts. */
 const roundMs = 6.618 * 24 * 3_600_000;
-/** The most time that one check catches up on. This limits the number of entries in memory. */
+/** The longest overdue period that one check covers. This limits the number of entries in memory. */
 const stepMsMax = 4 * readEveryMs;
 
 /** Returns the time between status checks: about two copy intervals, or longer if a check is slow. */

@@ -50,7 +50,7 @@ export class CopyChecks {
     };
   }
 
-  /** Whether the copy may become the volume by a move. A leader of release 0.6.0 relies on the keeper for this. */
+  /** Whether a move may turn this copy into the volume. A leader of release 0.6.0 does not check this itself. */
   get isReadyForMove(): boolean {
     return this.#verified.has(forMove) && this.#damage === undefined;
   }

@@ -72,7 +72,7 @@ export class KeptVolume {
     this.#state = result;
     // Computes the delay from offer to pass. Both times are from the source's clock, so clock skew has no effect.
     const afterOfferMs = Math.max(0, result.time - offer.nowMs);
-    // Uses the pass's own time after changes or a check, because a check before the pass may have taken hours.
+    // After changes or a check, use the time of the pass, not of the offer: a check between them may take hours.
     const isLater = result.hasChanged || result.findings !== undefined;
     const atMs = Math.min(offeredMs + (isLater ? afterOfferMs : 0), clock.monotonicMs());
     this.#confirmed = { time: isLater ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };

@@ -29,7 +29,7 @@ export function planShipments(
     });
 }
 
-/** Finds the volumes sent with this one, sorted by name. A link in one plan is enough: plans update one by one. */
+/** Finds this volume's group, sorted by name. One plan naming the other is enough, as plans update one by one. */
 function findVolumesSentTogether(
   volume: PlannedVolume,
   volumes: readonly PlannedVolume[],

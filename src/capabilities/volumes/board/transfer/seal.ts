@@ -94,7 +94,7 @@ export function findDamagedSide(
   if (seal.sum !== undefined && own.sum !== seal.sum) return { seal: { ...seal, mark: "differs" } };
   const kept = seal.sum === undefined ? seal : sound;
   if (atSource === unreadable) return { seal: kept, isSourceDamaged: true };
-  // A difference is no damage if the file may have changed at the source. The next pass sends it.
+  // A mismatch does not count as damage if the file may have changed at the source. The next pass sends the file.
   if (atSource === undefined || entry.doubt !== undefined) return { seal: kept };
   return seal.sum === undefined ? { seal: { mark: "differs", sum: atSource } } : { seal: kept, isSourceDamaged: true };
 }

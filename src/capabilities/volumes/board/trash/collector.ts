@@ -32,7 +32,7 @@ export function trashCleanerPart({ directories: { trash, calls }, clock, discard
       remedy: "see `bramble volume trash list`, and dmesg on the board",
       condition: "Degraded",
     },
-    // Removing a million files takes long on an SD card.
+    // No time limit, because removing a million files takes long on an SD card.
     reconcileMsMax: Number.POSITIVE_INFINITY,
     async reconcile() {
       const failures: unknown[] = [];

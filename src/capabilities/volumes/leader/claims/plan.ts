@@ -267,7 +267,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
     return known === undefined || boards.length > known.length ? { step: "noteBoards", boards } : { step: "none" };
   }
   if (phase !== "Released") return { step: "none" };
-  // No boards are recorded, so keeps the data as earlier releases did. Users may rely on that.
+  // If no boards are recorded, keep the data. Earlier releases did so, and users may rely on that.
   if (known === undefined) {
     return {
       step: "explain",

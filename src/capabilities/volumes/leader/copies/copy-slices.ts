@@ -24,7 +24,7 @@ export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
     reportedAnnotations: [copyReportsAnnotation, volumeReportAnnotation],
     objectsFor(board) {
       const node = nodes.cache.get(board);
-      // An unreadable plan lists no boards, so the volume is still sent to every board that reports on it.
+      // If a volume's copy plan is unreadable, send the volume to every board that reports a copy of it.
       const reported = unreadable.get("").filter(({ metadata }) => node && readCopyReports(node).has(metadata.name));
       return [...planned.get(board), ...reported].map(volumeForBoard);
     },

@@ -57,7 +57,7 @@ export function gatherCopyFacts(claimed: ClaimedVolume, fleet: FleetObjects): Co
     volumeOfClaim(fleet.claim(namespace, name), (named) =>
       fleet.volumes.find(({ metadata }) => metadata.name === named),
     );
-  // Also includes claims that move along, because their pods stop one by one and no longer link them.
+  // Add the claims that move with this one. Their pods stop one by one, and then no longer show the group.
   const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
   const names = new Set([...findSiblingClaimNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
   names.delete(own.claim);

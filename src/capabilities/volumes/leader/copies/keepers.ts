@@ -112,12 +112,12 @@ function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: r
   const { copy } = getReport(facts, holder);
   if (chosen.includes(holder) || !isSourceAvailable(facts, plan)) return false;
   if (settings.copies === 0) return plan.dropped.includes(holder) || hasSourceConfirmedData(facts, plan);
-  // After the fleet was restored from a snapshot, a copy may be newer than the volume.
+  // Keep a copy from a later epoch: after a restore of the fleet, it may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
   if (keepersWithIntactFiles(facts, plan).includes(holder)) return false;
   const hasMoment = (board: string) => areCopiesFromSameMoment([facts, ...listCopiedSiblings(facts)], board);
   if (hasMoment(holder) && !chosen.some(hasMoment)) return false;
-  // Needs no verified replacement if the copy's removal was already ordered, as it may be gone by now.
+  // The replacement need not be verified if the old copy's removal was already ordered: that copy may be gone.
   const isProven = (board: string) =>
     plan.dropped.includes(holder) || isVerified(getReport(facts, board).copy, forReplacement);
   const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
@@ -139,7 +139,7 @@ function hasSourceConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): bo
  */
 function isCopyBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);
-  // A group is not copied while one of its volumes is missing.
+  // Check the group's other volumes too, because a group is not copied while one of them is missing.
   const siblings = listCopiedSiblings(facts).filter(hasPlan);
   if (!isSourceAvailable(facts, plan) || siblings.some((sibling) => !isSourceAvailable(sibling, sibling.plan)))
     return was;

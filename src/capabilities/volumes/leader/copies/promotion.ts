@@ -54,7 +54,7 @@ function findAutomaticCandidates(own: Member): Candidates {
   const { plan, siblings } = own;
   if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
   const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
-  // Promotes nothing if a stuck change of board can be undone, because that loses no data.
+  // Promote nothing if a stuck takeover can return to the previous board, because that loses no data.
   if (members.some(({ plan: { takeover } }) => takeover?.from !== undefined && isReady(own, takeover.from)))
     return { boards: [] };
   if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };

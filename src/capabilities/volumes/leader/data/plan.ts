@@ -49,7 +49,7 @@ function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boo
   return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
 }
 
-/** Chooses the volume's trash time: zero if ephemeral, and unchanged while its class or claim is missing. */
+/** Chooses the volume's time in the trash: zero if it is ephemeral, unchanged while its class or claim is missing. */
 function chooseTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
   const present = volume.metadata.annotations?.[trashTimeAnnotation];
   if (claim === undefined) return present;

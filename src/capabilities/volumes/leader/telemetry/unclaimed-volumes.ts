@@ -11,7 +11,7 @@ export function findUnclaimedVolumeProblem({ metadata, spec, status }: Persisten
   const { name, labels } = metadata;
   const node = ownValue(labels, boardLabel);
   const discard = `kubectl patch pv ${name} -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}'`;
-  // For a volume that Bramble created, changes the policy: `kubectl delete` would leave its directory behind.
+  // For a volume that Bramble created, suggest the Delete policy: `kubectl delete` would leave its directory.
   const command = node === undefined ? `kubectl delete pv ${name}` : discard;
   return {
     severity: "warning",

@@ -90,7 +90,10 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
   return { ...rest, mark, fault, ...planRestarts(snapshot, live, sound) };
 }
 
-/** Plans the pods' annotations. While others have old values, a new pod counts as restarted: its values are untested. */
+/**
+ * Plans the pods' annotations. While other pods still have old values, a new pod is marked as restarted, because its
+ * values are untested.
+ */
 function planPodAnnotations(snapshot: ValuesSnapshot, live: readonly Pod[], isUnderWay: boolean): readonly PodMarks[] {
   return live.flatMap((pod) => {
     const before = recordedValuesDigest(pod);

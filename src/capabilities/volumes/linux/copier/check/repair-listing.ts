@@ -13,9 +13,9 @@ export class RepairListing implements AsyncDisposable {
   readonly pages: string[] = [];
   /** The digests of the copy's own listing pages that the repair listing replaces. */
   readonly replaced = new Set<string>();
-  /** The replaced pages that are missing or damaged. */
+  /** The digests in `replaced` whose pages are missing or damaged on disk. */
   readonly lost = new Set<string>();
-  /** Whether the listing differs from the copy's own. */
+  /** Whether a repair is needed: this listing differs from the one stored with the copy. */
   isNeeded = false;
   readonly #scratch: Scratch;
   readonly #extents = new Map<string, Extent>();

@@ -32,7 +32,7 @@ export async function checkAndReceive(
   const prepared =
     before && checks.before && (await prepareRepair(before, channel, checks, checker, sourceDamage, stack));
   const repair = prepared?.repair.isNeeded ? prepared.repair : undefined;
-  // The pods are stopped, so checks in parallel with the transfer. The files change only after the commit.
+  // Check during the transfer to save time, as the pods are stopped. The files change only after the commit.
   const isQuickCheckDue = before !== undefined && checks.isLast === true && checks.before === undefined;
   const glancing = isQuickCheckDue ? compareStatusChecksums(before, signal).catch(() => undefined) : undefined;
   const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
