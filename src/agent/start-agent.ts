@@ -293,7 +293,7 @@ function evictionParts(
       freeDisk: async () => void (await makeSpace(disk, signal)),
       isPressed: (pressure) => reporter.node.has(pressure),
       onCalm() {
-        // Without a voter, nobody replaces evicted pods.
+        // Restart evicted pods while the board is offline, because no controller can replace them here.
         if (!isConnected.value) for (const worker of agent.workers.values()) worker.undoEviction();
       },
     }),

@@ -74,7 +74,7 @@ function withValidationCauses(
     .filter(({ standIn, cause }) => !isPlainObject(standIn) || !hasNestedCause(cause))
     .map(({ cause }) => cause);
   const fields = new Set(own.map(({ field }) => field));
-  // With a wrong `type` or `operator`, the allowed sibling fields are unknown.
+  // Drop errors about the siblings of an invalid `type` or `operator`, because it decides which are allowed.
   const undecided = faults.flatMap(({ cause: { field } }) => /^(.*\.)(type|operator)$/.exec(field)?.[1] ?? []);
   const follows = ({ field, reason }: Cause) =>
     (reason === "FieldValueForbidden" || /\.(?:undefined|appArmorProfile\.localhostProfile)$/.test(field)) &&
@@ -95,7 +95,7 @@ function tryValidate(resource: AnyResource, parsed: ApiObject): readonly Cause[]
       field === "metadata.namespace" || (field === "metadata.name" && object.metadata.name === "");
     return causes.filter(({ field }) => !isFromRequestPath(field));
   } catch {
-    // Validation may throw for a value that breaks its schema.
+    // Ignore the error: validation may throw for a value that does not match its schema.
     return undefined;
   }
 }

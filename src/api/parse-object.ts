@@ -35,7 +35,7 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
     return malformedResult(invalid("kind", named.kind, `must be "${resource.kind}" at this path`));
   const parsed = parseBody(resource.schema, named);
   if (parsed.ok || resource.isCustom !== true) return parsed;
-  // Kubernetes decodes only the metadata of a custom object. A wrong type elsewhere is found by validation.
+  // For custom objects, only errors in the metadata count as malformed, as in Kubernetes. Validation finds the rest.
   const isDecoded = ({ field }: Cause) => field === "" || /^metadata\b/.test(field);
   return { ...parsed, malformed: parsed.malformed && parsed.causes.some(isDecoded) };
 }

@@ -105,7 +105,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
   selectableFields(object: T): ReadonlyMap<string, string>;
 }
 
-/** A kind whose type does not matter: for code that treats all kinds alike. */
+/** A `Resource` of any object type, for code that treats all kinds alike. */
 export type AnyResource = Resource<ApiObject>;
 
 /** Returns the resource's API version: `apps/v1`, or just `v1` for the core group. */

@@ -27,7 +27,7 @@ export interface SliceHooks {
   readonly reportedAnnotations?: readonly string[];
   /** Whether boards report this extended resource themselves. Users advertise the others, and reports keep them. */
   isReportedResource?(name: string): boolean;
-  /** Conditions of pods that a board removes by not reporting them. */
+  /** Pod condition types that are removed when a board's report omits them. */
   readonly passingConditions?: readonly string[];
   /** Answers the messages of these kinds from a board. Throws if one is invalid. */
   readonly answers?: Partial<Record<UpKind, (board: string, body: unknown, signal: AbortSignal) => void>>;

@@ -36,7 +36,7 @@ export interface BoardsOptions extends Environment {
   readonly informers: SharedInformers;
   readonly links: BoardLinks;
   readonly presence: PresenceChannel;
-  /** The time for boards to set their clocks by; undefined while no time service keeps this voter's clock. */
+  /** Returns the time to which boards set their clocks; undefined while this voter's clock is not synchronized. */
   readonly trustedNowMs?: () => number | undefined;
   readonly extensions: readonly SliceExtension[];
   /** The voters and the addresses of their control brokers. */

@@ -16,7 +16,7 @@ export function withEscapedOutput(io: ProcessContext): CliContext {
   const { ask } = io;
   return {
     ...io,
-    // The user may resize the terminal while a command runs.
+    // Use a getter, because the user may resize the terminal while a command runs.
     get terminalColumns() {
       return io.terminalColumns;
     },

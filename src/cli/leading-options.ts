@@ -8,7 +8,7 @@ export function moveLeadingOptions(program: Command, args: readonly string[]): r
   let count = 0;
   while (leadingOption.test(args[count] ?? "")) count += args[count]?.includes("=") ? 1 : 2;
   const rest = args.slice(count);
-  // Move the options behind at least one word, so that an unknown command is reported first.
+  // Move the options after the command, or at least after the first word, so that an unknown command is reported first.
   const at = Math.max(countCommandWords(program, rest), 1);
   return [...rest.slice(0, at), ...args.slice(0, count), ...rest.slice(at)];
 }

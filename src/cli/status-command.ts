@@ -34,7 +34,7 @@ export async function wantsFleetStatus(actions: CliActions, flags: StatusFlags, 
   }
   if (isNamed || flags.namespace !== undefined) return true;
   if ((flags.kubeconfig ?? flags.kubeconfigList) === undefined) return false;
-  // A user who may not read the data directory cannot use the board's certificate either.
+  // Treat an unreadable data directory as no fleet, because the user cannot read the board's certificate either.
   return !(await actions.hasFleet(flags.dataDir).catch(() => false));
 }
 

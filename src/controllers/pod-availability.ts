@@ -11,7 +11,7 @@ export function availableInMs(pod: Pod, minReadySeconds: number, nowMs: number):
   if (ready?.status !== "True") return undefined;
   if (minReadySeconds === 0) return 0;
   const sinceMs = parseTime(ready.lastTransitionTime ?? "");
-  // The board's clock may be ahead of ours, so the wait is limited to `minReadySeconds`.
+  // Without a time, do not wait. Otherwise wait at most `minReadySeconds`, as the board's clock may be ahead.
   if (sinceMs === undefined) return 0;
   return Math.min(minReadySeconds * 1000, Math.max(0, sinceMs + minReadySeconds * 1000 - nowMs));
 }

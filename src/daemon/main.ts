@@ -52,7 +52,7 @@ const boardActions: BoardActions = {
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
     const { staticPodProblems } = await import("../agent/static-pods/kept-manifests.ts");
-    // A board without a fleet keeps its data in `alone`.
+    // A board without a fleet keeps its data in the subdirectory `alone`.
     return [...(await staticPodProblems(dataDir)), ...(await staticPodProblems(join(dataDir, "alone")))];
   },
   meshPeers: async () => (await import("./commands/mesh-peers.ts")).readMeshPeers(),

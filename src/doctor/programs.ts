@@ -13,7 +13,7 @@ export interface Program {
 export interface VersionRange {
   readonly oldest: string;
   readonly newestTried: string;
-  /** The argument that prints the program's version, and a pattern to extract it. The engine's API reports its own. */
+  /** The argument that prints the program's version, and a pattern to extract it. Absent for engines: their API has it. */
   readonly asked?: readonly [argument: string, pattern: RegExp];
 }
 

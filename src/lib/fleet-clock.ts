@@ -56,7 +56,7 @@ export class FleetClock implements Clock {
     return this.#isSure || isSettled ? this.nowMs() : undefined;
   }
 
-  /** Whether the machine's clock shows a time that is already past. */
+  /** Whether the machine's clock is earlier than a time that is known to have passed. */
   get isBehind(): boolean {
     return this.#machine.nowMs() < this.#atLeastMs();
   }

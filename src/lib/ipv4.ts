@@ -55,7 +55,7 @@ export function contains(outer: Prefix, inner: Prefix): boolean {
   return inner.bits >= outer.bits && inner.base - (inner.base % addressCount(outer.bits)) === outer.base;
 }
 
-/** Whether `address`, such as `10.42.1.7`, is one of the prefix; false for anything but an IPv4 address. */
+/** Whether `address`, such as `10.42.1.7`, is within the prefix. False if it is not an IPv4 address. */
 export function includesAddress(prefix: Prefix, address: string): boolean {
   const base = parseAddress(address);
   return base !== undefined && contains(prefix, { base, bits: 32 });

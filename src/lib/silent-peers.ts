@@ -24,7 +24,7 @@ const checkEveryMs = 100;
 const repeatsMin = 3;
 /** The lower retransmission limit for other peers once one is down, because they were probed a little later. */
 const repeatsOfOthersMin = 2;
-/** A peer without retransmissions after this time has answered. */
+/** A probe counts as answered if it has had no retransmissions after this time. */
 const answerMsMax = 2_000;
 
 export class SilentPeers {

@@ -141,7 +141,7 @@ export class BoardMesh {
     onChecked: (podCidr: string) => void,
   ): Promise<BoardMesh> {
     const publicKey = await ports.tunnel.publicKey();
-    // The first check tries again, and reports the cause. Pods of this board run meanwhile.
+    // Ignore a failure: the first check retries and reports the cause. This board's pods can run meanwhile.
     await ports.tunnel.open().catch(() => {});
     // Start from the rules that an earlier process left in the kernel. They stay until they are replaced.
     const routes = readRoutes((await ports.ruleTable.read()) ?? "");
@@ -265,7 +265,7 @@ export class BoardMesh {
     this.#lightChecksLeft = (isFull ? checksPerFullCheck : this.#lightChecksLeft) - 1;
     if (this.#areSessionsLost && this.#peersByKey.size > 0) {
       this.#areSessionsLost = false;
-      // The peers are added again below.
+      // Remove all peers to force new handshakes. They are added again below.
       await tunnel.set([...this.#peersByKey.keys()].flatMap((key) => ["peer", key, "remove"]));
     }
     // Writes the rules first, so that a flushed table is restored even if a link cannot be set up.

@@ -132,7 +132,7 @@ export async function tearDownBoardNetwork(ports: BoardTools): Promise<void> {
   await forwardFilter.withdraw();
   await serviceTable.remove();
   await removePolicyTables(ports);
-  // A kernel without routing rules has none to remove.
+  // Ignore errors: a kernel without support for routing rules has none to remove.
   await ports.cutoff.set([]).catch(() => {});
   await ruleTable.remove();
   await createPodNetwork(

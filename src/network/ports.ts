@@ -65,7 +65,7 @@ export interface Tunnel {
   close(): Promise<void>;
 }
 
-/** Remembers which board each peer is, for commands that run beside this process. */
+/** Records the board name of each WireGuard peer, for commands that run in other processes. */
 export interface PeerRecord {
   /** Records the peers. Writes nothing if they have not changed. */
   write(peers: readonly MeshPeer[]): Promise<void>;

@@ -40,7 +40,7 @@ export const helloSchema = z.object({
   session,
   digest,
   version: z.string(),
-  /** The board's version of the Services and endpoints. Older boards omit it, and get no such data. */
+  /** Identifies the Services and endpoints that the board already has. Older boards omit it, and get no such data. */
   fleet: fleetHeldSchema.optional(),
   /** Whether the board accepts large slices in parts (`slice-parts.ts`). Older boards need them whole. */
   takesParts: z.boolean().optional(),

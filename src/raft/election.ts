@@ -96,7 +96,7 @@ function tallyVotes(raft: Raft): void {
   }
 }
 
-/** The leader hands over to this peer, which campaigns without a pre-vote. */
+/** Handles a leadership transfer to this peer: starts an election at once, without a pre-vote. */
 export function handleTimeoutNow(raft: Raft): void {
   if (votersOf(raft).includes(raft.id) && mayCampaign(raft)) askForVotes(raft, true);
 }
@@ -113,7 +113,7 @@ function askForVotes(raft: Raft, isHandover: boolean): void {
 
 function startLeading(raft: Raft): void {
   becomeLeader(raft);
-  // Entries of earlier terms cannot be committed by counting; this entry commits them.
+  // Append a no-op: entries of earlier terms are committed only together with an entry of the current term.
   appendOwn(raft, [{ index: lastIndex(raft.log) + 1, term: raft.term, type: "noop" }]);
   broadcastAppend(raft);
 }

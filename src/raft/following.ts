@@ -20,7 +20,7 @@ export function handleAppendEntries(raft: Raft, message: MessageOf<"appendEntrie
   followLeader(raft, message.from);
   const { previousIndex, previousTerm, entries } = message;
   if (previousIndex < raft.commitIndex) {
-    // A late or repeated message. Committed entries agree with the leader's, and may no longer be in memory.
+    // Accept a late or repeated message unchecked: committed entries match the leader's, and may have left memory.
     send(raft, message.from, { type: "appendAccepted", matchIndex: raft.commitIndex });
     return;
   }

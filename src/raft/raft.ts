@@ -39,7 +39,7 @@ export interface RaftTuning {
 /** The default tuning, for ticks of 100 ms. */
 export const defaultRaftTuning: RaftTuning = {
   electionTicksMin: 10,
-  // Votes are split only where two peers campaign within one round trip, which four ticks make rare enough.
+  // A spread of four ticks is enough: votes split only if two peers campaign within one round trip.
   electionTicksMax: 14,
   heartbeatTicks: 3,
   appendBytesMax: 256 * 1024,

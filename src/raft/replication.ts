@@ -78,7 +78,7 @@ export function handleAppendRejected(raft: Raft, message: MessageOf<"appendRejec
   const progress = raft.progress.get(message.from);
   if (progress === undefined) return;
   progress.recentlyActive = true;
-  // Our entries of higher terms cannot match the peer's entry either, so whole terms are skipped here, too.
+  // Skip our entries with a term above `hintTerm`, because they cannot match the peer's log.
   const agreement = lastPossibleMatch(raft.log, message.hintIndex, message.hintTerm);
   if (noteRejected(progress, message.previousIndex, agreement.index)) sendAppend(raft, message.from, "evenIfEmpty");
 }

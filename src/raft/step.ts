@@ -24,7 +24,7 @@ export function step(raft: Raft, message: Message): void {
     replyToOldTerm(raft, message);
     return;
   }
-  // A peer back from isolation must not depose a leader we still hear (thesis §4.2.3).
+  // Ignore vote requests while the leader is heard, so that a reconnected peer cannot depose it (thesis §4.2.3).
   const mayDisturb = message.type === "preVote" || (message.type === "requestVote" && !message.isHandover);
   if (message.term > raft.term && mayDisturb && hearsLeader(raft)) return;
   if (message.term > raft.term && !hasPreVoteTerm(message)) {

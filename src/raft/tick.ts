@@ -56,7 +56,7 @@ function tickLeader(raft: Raft): void {
 function tickSnapshot(progress: Progress, snapshotTicksMax: number): void {
   progress.snapshotTicks += 1;
   if (progress.transfer !== undefined) progress.transfer.unansweredTicks += 1;
-  // Frees the snapshot's memory, as the peer may never come back.
+  // Give up a stalled transfer to free the snapshot's memory, as the peer may never come back.
   if (progress.snapshotTicks >= snapshotTicksMax) becomeProbe(progress);
 }
 

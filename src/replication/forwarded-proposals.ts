@@ -41,7 +41,7 @@ export class ForwardedProposals {
     this.#windows.set(key, window);
     window.seen.add(counter);
     if (window.seen.size <= windowSize) return;
-    // A set iterates in insertion order, which is nearly the order of the counters.
+    // Drop the older half. A set iterates in insertion order, which is nearly the order of the counters.
     for (const old of Array.from(window.seen).slice(0, windowSize / 2)) {
       window.seen.delete(old);
       window.floor = Math.max(window.floor, old);

@@ -120,7 +120,7 @@ export class RevisionTimes {
     this.#samples.push({ revision, atMs: nowMs });
   }
 
-  /** The newest revision that is known to have exceeded the age. */
+  /** Returns the newest revision that is known to be older than the maximum age. */
   aged(nowMs: number): Revision | undefined {
     const newest = this.#samples.findLastIndex(({ atMs }) => nowMs - atMs >= this.#ageMs);
     if (newest < 0) return undefined;

@@ -25,7 +25,7 @@ export interface ReplicatedStoreOptions {
    * a log, so it may be given at every start. Without it a voter with an empty disk waits until a leader contacts it.
    */
   readonly bootstrap?: readonly Member[];
-  /** Whether this voter has held entries before, so that an empty log means that they are lost. */
+  /** Whether this voter has had log entries before. If so, an empty log means that they were lost. */
   readonly hasHeldLog?: boolean;
   /** Voters known from elsewhere, for example from joining. */
   readonly contacts?: readonly Member[];

@@ -305,7 +305,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (command?.type !== "txn") return;
     const nowMs = this.#options.clock.monotonicMs();
     this.#duties.noteChange(this.reader.revision, nowMs);
-    // Do not compact while an old log is replayed: the leader must catch up to decide what is due.
+    // Only a leader compacts. One that still replays its log must catch up before it can decide what is due.
     if (this.leadership.role === "leader") this.#duties.compactIfDue(this.reader.revision, nowMs);
   }
 

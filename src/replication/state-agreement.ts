@@ -76,7 +76,8 @@ export class StateAgreement {
 }
 
 /**
- * Whether a majority of `voters` has one digest other than `own`. Of two voters that differ, neither is contradicted.
+ * Whether a majority of `voters` agrees on a digest other than `own`. Always false if there are only two voters and
+ * they differ.
  */
 export function isContradicted(own: string, digests: ReadonlyMap<string, string>, voters: readonly string[]): boolean {
   const counts = new Map<string, number>();

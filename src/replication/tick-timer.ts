@@ -1,6 +1,6 @@
 /**
- * Counts time in ticks of equal length. Ticks without an effect are counted later, together with the next one that may
- * have one, so that a voter at rest wakes up less often.
+ * A timer with ticks of equal length. It delays ticks that have no effect until the next one that may have one, so that
+ * an idle voter wakes up less often.
  */
 import type { Clock } from "../lib/clock.ts";
 

@@ -26,7 +26,7 @@ export interface ReplicationTuning {
   readonly checkpointEntries: number;
   readonly checkpointBytes: number;
   readonly checkpointOverlaySize: number;
-  /** After this long without a write, a checkpoint frees the memory of an overlay of this size or more. */
+  /** After this many ticks without a write, a checkpoint frees the overlay if it has at least `restOverlaySize`. */
   readonly restAfterTicks: number;
   readonly restOverlaySize: number;
   /**

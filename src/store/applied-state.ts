@@ -107,7 +107,7 @@ class ValueCache {
     return cached?.value;
   }
 
-  /** Adds values, and then makes space for them. */
+  /** Adds values to the cache, then evicts old, unused ones until it is within its size limit. */
   add(values: Iterable<readonly [Version, string]>): void {
     for (const [version, value] of values) this.#append(version, value);
     for (const [oldest, { value, isUsed }] of this.#values) {

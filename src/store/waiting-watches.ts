@@ -9,7 +9,7 @@ import type { VersionIndex } from "./version-index.ts";
 export interface WaitResult {
   /** Up to this revision there is no change under the prefix. */
   readonly seen: Revision;
-  /** Whether to report that revision. */
+  /** Whether the watch should report `seen` to its consumer as progress. */
   readonly isProgressDue: boolean;
 }
 
@@ -23,8 +23,8 @@ interface Waiter {
 }
 
 /**
- * After this many revisions without a change under its prefix, a watch still reports its progress: a fifth of the
- * history, and at least a hundred. Else its last revision might be compacted when the client resumes.
+ * Returns how many unrelated revisions may pass before a watch reports its progress: a fifth of the history, and at
+ * least 100. Otherwise its last revision might be compacted before the client resumes.
  */
 export function silentRevisionsMax(index: Pick<VersionIndex, "revision" | "compacted">): number {
   return Math.max(100, Math.floor((index.revision - index.compacted) / 5));

@@ -253,7 +253,7 @@ export class Telemetry {
       if (node === undefined) this.outlets.retain(name, "");
       else this.outlets.announce(name, ({ hasWill }) => boardDiscovery(fleet, version, node, { metrics, hasWill }));
     } else if (topic.about === "workload" && topic.resource !== "jobs") {
-      // Jobs are short-lived, and Home Assistant would keep a history of each.
+      // Jobs are not announced: they are short-lived, and Home Assistant would keep a history of each.
       if (exists)
         this.outlets.announce(discoveryTopic(fleet, topic), () => applicationDiscovery(fleet, version, topic));
       else this.outlets.retain(discoveryTopic(fleet, topic), undefined);

@@ -64,7 +64,7 @@ export class ImageHistory {
 
   /** The engine's images, with the recorded facts added. */
   async images(): Promise<readonly StoredImage[]> {
-    // An image that is pulled during the listing may be missing from it.
+    // Copy the entries before listing, so that an image pulled during the listing does not count as removed.
     const gone = new Map(this.#entries);
     const stored = await this.#options.runtime.images();
     const nowMs = this.#options.clock.nowMs();

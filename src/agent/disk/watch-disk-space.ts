@@ -31,7 +31,7 @@ export interface DiskSpaceOptions {
   readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
   /** Images of all pods that the board is to run and that have not ended; undefined while these are unknown. */
   readonly neededImages: () => readonly string[] | undefined;
-  /** Whether the pod has ended for good, so that its containers only serve to read their logs. */
+  /** Whether the pod has ended permanently, so that its containers are kept only for their logs. */
   readonly hasEnded?: (uid: string) => boolean;
   /** Removes the logs of deleted pods. */
   readonly dropKeptLogs?: (() => Promise<void>) | undefined;

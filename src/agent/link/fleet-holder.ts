@@ -51,7 +51,7 @@ export class FleetHolder {
 
   /** Returns the state to send in `hello`. The voter answers with the position of its stream. */
   stateForHello(): FleetHeld {
-    // Missing entries may have arrived meanwhile, or be in other ranges at another voter.
+    // Restart an unfinished comparison: the missing entries may have arrived, or be in other ranges at another voter.
     if (this.#question !== undefined) this.#position = undefined;
     this.#question = undefined;
     return this.#heldState();

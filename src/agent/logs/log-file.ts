@@ -5,7 +5,7 @@
 import { createReadStream } from "node:fs";
 import type { RuntimeLogOptions } from "../ports/runtime.ts";
 
-/** A length that no log entry reaches, even with every byte escaped. */
+/** The length limit of a log entry. No valid entry reaches it, even with every byte escaped. */
 const entryLengthMax = 128 * 1024;
 /** The limit for a line joined from pieces; the rest becomes a new line. */
 const lineLengthMax = 1024 * 1024;

@@ -24,7 +24,7 @@ export function readLogMetadata(container: RuntimeContainer): LoggedContainer | 
   const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [
     ...[label.namespace, label.pod, label.uid, label.container, label.attempt],
   ].map((key) => labels[key]);
-  // Only containers created by an earlier release have no readable log file.
+  // A container of an earlier release has no readable log file. If it has no workload label, its owner is unknown.
   const [resource = logFile === undefined ? unknownOwner : "pods", owner = pod] =
     labels[label.workload]?.split("/") ?? [];
   const areNames = [namespace, pod, podUid, name, attempt, resource, owner].every((text) => fileName.test(text));

@@ -133,7 +133,7 @@ export class PodLogs {
         if (container !== undefined) await linkLog(this.#options.linkDirectory, container);
       });
     } catch {
-      // The loop tries again, and reports the cause.
+      // Ignore the error here: the loop tries again, and reports the cause.
       this.#areLinked = false;
       this.#loop.wake();
     }

@@ -35,7 +35,8 @@ export function startIdentityPart(
     context,
   );
 
-  // Runs outside the loop: the first report must contain the token, and a clone must not send another report.
+  // Checks for a cloned SD card. Runs outside the loop: the first report needs the token, and a clone must stop
+  // reporting.
   const judge = () => {
     if (!desired.isInStep.value) return;
     const { annotations = {}, resourceVersion = "0" } = desired.slice.value.view.node(node)?.metadata ?? {};

@@ -22,7 +22,7 @@ export async function drainClients(
   if (left === undefined) return;
   const beganMs = clock.monotonicMs();
   const othersHaveHeard = left.then(() => {
-    // If the change took long to arrive here, other boards may need as long again.
+    // Wait longer if the endpoint's removal was slow to reach this board: it may be slow to reach others too.
     const tookMs = clock.monotonicMs() - beganMs;
     return delay(clock, Math.max(otherBoardsMs, 2 * tookMs));
   });

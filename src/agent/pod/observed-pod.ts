@@ -10,7 +10,7 @@ export const label = {
   pod: "bramble.io/pod-name",
   /** The pod's `creationTimestamp`. */
   created: "bramble.io/pod-created",
-  /** `deployments/web`; absent for a pod without a workload. */
+  /** The pod's workload, such as `deployments/web`; absent if it has none. */
   workload: "bramble.io/workload",
   role: "bramble.io/role",
   container: "bramble.io/container",

@@ -30,7 +30,7 @@ export class PodContainers {
 
   /** Records an engine event. Returns false for the start of a container that is already known to be running. */
   note({ id, hasStarted }: ContainerChange): boolean {
-    // The result of a read in progress may be older than the start event.
+    // Do not trust the cache during a read, whose result may be older than the start event.
     const isCurrent = !this.#isReading && !this.#changed.has(id);
     if (hasStarted && isCurrent && this.#known.get(id)?.state === "running") return false;
     this.#changed.add(id);

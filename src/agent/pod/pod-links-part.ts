@@ -24,7 +24,7 @@ export function podLinksPart(workers: ReadonlyMap<string, PodWorker>, network: P
     probe: {
       everyMs: 3 * pulseMs,
       run() {
-        // Must fail twice in a row: a link also vanishes when its sandbox ends, shortly before the engine reports that.
+        // Require two failures in a row: a link also vanishes when its sandbox ends, before the engine reports that.
         const isBroken = disconnected().length > 0;
         const isSure = isBroken && wasBroken;
         wasBroken = isBroken && !isSure;

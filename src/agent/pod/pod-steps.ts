@@ -82,7 +82,7 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
   const spec = sandboxSpec(pod, address, attempt);
   return starts.run(async () => {
     const id = await runtime.create(spec).catch(async () => {
-      // A person may have removed all unused images, and with them the sandbox's.
+      // Restore the pause image and retry, because a user may have pruned it with the other unused images.
       await ensurePauseImage(runtime, arch);
       return runtime.create(spec);
     });
@@ -123,7 +123,7 @@ export async function startContainer(
   const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
   const variables = buildEnvironment(pod, container, context.slice(), podFieldValues(pod, context), context.services());
-  // Written here, not with the sandbox, because an earlier release may have started the sandbox without this file.
+  // Write the hostname file here, because an earlier release may have started the sandbox without it.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const start = { pod, container, role: step.role, image, context, signal };

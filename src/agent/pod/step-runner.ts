@@ -141,7 +141,7 @@ export class StepRunner {
         this.#attachedSandbox = step.sandbox.id;
         return;
       case "startContainer": {
-        // A download that continues is no longer a failure.
+        // Clear the container's pull failure as soon as the download makes progress again.
         const onBytes = () => {
           if (this.retries.resumed(step.container.name)) onResumed();
         };

@@ -25,8 +25,8 @@ export interface Mounts {
    */
   requireAnswer(path: string): Promise<void>;
   /**
-   * Mounts a directory of an NFS server at `place`, which is created, unless something is mounted there. Rejects if the
-   * server does not answer, also where the directory is mounted already.
+   * Creates `place` and mounts an NFS directory there, unless something is already mounted there. Rejects if the server
+   * does not answer, even if the directory is already mounted.
    */
   mountNfs(place: string, share: NfsShare): Promise<void>;
   /**

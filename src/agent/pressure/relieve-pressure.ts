@@ -44,7 +44,7 @@ export interface PressureOptions extends PartContext {
   /** The pods that the board is to run, by uid. */
   readonly pods: () => ReadonlyMap<string, Pod>;
   readonly evict: (uid: string, eviction: Eviction) => void;
-  /** Whether the Node has the condition, as it was last reported. */
+  /** Whether the Node's last reported status has this pressure condition. */
   readonly isPressed: (pressure: Pressure) => boolean;
   /** Called after each check that finds no pressure. */
   readonly onCalm: () => void;
@@ -73,7 +73,7 @@ export function pressurePart(options: PressureOptions): Part {
       const isPresent = (one: Pressure) => clock.monotonicMs() - (lastMs.get(one) ?? -calmMs) < calmMs;
       const faults = pressures.filter(isPresent).map(pressureFault);
       if (faults.length === 0) onCalm();
-      // Set before the eviction, which may be slow because it counts all pods' files, so that no new pods arrive.
+      // Report the pressure first, so that no new pods arrive. The eviction may be slow: it counts all pods' files.
       health.set(name, faults);
       await evictOnePod(short, options, vain);
       return { faults, againMs: untilNext(clock, checkMs) };

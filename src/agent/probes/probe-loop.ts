@@ -16,7 +16,7 @@ export interface ProbeLoopOptions {
   /** How long the container has been running. */
   readonly ranMs: number;
   /**
-   * Whether a failure right after the start is ignored, for probes that end a container. Kubernetes' first probe comes up
+   * Whether to ignore a failure right after the start. Set for probes that can kill a container. Kubernetes probes up
    * to a period later, and an application is promised `failureThreshold` periods to start.
    */
   readonly sparesStart: boolean;

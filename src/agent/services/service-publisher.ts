@@ -55,7 +55,7 @@ export class ServicePublisher {
     return promise;
   }
 
-  /** The pods that are bound to this board, by uid. */
+  /** Sets the pods that are bound to this board, keyed by uid. */
   podsWanted(pods: ReadonlyMap<string, Pod>): void {
     this.#wanted = pods;
     this.#podsChanged();

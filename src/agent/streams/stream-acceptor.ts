@@ -43,7 +43,7 @@ export class StreamAcceptor {
     options.carrier.onStream((message) => this.#receive(message));
     options.carrier.onConnection((connected) => {
       this.#isUp = connected;
-      // A voter may open a stream as soon as the board is connected, before the board can answer.
+      // Keep the link on connect: a voter may already have opened a stream that the board could not answer yet.
       if (connected) this.#link.begin();
       else {
         this.#link = this.#newLink();

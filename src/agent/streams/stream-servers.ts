@@ -1,4 +1,4 @@
-/** The stream types that other parts add to the pods' streams. */
+/** Lets other parts of the board serve additional stream types, besides those of pods. */
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 

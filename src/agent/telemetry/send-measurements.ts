@@ -34,8 +34,8 @@ export class MeasurementSender {
   #isUnderWay = false;
 
   /**
-   * Ends with the signal. The first measurement comes after a random part of the interval, so that boards do not send
-   * at the same time.
+   * Sends measurements until the signal aborts. The first one comes after a random part of the interval, so that boards
+   * do not send at the same time.
    */
   constructor(options: MeasurementSenderOptions, signal: AbortSignal) {
     this.#options = options;
@@ -44,7 +44,7 @@ export class MeasurementSender {
     if (!signal.aborted) this.#scheduleMeasurement(options.random.next() * Math.min(options.intervalMs, firstMsMax));
   }
 
-  /** Schedules a measurement for a new home voter. The short delay lets the mesh find its peers. */
+  /** Schedules a measurement after the board connects to a voter. The short delay lets the mesh find its peers. */
   homeFound(): void {
     this.#round = 0;
     if (!this.#signal.aborted) this.#scheduleMeasurement(homeMsMin + this.#options.random.next() * homeMsSpread);

@@ -26,8 +26,8 @@ export interface ImageSource {
 }
 
 /**
- * Returns `directory`. It has the files of the image, or is a file with the id of the image, if the engine can mount it. The
- * image is looked up once in the life of the pod, and again if the engine no longer has it.
+ * Fills `directory` with the image's files, and returns it. If the engine can mount images, `directory` is a file with
+ * the image's id instead. The image is resolved once per pod, and again if the engine no longer has it.
  */
 export async function prepareImageVolume(
   directory: string,

@@ -73,7 +73,7 @@ async function removeDirectory(directory: string, removeEntry: (path: string) =>
 async function removeMountPoint(path: string): Promise<void> {
   const found = await lstat(path);
   if (found.isDirectory()) return rmdir(path);
-  // If the engine does not see the agent's mounts, containers write to this directory.
+  // Never delete a file with data: containers write to it if the engine does not see the agent's mounts.
   if (found.size > 0)
     throw new Error(`${path} is mounted still, or holds data: unmount it, or move the data elsewhere`);
   await unlink(path);

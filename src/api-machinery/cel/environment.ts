@@ -36,7 +36,7 @@ function createBaseEnvironment(): Environment {
     enableOptionalTypes: true,
     limits: { maxAstNodes: nodesMax },
   });
-  // Published rules compare optionals with null. The result is always false, even for an empty optional.
+  // Allow `optional == null`, which published CEL rules use. It is always false, even for an empty optional.
   environment.registerOperator("optional<dyn> == null", () => false);
   addTextFunctions(environment);
   addListFunctions(environment);

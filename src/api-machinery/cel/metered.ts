@@ -88,7 +88,7 @@ function operandsOf({ op, args }: ASTNode): object[] {
   return [args].flat(3).filter((member) => typeof member === "object" && member !== null);
 }
 
-/** Copying this many characters or elements takes as long as evaluating one node. */
+/** The number of characters or elements whose copying costs as much as evaluating one expression node. */
 const readAtOnce = 10;
 
 /** Returns the cost of reading the whole value. Stops counting above `max`. */

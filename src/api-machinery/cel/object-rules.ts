@@ -20,7 +20,7 @@ const messageLengthMax = 5120;
 
 export interface RuleFindings {
   readonly causes: readonly Cause[];
-  /** Violations that the object had before, in values that have not changed, and rules that cannot be checked. */
+  /** Warnings about existing violations in unchanged values, and about rules that cannot be checked. */
   readonly warnings: readonly string[];
 }
 
@@ -86,7 +86,7 @@ class Check implements RuleFindings {
       const values = { self, oldSelf: rule.optionalOldSelf === true ? optionalValue(oldSelf) : oldSelf };
       const fault = findCompileError(rule);
       if (fault !== undefined) {
-        // Only an older release, which did not validate rules, can have stored such a rule.
+        // Only warn if a rule does not compile: an older release, which did not validate rules, has stored it.
         const warning = `the rule ${rule.rule} of the kind's definition is not checked: ${fault}`;
         if (!this.warnings.includes(warning)) this.warnings.push(warning);
         continue;

@@ -18,7 +18,7 @@ export function typeCheckFor(resource: AnyResource, variables: Variables): TypeC
   const environment = environmentWith(Object.fromEntries(others)).clone();
   const type = new Types(environment).typeOf(unwrap(resource.schema), "Object");
   for (const name of typedVariables) environment.registerVariable(name, type);
-  // `oldObject` is null in a create request.
+  // Allow comparisons with null, because `oldObject` is null in a create request.
   if (type !== "dyn") environment.registerOperator(`${type} == null`, () => false);
   return (text) => {
     let parsed: ParsedExpression;

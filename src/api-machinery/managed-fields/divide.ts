@@ -6,7 +6,7 @@ import { pathElementForField, pathElementForKeys, pathElementForValue, pathText 
 export interface Part {
   readonly value: unknown;
   readonly type: FieldType;
-  /** True for a field that the schema names, unlike a map entry or list element. Only its content is owned. */
+  /** True for a named schema field, false for a map entry or list element. Managers own only a named field's content. */
   readonly isNamed: boolean;
 }
 

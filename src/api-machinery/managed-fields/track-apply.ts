@@ -75,7 +75,7 @@ function withoutStatus(fields: FieldSet): FieldSet {
   return new Map([...fields].filter(([element]) => element !== "f:status"));
 }
 
-/** Top-level fields that have no owner. Nor has the metadata that identifies the object or that the server writes. */
+/** Fields that no manager owns: the object's type, and metadata that identifies it or that the server writes. */
 export const serverNames = ["apiVersion", "kind"];
 export const serverMetadata = new Set([
   "name",

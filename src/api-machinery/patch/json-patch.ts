@@ -157,7 +157,7 @@ function changeElement(elements: unknown[], part: string, change: Change, pointe
 function changeField(fields: Record<string, unknown>, name: string, change: Change, pointer: string): void {
   if (!Object.hasOwn(fields, name) && change.type !== "add") throw patchError(pointer, "there is nothing");
   if (change.type === "remove") Reflect.deleteProperty(fields, name);
-  // `__proto__` is a field like any other.
+  // Use `defineProperty`, so that `__proto__` is set like any other field.
   else
     Object.defineProperty(fields, name, { value: change.value, enumerable: true, configurable: true, writable: true });
 }

@@ -11,7 +11,7 @@ export type WireField =
   | { readonly number: number; readonly type: "varint"; readonly value: number }
   /** A fixed-size number of 4 or 8 bytes, little-endian. */
   | { readonly number: number; readonly type: "fixed"; readonly bytes: Uint8Array }
-  /** A text, bytes or a message. */
+  /** A length-delimited field: a string, bytes or a nested message. */
   | { readonly number: number; readonly type: "bytes"; readonly bytes: Uint8Array };
 
 const varintBytesMax = 10;

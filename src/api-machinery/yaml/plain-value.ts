@@ -35,6 +35,6 @@ function parseUnsignedNumber(digits: string): number | undefined {
   if (/^0(x[\da-f]+|b[01]+)$/i.test(digits)) return Number(digits);
   if (!/^(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i.test(digits)) return undefined;
   const size = Number(digits);
-  // Too large for a number, so it stays text.
+  // A value that is too large for a number stays text.
   return Number.isFinite(size) ? size : undefined;
 }

@@ -106,7 +106,7 @@ const warning = new WeakMap<object, boolean>();
 function mayWarn(schema: Unwrapped): boolean {
   const known = warning.get(schema.def);
   if (known !== undefined) return known;
-  // Set before the descent, so that recursive schemas do not loop forever.
+  // Cache a value before recursing, so that recursive schemas do not loop forever.
   warning.set(schema.def, true);
   const found = containsFieldWithoutEffect(schema);
   warning.set(schema.def, found);

@@ -24,7 +24,7 @@ function withAllocations(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
   const { clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy, healthCheckNodePort } = current;
   const hasAddress = spec.type !== "ExternalName" && current.type !== "ExternalName";
   const keepsAddress = hasAddress && spec.clusterIP === undefined && clusterIP !== undefined;
-  // IP families depend on the policy: a new policy needs new families.
+  // Keep the current IP families only if the update omits the policy, because a new policy needs new families.
   const keepsFamilies = hasAddress && spec.ipFamilyPolicy === undefined;
   const { ports } = spec;
   return {

@@ -152,7 +152,7 @@ export function choiceText(choices: readonly string[]) {
     .optional();
 }
 
-/** A string whose empty value means something other than its absence. */
+/** An optional string for which "" and an absent value have different meanings, like `*string` in Go. */
 export const pointerText = z.string().optional();
 export const requiredText = z.string().min(1);
 export const textList = z.array(z.string()).optional();
@@ -210,7 +210,7 @@ export const bytes = annotate(z.string().refine(isBase64, { error: "must be base
 /** Bytes in base64 by key. */
 export const bytesMap = mapOf(bytes).optional();
 export const stringMap = mapOf(z.string()).optional();
-/** Labels to match, which server-side apply treats as one value. */
+/** A string map that server-side apply treats as one value. Used for label selectors. */
 export const atomicMap = atomic(mapOf(z.string())).optional();
 /** A string map where an empty map counts as absent, as in Kubernetes' metadata. */
 export const filledMap = mapOf(z.string())

@@ -1,4 +1,4 @@
-/** Marks for a workload that is stopped but not deleted. They work on Kubernetes, too. */
+/** The annotation and label that mark a workload as stopped but not deleted. They work on Kubernetes, too. */
 
 /** On a Deployment or StatefulSet that was scaled to 0: the number of replicas to start it with. */
 export const stoppedReplicasAnnotation = "bramble.io/replicas-before-stop";

@@ -64,7 +64,7 @@ export async function admitUncharged(
     try {
       await check(object);
     } catch (thrown) {
-      // The client may not know that a webhook made the object invalid.
+      // Name the webhooks that changed the object, because one of them may have made it invalid.
       for (const webhook of changers)
         request.warn(`admission webhook "${webhook}" changed the object that was refused`);
       throw thrown;

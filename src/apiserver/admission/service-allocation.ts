@@ -85,7 +85,8 @@ async function buildAllocationCompares(
 }
 
 /**
- * The number of claim keys for each kind of number: few to store, and enough that concurrent writers seldom conflict.
+ * The number of store keys that guard allocations, for addresses and for ports each. This is few enough to store, and
+ * enough that concurrent writers seldom conflict.
  */
 const claimKeysMax = 256;
 

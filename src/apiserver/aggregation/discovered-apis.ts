@@ -86,7 +86,7 @@ export class DiscoveredApis {
       const reply = await this.#aggregator.request(api, { method: "GET", path }, identity);
       return reply.status === 200 ? reply.body : undefined;
     } catch {
-      // The APIService's condition already reports the reason.
+      // Ignore the error, because the APIService's condition already reports it.
       return undefined;
     }
   }

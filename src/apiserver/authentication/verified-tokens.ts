@@ -12,7 +12,7 @@ const knownMax = 1000;
 /** Marks a token whose bound object was deleted. UIDs are never reused, so the token stays invalid. */
 const ended = "ended";
 
-/** A cache of one voter; evicted tokens are verified again. */
+/** This voter's cache of verified tokens. A token that was dropped from the cache is verified again. */
 export class VerifiedTokens {
   /** The cached claims by token hash, so that no token is kept in memory. The least recently used comes first. */
   readonly #known = new Map<string, TokenClaims | typeof ended>();

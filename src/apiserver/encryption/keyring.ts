@@ -52,7 +52,7 @@ export class Keyring {
     this.#write = write;
   }
 
-  /** The keys as text, for another voter or beside a snapshot; undefined if this voter has no keys. */
+  /** The keys as text, to send to another voter or to save with a snapshot; undefined if this voter has no keys. */
   get text(): string | undefined {
     return this.#keys.length === 0 ? undefined : keyringText(this.#keys);
   }

@@ -37,7 +37,7 @@ function forbiddenError(words: string): ApiError {
 export interface OwnNames {
   /** The voter's certificate, first in a chain. */
   readonly certPem: string;
-  /** Further names, such as that of a proxy in front of it. */
+  /** Additional host names of the voter, such as the name of a reverse proxy. */
   readonly serverNames?: readonly string[];
 }
 

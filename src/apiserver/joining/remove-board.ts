@@ -56,7 +56,7 @@ export async function leaveFleet(
   return revokeBoard(options, node, publicKeySha256(new X509Certificate(certificate)), true);
 }
 
-/** Revokes a board's key and deletes its Node. `isStopped` means that the board asked, and will not register again. */
+/** Revokes a board's key and deletes its Node. `isStopped`: the board asked to leave, and will not register again. */
 async function revokeBoard(
   { store, deleteNode, clock, log }: RemoveBoardOptions,
   node: string,

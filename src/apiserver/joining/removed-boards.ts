@@ -39,7 +39,7 @@ export class RemovedBoards {
    * connection is open.
    */
   admits(socket: TLSSocket, onRemoved: () => void): boolean {
-    // Not `getPeerX509Certificate`, which lacks a certificate after the connection has closed.
+    // Do not use `getPeerX509Certificate`: it returns nothing after the connection has closed.
     const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
     if (raw === undefined) return true;
     const key = publicKeySha256(new X509Certificate(raw));

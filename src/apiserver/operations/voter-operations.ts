@@ -19,8 +19,8 @@ export interface VoterOperationsOptions {
   readonly fleet: string;
   readonly apiPort: number;
   /**
-   * Sets or clears the invitation mark on a board's Node, which only informs the board. The actual permission is stored
-   * outside the API.
+   * Records on a board's Node whether the board is invited to become a voter. This only informs the board. The actual
+   * permission is stored outside the API.
    */
   readonly tellInvited: (node: string, isInvited: boolean) => Promise<void>;
   readonly clock: Clock;

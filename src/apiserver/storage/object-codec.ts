@@ -112,7 +112,7 @@ function unpackManagers(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEn
   });
 }
 
-/** The managers from a stored value's second line, in both forms that readers need, each computed on first use. */
+/** The field managers from the second line of a stored value, as entries and as JSON. Each is computed on first use. */
 class StoredManagers {
   readonly #packed: readonly ManagedFieldsEntry[];
   #entries: readonly ManagedFieldsEntry[] | undefined;

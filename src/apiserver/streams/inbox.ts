@@ -1,6 +1,6 @@
 /** A queue of received bytes. It reports the bytes that are read, so that its owner can slow the sender down. */
 
-/** The overhead of a piece beside its bytes, so that many small ones count for the memory they take. */
+/** The memory overhead counted for each queued piece, so that many small pieces also reach the limit. */
 const pieceBytes = 128;
 
 export class Inbox {

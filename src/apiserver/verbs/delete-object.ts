@@ -71,7 +71,7 @@ async function isGone(
 ): Promise<boolean> {
   if (!(thrown instanceof ApiError)) return false;
   if (thrown.reason === "NotFound") return true;
-  // Another object may have taken the name.
+  // After a conflict, the object also counts as gone if another object has taken its name.
   const found = thrown.reason === "Conflict" ? await objects.get(objectKey(resource, { namespace, name })) : undefined;
   return found !== undefined && found.object.metadata.uid !== uid;
 }

@@ -1,4 +1,4 @@
-/** Fills the fleet part from informers. */
+/** Feeds changes from informers into the data that all boards get, such as Services and endpoints. */
 
 import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
 import { serviceResource } from "../../api/kinds/service.ts";

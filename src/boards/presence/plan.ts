@@ -108,7 +108,7 @@ export function boardState(
   let presentMs = 0;
   const { startedMs, leftMs, silentMs: silent } = view;
   const goneMs = silent.get(board) ?? leftMs.get(board) ?? 0;
-  // If the machine does not answer, other voters need not be waited for.
+  // If the board's machine is known to be down, do not wait for the first reports of other voters.
   let lostMs = Math.max(goneMs + timing.moveMs, silent.has(board) ? 0 : startedMs + timing.listenMs);
   for (const [voter, report] of view.voters) {
     if (!report.boards.has(board)) continue;

@@ -33,7 +33,7 @@ const presenceSchema = z.object({
   silentForMs: z.record(board, z.number().nonnegative()).optional(),
 });
 
-/** Longer silences are not reported, because earlier reports already show the board as disconnected. */
+/** A board's silence is reported only up to this length. By then, earlier reports show it as disconnected. */
 const silentForMsMax = 10_000;
 
 function encodePresence({ connected, silentSinceMs }: BoardLinks, nowMs: number): Uint8Array {

@@ -85,7 +85,7 @@ export function informerSource(
       peers = undefined;
       touchAll();
     }
-    // The Node's own board is always updated at once.
+    // Always update the slice of the changed Node's own board at once.
     onTouched(after.metadata.name);
   });
   volumes.onChange((change) => {

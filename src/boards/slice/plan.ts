@@ -47,7 +47,7 @@ export interface SliceSource {
 export interface Slice {
   /** Objects for this board only, including its own Node, by `sliceKey`. */
   readonly own: ReadonlyMap<string, SliceObject>;
-  /** All boards, including this one; its own Node in `own` replaces that entry. */
+  /** The Nodes of all boards. This board's entry is replaced by its full Node in `own`. */
   readonly peers: Peers;
 }
 

@@ -13,7 +13,7 @@ const messageCost = 256;
 export interface RelayOptions {
   readonly node: string;
   readonly voter: string;
-  /** The stream's number between the opener and this voter, and between this voter and the board. */
+  /** The stream's id on the link to the voter that opened it. `boardId` is its id on the link to the board. */
   readonly voterId: number;
   readonly boardId: number;
   readonly toVoter: StreamLink;

@@ -91,7 +91,7 @@ export async function createGrant(
 export interface Grant {
   readonly name: string;
   readonly since: string | undefined;
-  /** Whether a rekey has ended the token that its holder was given. */
+  /** Whether the grant's token became invalid when the fleet's keys were replaced. */
   readonly hasEnded: boolean;
 }
 

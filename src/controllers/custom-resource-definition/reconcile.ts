@@ -90,7 +90,7 @@ export function customResourceDefinitionController(context: ControllerContext): 
     name: "custom-resource-definition",
     for: customResourceDefinitionResource,
     watches: [
-      // Another definition may wait for the names of a deleted one.
+      // After a deletion, reconcile all definitions: one may be waiting for the names that are now free.
       watch(definitions, ({ type }) =>
         type === "deleted" ? Array.from(definitions.cache.values(), ({ metadata }) => metadata.name) : [],
       ),

@@ -15,7 +15,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { followSelectedPods } from "../selected-pods.ts";
 import { managedByLabel, managedByThis, planEndpoints } from "./plan.ts";
 
-/** Delay after changes: boards do not read Endpoints, and one write is cheaper than ten. */
+/** The delay that batches changes into one write. It does no harm, because boards do not read Endpoints. */
 const gatherMs = 100;
 
 export function endpointsController(context: ControllerContext): Controller {

@@ -16,7 +16,7 @@ export type JobStep =
   | { readonly type: "create"; readonly pods: readonly NewPod[] }
   /** Deletes running pods. Their finalizer stays until the Job's status has counted them. */
   | { readonly type: "end"; readonly pods: readonly Pod[] }
-  /** Deletes pods that are not needed and do not count. */
+  /** Deletes surplus pods, without counting them as failed. */
   | { readonly type: "deleteUnneeded"; readonly pods: readonly Pod[] }
   | { readonly type: "record"; readonly status: JobStatus }
   /** Removes the finalizer from pods that the status has counted. */

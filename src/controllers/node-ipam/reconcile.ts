@@ -58,7 +58,7 @@ export function nodeIpamController(context: ControllerContext, podCidr: string):
     watches: [
       watch(nodes, ({ type, object: { spec, status } }) => {
         const isShort = spec.podCIDR === undefined || isConditionTrue(status.conditions, networkUnavailable);
-        // Other boards may wait for the range of a deleted one.
+        // Also reconcile after a deletion, because other boards may be waiting for the freed range.
         return type === "deleted" || isShort ? [allBoards] : [];
       }),
     ],

@@ -36,7 +36,7 @@ export interface NodeLifecyclePlan {
     | undefined;
 }
 
-/** Reasons of the condition `Ready` that preserve the status which the board itself reported last. */
+/** The reasons in a lost board's `Ready` condition. Each records the status that the board last reported. */
 const lostWhileReady = "BoardUnreachable";
 const lostWhileNotReady = "BoardUnreachableWhileNotReady";
 const neverReported = "NodeStatusNeverUpdated";

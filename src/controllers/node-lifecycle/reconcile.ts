@@ -127,8 +127,7 @@ export function nodeLifecycleController(
         }
         wakeAll();
       } else {
-        // A board that is already lost changes its state again when its whole machine is found to be down. That is not
-        // another loss.
+        // Count each loss only once. A lost board's state changes again when its whole machine is found to be down.
         if (presence.state(board) === "lost" && !lost.has(board)) losses.lost(board, clock.monotonicMs());
         updateLostSet(board);
         wake(board);
@@ -154,7 +153,7 @@ export function nodeLifecycleController(
     watches: [
       watchLosses,
       watchUsable,
-      // A pod may be bound to a board, or become ready, at the moment when the board is lost.
+      // Also watch pods: one may be bound to a board, or become ready, just when the board is lost.
       watch(pods, ({ type, object: { spec } }) =>
         type !== "deleted" && spec.nodeName !== undefined && presence.state(spec.nodeName) === "lost"
           ? [spec.nodeName]

@@ -62,8 +62,7 @@ export function observeReplicas(
 function computeConditions(set: Replicated, failure: ReplicaFailure | undefined, nowMs: number) {
   const known = set.status.conditions ?? [];
   if (failure === undefined) return known.filter(({ type }) => type !== replicaFailure);
-  // Every attempt names another pod in its message. The first message is kept, so that an attempt does not cause a
-  // write.
+  // Keep the first message. Each attempt names a different pod in its message, and would otherwise cause a write.
   if (findCondition(known, replicaFailure)?.reason === failure.reason) return known;
   return withCondition(known, { type: replicaFailure, status: "True", ...failure }, formatTime(nowMs));
 }

@@ -132,7 +132,7 @@ export function serviceLoadBalancerController(
       watch(slices, ({ object }) =>
         hasLocalTrafficPolicy(services.cache.get(serviceKeyOf(object))) ? [serviceKeyOf(object)] : [],
       ),
-      // An address that another Service waits for may be free now.
+      // Reconcile all load balancers when one changes: it may have freed an address that another waits for.
       watch(services, (change) =>
         change.type !== "added" && oldAndNewObjects(change).some(isBrambleLoadBalancer) ? loadBalancerKeys() : [],
       ),

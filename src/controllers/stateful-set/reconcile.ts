@@ -195,7 +195,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     concurrency: 4,
     for: statefulSetResource,
     owns: [podResource],
-    // An orphan with a matching name blocks the set's own pod, whatever its labels.
+    // Match orphans by name, not by labels: one with a matching name blocks the creation of the set's own pod.
     adopts: (set, orphan) => ordinalOf(set, orphan) !== undefined,
     gatherMs,
     watches: [

@@ -54,7 +54,7 @@ export async function requireStopped(directory: FleetDirectory): Promise<void> {
     const slice = await LevelSliceStore.open(join(dataDir, "slice"), cipher, silentLogger);
     await slice.close();
   } catch (cause) {
-    // If the slice does not open for another reason, such as a full disk, no process uses it.
+    // Only `TerminalError` means that a process has locked the database. Ignore others, such as a full disk.
     if (!(cause instanceof TerminalError)) return;
     throw new UsageError(`bramble is running in ${dataDir}: stop it first`, { cause });
   }

@@ -43,7 +43,7 @@ export async function uninstallBramble(
   ) {
     progress("stopping the service");
     await run(["systemctl", "disable", "--now", "bramble.service"]);
-    // Stop this unit second, or it would ask the service to end the pods. Earlier releases do not have it.
+    // Stop this unit after bramble.service, or it would ask bramble to stop the pods. Earlier releases lack this unit.
     await commandSucceeds(run, ["systemctl", "disable", "--now", "bramble-pods.service"]);
   }
   if (await belongsToFleet(dataDir)) {

@@ -142,7 +142,7 @@ async function setUpSystem(file: BootFile, { systemRoot, run }: FirstBootBoard):
   await run(["hostname", hostName]);
   if (file.network !== undefined) {
     await run(["networkctl", "reload"]);
-    // Without a restart, the wired interface keeps its old addresses.
+    // Also restart networkd, or the wired interface would keep its old addresses.
     await run(["systemctl", "restart", "systemd-networkd.service"]);
   }
   // Do not wait: during boot, systemd may start that unit only after this one has finished.

@@ -1,4 +1,4 @@
-/** The real system, as `firstBoot` uses it. */
+/** Implements `FirstBootBoard` for the real system. */
 
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";

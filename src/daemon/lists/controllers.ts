@@ -15,7 +15,7 @@ import type { ControllerExtension } from "../../controllers/controller-extension
 import type { Leader } from "../../platform/board/leader.ts";
 import type { SchedulerExtension } from "../../scheduler/scheduler-plugin.ts";
 
-/** A pod that waits for several reasons shows the reason from the first extension. */
+/** The leader's extensions. A pod that waits for several reasons shows the reason from the first in this list. */
 export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension & SchedulerExtension)[] = [
   rolloutsLeader,
   composeLeader,

@@ -8,7 +8,7 @@ import { valueSlices } from "../../capabilities/rollouts/leader/values/value-sli
 import { upgradeSlices } from "../../capabilities/upgrades/leader/upgrade-slices.ts";
 import { copySlices } from "../../capabilities/volumes/leader/copies/copy-slices.ts";
 
-/** Upgrades come after images, because they make a board keep the image of a release. */
+/** The extensions of slices. Upgrades come after images, because they make a board keep the image of a release. */
 export const sliceExtensions: readonly SliceExtension[] = [
   copySlices,
   ingressSlices,

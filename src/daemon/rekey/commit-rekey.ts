@@ -31,7 +31,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   const { identity, credentials, environment } = context.board;
   const { store, replicated } = context.state;
   const checked = await checkRekey(context);
-  // Read without decrypting first: this voter cannot open a key that another rekey has just stored.
+  // Read without decrypting first: this voter cannot decrypt a key that a concurrent rekey has just stored.
   const caRevision = (await replicated.reader.get(fleetKeyKey))?.modRevision ?? revision(0);
   const before = await readSuccession(store.reader);
   const { caPem } = credentials.current;

@@ -40,7 +40,7 @@ export function apiServersInMesh(
   };
 }
 
-/** Provides a certificate of the first CA for this voter's mesh address. Clients still need the current CA's. */
+/** Serves this voter's mesh address with a certificate from the first CA. Client certificates need the current CA. */
 export function foundingTlsForPods(board: Board, store: ReplicatedStore, foundingCaPem: string): TlsByAddress {
   const { fleet, node, podCidr, serviceCidr } = board.identity;
   const podRange = parsePrefix(podCidr);

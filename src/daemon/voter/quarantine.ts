@@ -30,7 +30,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
     await rename(join(dataDir, part), join(place, part)).catch(ignoreMissing);
   }
   for (const directory of [place, all, dataDir]) await syncDirectory(directory);
-  // The first directory may hold a fleet's only data, while later ones may be just leftovers of restore attempts.
+  // Keep the oldest directory, which may hold the fleet's only data. Later ones may be leftovers of restore attempts.
   for (const between of earlier.slice(1)) await rm(join(all, between), { recursive: true, force: true });
   return place;
 }

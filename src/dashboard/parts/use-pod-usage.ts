@@ -16,7 +16,7 @@ export function usePodUsage(): ReadonlyMap<string, PodUsage> {
     const look = () => {
       const api = session.value?.api;
       if (api === undefined || document.hidden) return;
-      // Without the right to read it, or without an answer, the columns stay empty.
+      // Ignore errors: if the user may not read the usage, or no answer comes, the columns stay empty.
       readPodUsage(api, namespaces).then(
         (found) => (usage.value = found),
         () => {},

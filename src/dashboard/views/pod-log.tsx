@@ -44,7 +44,7 @@ export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogP
     const read = async () => {
       let isFirst = true;
       for await (const lines of readLog(api, source, stop.signal)) {
-        // After a reconnect, the last lines are sent again.
+        // Clear the output first, because the last lines are sent again after a reconnect.
         if (isFirst) written.clear();
         if (isFirst) setWords(isPrevious || run ? "" : "Following");
         isFirst = false;

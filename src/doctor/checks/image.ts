@@ -4,7 +4,7 @@ import type { Finding } from "../finding.ts";
 import { imageLimitNames, imageLimits } from "../image-limits.ts";
 
 export function checkImage({ system, power }: HostFacts): readonly Finding[] {
-  // Debian's own images for the Raspberry Pi have no voltage sensor either.
+  // Also detect a missing voltage sensor directly, because Debian's own Raspberry Pi images have none.
   const isUnmeasured =
     system.model?.startsWith("Raspberry Pi") === true &&
     power.throttled === undefined &&

@@ -2,7 +2,7 @@
 import type { HostFacts } from "../facts.ts";
 import type { Finding, FixStep } from "../finding.ts";
 
-/** Makes NetworkManager ignore Bramble's interfaces. The package has the same in `/usr/lib/NetworkManager/conf.d`. */
+/** Makes NetworkManager ignore Bramble's interfaces. The package installs this file in `/usr/lib/NetworkManager/conf.d`. */
 export const unmanagedLinks = {
   name: "bramble.conf",
   text: "[device-bramble]\nmatch-device=interface-name:bramble*,interface-name:pod????????????\nmanaged=0\n",

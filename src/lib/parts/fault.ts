@@ -25,7 +25,7 @@ export interface Fault {
   readonly isSteady?: boolean | undefined;
 }
 
-/** A fault that has lasted, in the health table. */
+/** A row of the health table: a fault that has lasted long enough to be shown. */
 export interface HealthRow extends Omit<Fault, "isSteady"> {
   readonly part: string;
   /** When the fault began, in RFC 3339 format, by the board's clock. */

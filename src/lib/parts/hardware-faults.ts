@@ -18,7 +18,7 @@ const cooledCelsius = 75;
 const fullShare = 0.9;
 const nearlyNoneLeftShare = 0.97;
 const freedShare = 0.87;
-/** An eMMC reports wear in steps of 10%, and warns from 80% on. */
+/** The wear, in percent, at which a disk counts as worn. An eMMC reports steps of 10%, and warns from 80% on. */
 export const wornPercent = 81;
 
 /** Returns the faults in a reading. `lasts` tests whether a fault is already present; it then ends at a lower threshold. */

@@ -14,7 +14,7 @@ const absent = { delayMsMin: 3_000, delayMsMax: 300_000 };
 const rememberMs = 3_600_000;
 /** The minimum time between two changes of a row's text. */
 const rewordEveryMs = 60_000;
-/** How long rows from an earlier process stay without a report from their part. */
+/** How long a row restored from an earlier process is kept if its part reports nothing. */
 const restoredMs = 60_000;
 /** This many repairs of one kind in quick succession show that something keeps breaking the part. */
 const repairsMax = 5;

@@ -122,7 +122,7 @@ export class PartLoop {
 
   async #reconcile(): Promise<Outcome | undefined> {
     const { probe } = this.#part;
-    // After a failure, the probe would report the part's own unfinished work as damage.
+    // Skip the probe after a failure: it would report the part's own unfinished work as damage.
     if (probe?.runsBeforeReconcile && this.#failures === 0) this.#damage ??= await findDamage(probe);
     const damage = this.#damage;
     const outcome = await this.#part.reconcile(damage, this.#stopping.signal);

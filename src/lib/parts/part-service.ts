@@ -8,7 +8,7 @@ import { Feed, Latest } from "../feed.ts";
 /** The consumer's side of a service. */
 export interface Need<T> {
   readonly id: symbol;
-  /** When the providing part must start: before the consumer, before it if the part exists at all, or at any time. */
+  /** When the provider must start. `earlier`: before the consumer. `ifAnyEarlier`: the same, but it is optional. */
   readonly giver: "earlier" | "ifAnyEarlier" | "anyTime";
   read(services: BoardServices): T;
 }

@@ -46,7 +46,7 @@ interface Contest {
   cancelTimer: () => void;
 }
 
-/** Interval of a holder's checks that no other machine answers. */
+/** How often a board checks that no other machine answers for an address that it holds. */
 const checkEveryMs = 30_000;
 const pauseMsMin = 1_000;
 const pauseMsMax = 10_000;

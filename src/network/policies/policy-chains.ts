@@ -23,7 +23,7 @@ export class PolicyChains {
 
   /** The name of the chain that allows these connections and no others. */
   nameFor(direction: Direction, allowed: readonly AllowedTraffic[]): string {
-    // Pods that the same policies select have the same list: its rules are rendered once.
+    // Reuse the chain of an identical list without rendering it again. Pods with the same policies share a list.
     for (const chain of this.#byRules.values())
       if (chain.direction === direction && hasSameItems(chain.allowed, allowed)) return chain.name;
     const rules = trafficRules(direction, allowed);

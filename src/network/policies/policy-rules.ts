@@ -78,7 +78,7 @@ export class PolicyRules {
   #isOutdated = false;
   /** Why forbidden connections cannot be ended; undefined if they can. */
   #cutFailure: string | undefined;
-  /** The number of changes so far, and of those that the kernel has. */
+  /** The number of changes so far. `#applied` counts those that are in the kernel. */
   #changes = 0;
   #applied = 0;
   #appliedMs = Number.NEGATIVE_INFINITY;
@@ -303,7 +303,7 @@ export class PolicyRules {
     if (mayForbidConnections(difference)) this.#cutForbidden();
   }
 
-  /** Declares everything again, and replaces one element per map with itself. That fails if a map was emptied. */
+  /** Checks the kernel's table by redeclaring it and rewriting one element per map. That fails if a map was emptied. */
   async #verifyTable(): Promise<void> {
     this.#isCheckDue = false;
     const adds = this.#ledger.samples(["pods", "egress", "ingress"]);

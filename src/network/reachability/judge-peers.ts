@@ -15,7 +15,7 @@ export interface PeerCount {
 export interface PeerState extends PeerCount {
   /** Since when packets have been sent to the peer without any coming back. */
   readonly silentSinceMs: number | undefined;
-  /** Whether it has ever answered a probe: some firewalls drop them. */
+  /** Whether the peer has ever answered a probe. Some firewalls drop probes. */
   readonly answers: boolean;
   /** The earliest time of the next probe. */
   readonly probeAgainMs: number;
@@ -90,7 +90,7 @@ export function chooseProbes(
   return { ask: due.map(({ node }) => node), peers: new Map([...peers, ...asked]) };
 }
 
-/** Short enough that a silent board is asked three times before it counts as unreachable: a link may lose packets. */
+/** The check interval for a silent board. It allows three probes before the board is unreachable, as some may be lost. */
 const doubtfulMs = 250;
 const absentMs = 1_000;
 const givenUpMs = 10_000;

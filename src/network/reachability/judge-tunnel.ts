@@ -10,7 +10,7 @@ export interface TunnelObservation {
   /** A sample of the other boards. */
   readonly others: readonly string[];
   readonly unreachable: ReadonlySet<string>;
-  /** Whether the path to a voter has worked, or must work. Boards behind different NATs may never have needed one. */
+  /** Whether the tunnel to a voter has worked before, or is required. Boards behind different NATs may never need it. */
   readonly isPathExpected: boolean;
   /** The tunnel's UDP port. */
   readonly port: number;

@@ -1,6 +1,6 @@
 /**
- * Each of Bramble's tables drops the packets to one loopback address of its own. A datagram that can be sent there shows
- * that the table was flushed or deleted, and no process is needed to find that out.
+ * Detects a flushed or deleted nftables table without starting a process. Each of Bramble's tables drops packets to its
+ * own loopback address. If a datagram can be sent to that address, the table's rules are gone.
  */
 import type { TableChain } from "../element-table/ports.ts";
 

@@ -44,14 +44,14 @@ export function planPodLink(request: PodLinkRequest, state: PodLinkState): PodLi
   const gateway = gatewayOf(podCidr);
   return {
     outside: [
-      // The link belongs to an earlier sandbox whose namespace is still being removed, or to an interrupted `attach`.
+      // Delete an existing link, left by an interrupted `attach` or by an earlier sandbox that is still being removed.
       ...(state.hostLinkExists ? [`link del ${hostLink}`] : []),
       `link add ${hostLink} mtu ${mtuBytes} type veth ` +
         `peer name eth0 address ${hardwareAddress(address)} mtu ${mtuBytes} netns ${sandboxPid}`,
       ...renderBridgePort(hostLink),
     ],
-    // The gateway is the pod's only neighbour, so that packets to other pods of this board pass the board's rules.
-    // Replies to clients of a Service get the Service's address there.
+    // Route everything through the gateway, so that packets to other pods of this board pass the board's rules. Those
+    // rules give replies to a Service's clients the Service's address.
     inside: [
       `address add ${address}/32 dev eth0`,
       "link set eth0 up",

@@ -37,7 +37,7 @@ export function whyExternalPortReserved(
   { port, protocol }: BoardServicePort,
   rules: ForwardingRules,
 ): string | undefined {
-  // These ranges hold the addresses of the API, the name server, and the servers of images, copies and backups.
+  // Refuse these ranges: they contain the API, the name server, and the servers of images, copies and backups.
   if (rules.isClusterAddress(address) || rules.isPodAddress(address))
     return `the external IP ${address} is not served, because it lies in the fleet's range for pods or Services: choose an address of your LAN`;
   const isKept = rules.keptPorts.has(port) || (protocol === "UDP" && port === lanAdvertisementPort);

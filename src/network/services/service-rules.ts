@@ -51,7 +51,7 @@ export class ServiceRules {
   /** Set while the kernel refuses even the table without features. That is tried again at the next check. */
   #refusal: RulesRefused | undefined;
   #isKnown = false;
-  /** Whether the table should be in the state that this process has written. */
+  /** Whether the kernel's table is expected to match what this process has written. */
   #isCompared = false;
   #isCheckDue = false;
   readonly #loop: PartLoop;

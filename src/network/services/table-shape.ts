@@ -137,7 +137,7 @@ function sourceNatChains({ podCidr, podCidrFleet }: ShapeRequest, features: Serv
         `ip saddr != ${podCidrFleet} masquerade`,
       ],
     },
-    // Packets to endpoints on the board's own network are not forwarded, and so pass this hook.
+    // Packets to endpoints on the host network are not forwarded, so they need this input hook.
     ...includeIf(remembers, {
       name: "input",
       hook: "type nat hook input priority 95",

@@ -149,7 +149,7 @@ const engineTime = z
   .string()
   .catch("")
   .transform((text) => {
-    // The engine writes year 1 for "never".
+    // The engine writes the year 1 for a time that is not set.
     const milliseconds = Date.parse(text);
     return Number.isNaN(milliseconds) || milliseconds <= 0 ? undefined : milliseconds;
   });

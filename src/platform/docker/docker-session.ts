@@ -38,7 +38,7 @@ export async function openExec(
     ...createSessionStreams(socket, tty),
     resize: (columns, rows) => resizeTerminal(tty, () => exec.resize({ w: columns, h: rows })),
     async exitCode() {
-      // A command may close its output long before it ends.
+      // Poll until the command ends, because it may close its output long before that.
       for (let attempt = 0; ; attempt += 1) {
         const { Running: isRunning, ExitCode: code } = await exec.inspect();
         if (!isRunning || isClosed) return code ?? -1;

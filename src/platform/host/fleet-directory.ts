@@ -92,7 +92,8 @@ export class FleetDirectory {
     const madeFirst = await this.#makeDirectories();
     try {
       for (const [path, text] of files) {
-        // A former fleet, or an attempt that lost power, may have left a file that this board must not have, such as a CA's key.
+        // Remove files that this board must not have, such as a CA key left by a former fleet or an interrupted
+        // attempt.
         if (text === undefined) await rm(path, { force: true });
         else await writeDurably(path, text);
       }

@@ -17,7 +17,7 @@ export function readProcessActivity(pid: number): ProcessActivity {
 }
 
 const silentMsMin = 8_000;
-/** The timeout for a starved process. It needs one, because an endless loop also looks like starvation. */
+/** The longer timeout for a process that is starved. It is finite, because an endless loop looks the same. */
 const starvedMsMax = 120_000;
 
 /** Whether a small server, made of these processes, should be restarted after it has not answered for `silentMs`. */

@@ -36,7 +36,7 @@ const quietWindowMs = 10_000;
 const quietCollectionsMax = 3;
 /** This many collections per interval count as busy. V8 also collects a few times when a process becomes idle. */
 const busyCollectionsMin = 8;
-/** The busy intervals after which work counts as long. A start or an idle checkpoint takes at most two. */
+/** After this many busy intervals, the load counts as `long`. Startup or an idle checkpoint takes at most two. */
 const busyWindowsMin = 3;
 /** This many collections per interval mean heavy work, more than any start causes. */
 const heavyCollectionsMin = 100;

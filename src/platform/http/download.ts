@@ -57,7 +57,7 @@ function decodeBody(response: IncomingMessage, options: Exchange): AsyncIterable
   async function* copies(): AsyncGenerator<Buffer> {
     for await (const chunk of streamBody(response, options)) yield Buffer.from(chunk);
   }
-  // An object store sends a file in the encoding in which it was uploaded, whatever the request accepts.
+  // Decompress if needed: an object store sends a file in its upload encoding, whatever the request accepts.
   const encoding = response.headers["content-encoding"]?.toLowerCase() ?? "";
   if (!["gzip", "x-gzip", "deflate", "br"].includes(encoding)) return copies();
   // The pipeline's reader receives any error.

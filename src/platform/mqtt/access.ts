@@ -93,9 +93,7 @@ export function authorizePublish(
   return own ? topic : { refusal: "the topic belongs to another client" };
 }
 
-/**
- * Boards may subscribe to exactly one filter: the messages to them. Voters need no subscription on another's broker.
- */
+/** Whether the subscription is allowed. A board may subscribe only to its own messages, and a voter to none. */
 export function maySubscribe(scope: BrokerScope, peer: Peer, filter: string): boolean {
   return peer.role === "board" && filter === downFilter(scope.fleet, peer.node);
 }

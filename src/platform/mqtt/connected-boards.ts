@@ -65,7 +65,7 @@ export class ConnectedBoards {
     const client = this.#clients.get(node);
     if (client === undefined) return;
     if (client.conn.writableLength > unsentBytesMax) {
-      // After the board reconnects, its `hello` shows which messages it missed.
+      // Disconnecting is safe: after the board reconnects, its `hello` shows which messages it missed.
       this.#logger.warn("board does not read its messages, disconnecting it", {
         node,
         unsentBytes: client.conn.writableLength,
@@ -77,7 +77,7 @@ export class ConnectedBoards {
     if (kind === streamKind) writeAtOnce(client.conn);
     // Bypasses Aedes, whose writer keeps 8 KiB for each distinct packet length.
     const packet = encodePublishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);
-    // A connection is added just before its CONNACK, which no packet may precede.
+    // Defer the write: a connection is registered just before its CONNACK, which must be the first packet.
     setImmediate(() => client.conn.writable && client.conn.write(packet));
   }
 

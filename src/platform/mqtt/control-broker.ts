@@ -203,7 +203,7 @@ export class ControlBroker {
           return;
         }
         const outcome = peer === undefined ? { refusal: "unknown connection" } : authorizePublish(scope, peer, packet);
-        // An error ends the connection: a client that tries this is broken or hostile.
+        // A refusal ends the connection, because a client that publishes without permission is broken or hostile.
         done("refusal" in outcome ? toRefusalError(outcome) : null);
       },
       authorizeSubscribe: (client, subscription, done) => {

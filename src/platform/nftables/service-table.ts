@@ -63,7 +63,7 @@ export function createServiceTable(run: RunCommand): ServiceTable {
           .map((name) => `${kind} ${serviceTableName} ${name}`);
       const unusedChains = unused("chain", chains, isServiceChain);
       const unusedMaps = [...unused("map", maps, isServiceMap), ...unused("set", maps, isServiceMap)];
-      // Two transactions: older kernels count the references of a rule until its removal is committed.
+      // Use two transactions, because older kernels count a rule's references until its removal is committed.
       await runLines(unusedChains.map((chain) => `flush ${chain}`));
       await runLines([...unusedMaps, ...unusedChains].map((each) => `delete ${each}`));
     },

@@ -3,7 +3,7 @@ import { sign, verify, X509Certificate } from "node:crypto";
 import { parseRekey, type Rekey, type Succession } from "../../protocol/rekey-exchange.ts";
 import type { AuthorityPems } from "./fleet-authority.ts";
 
-/** Adds a rekey, signed by the CA that it replaces. `succession` is undefined at a fleet's first rekey. */
+/** Appends a CA replacement (rekey) to the chain, signed by the old CA. `succession` is undefined the first time. */
 export function extendSuccession(succession: Succession | undefined, former: AuthorityPems, rekey: Rekey): Succession {
   const text = JSON.stringify(rekey);
   const signature = sign("sha256", signedBytes(text), former.caKeyPem).toString("base64");

@@ -1,5 +1,5 @@
 /**
- * Translates between the names of images and Podman's. Podman shows each name with its registry, gives `localhost` to an
+ * Converts image names to and from Podman's form. Podman shows each name with its registry, uses `localhost` for an
  * image that was built or loaded without one, and finds a short name in any registry.
  */
 import type Dockerode from "dockerode";

@@ -36,7 +36,7 @@ export async function removePodmanService({ root, run }: ServiceContext): Promis
   const paths = [podmanSettingsPath, ...podmanFiles.map(({ path }) => path)].map((path) => join(root, path));
   const present = paths.filter((path) => existsSync(path));
   if (present.length === 0) return;
-  // A power cut may have left only one of the units.
+  // Stop the units by pattern, because a power cut may have left only one of them.
   if (runsSystemd(root)) await run(["systemctl", "stop", `${service}.*`]);
   for (const path of present) {
     await rm(path);

@@ -14,7 +14,7 @@ export const silentMsMax = 6_000;
 
 export interface EndpointOptions {
   readonly id: number;
-  /** The request and its board; undefined on the board itself. */
+  /** The request to send, and the board to send it to. Undefined at the board's end of the stream. */
   readonly open?: { readonly node: string; readonly request: StreamRequest };
   /** The other end's name for error messages: `board b9`. */
   readonly peer: string;

@@ -24,7 +24,7 @@ export type StreamFrame =
   /** Nothing more will come on the channel. */
   | { readonly type: "finish"; readonly channel: StreamChannel }
   | { readonly type: "resize"; readonly columns: number; readonly rows: number }
-  /** The last of a board's frames. */
+  /** The last frame that the board sends on a stream. */
   | { readonly type: "end"; readonly end: StreamEnd }
   /** The last frame from the end that opened the stream. */
   | { readonly type: "close" }

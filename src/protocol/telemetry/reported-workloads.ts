@@ -1,4 +1,4 @@
-/** The workloads that are published. */
+/** The workload kinds that are published as telemetry topics. */
 import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";

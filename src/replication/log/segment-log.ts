@@ -90,7 +90,7 @@ export class SegmentLog {
       await this.#writer.append(frame.bytes);
       this.#noteWritten(segment, frame, record);
     } catch (error) {
-      // The content of the disk is unknown until the next start reads it.
+      // Make all later calls fail, because the content of the disk is unknown until the next start reads it.
       if (!(error instanceof DiskFullError)) this.#failure = error;
       throw error;
     } finally {
@@ -189,7 +189,7 @@ export class SegmentLog {
       },
       (error: unknown) => {
         this.#isPreparing = false;
-        // Half of this segment is still free; the next record tries again.
+        // A full disk is not fatal here: half of this segment is still free, and the next record tries again.
         if (!(error instanceof DiskFullError)) this.#failure = error;
       },
     );

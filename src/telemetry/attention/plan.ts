@@ -89,7 +89,7 @@ export function planAttention(
     const concerned = isLost
       ? failing.filter(({ offline }) => offline.includes(trouble.node ?? ""))
       : [application ?? []].flat();
-    // Keep the earlier date: pods and runs are replaced while their problem lasts. A lost board has its own date.
+    // Keep a problem's first date, even if its pods or runs are replaced. For a lost board, use the time of the loss.
     const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
     return [
       id,

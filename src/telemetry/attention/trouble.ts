@@ -34,7 +34,7 @@ export class Findings {
     if (trouble !== undefined) this.troubles.set(id, trouble);
   }
 
-  /** Notes a problem that counts only from `fromMs` on. */
+  /** Records the problem if `fromMs` has passed. Otherwise schedules another check for that time. */
   noteFrom(id: string, trouble: Trouble, fromMs: number): void {
     if (fromMs > this.#nowMs) this.recheck(fromMs - this.#nowMs);
     else this.note(id, trouble);

@@ -41,7 +41,7 @@ function restartFailure(container: ContainerStatus, nowMs: number): ContainerFai
   if (reason !== "OOMKilled" && !endedEarly(container)) return undefined;
   if (running === undefined) return { reason };
   const startedMs = parseTimeOrZero(running.startedAt);
-  // The board's clock may be wrong in either direction.
+  // Use the absolute difference, because the board's clock may be ahead or behind.
   return Math.abs(nowMs - startedMs) < steadyMs ? { reason, untilMs: startedMs + steadyMs } : undefined;
 }
 

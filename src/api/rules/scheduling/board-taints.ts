@@ -10,11 +10,11 @@ export const unreachableTaint = "node.kubernetes.io/unreachable";
 /** A disk of the board is full. */
 export const diskPressureTaint = "node.kubernetes.io/disk-pressure";
 
-/** The board is short of memory, or of processes. */
+/** The taints of a board that is low on memory, or on process IDs. */
 export const memoryPressureTaint = "node.kubernetes.io/memory-pressure";
 export const pidPressureTaint = "node.kubernetes.io/pid-pressure";
 
-/** The board's condition while its pods cannot reach others or be reached, and the taint that follows from it. */
+/** The Node condition and taint for a board whose pods cannot reach other pods or be reached by them. */
 export const networkUnavailable = "NetworkUnavailable";
 export const networkUnavailableTaint = "node.kubernetes.io/network-unavailable";
 

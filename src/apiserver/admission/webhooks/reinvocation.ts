@@ -1,6 +1,6 @@
 /** Tracks the webhooks and policies that must run again because the object changed after their call. */
 export class Reinvocation<Asked> {
-  /** Whether anything has changed the object. */
+  /** Whether a second round is needed, because a webhook or policy has changed the object. */
   isNeeded = false;
   readonly #asked = new Set<Asked>();
   readonly #outdated = new Set<Asked>();

@@ -36,7 +36,7 @@ export class StoredKeys {
     if (JSON.stringify(sets[name]) === JSON.stringify(keys)) return;
     const others = Object.entries(sets).filter(([other]) => other !== name && this.#kept.has(other));
     const value = JSON.stringify(Object.fromEntries([...others, [name, keys]]));
-    // A conflict is another voter's write. This voter tries again when it next fetches the keys.
+    // Ignore a conflict with another voter's write: this voter tries again when it next fetches the keys.
     await this.#store.transact({
       compares: [{ key: storeKey, modRevision }],
       mutations: [{ type: "put", key: storeKey, value }],

@@ -35,7 +35,7 @@ async function requireRightToGrant(
 ): Promise<undefined> {
   if (isRole(object)) await requireRights(context, request, "escalate", object.metadata.name, object.rules ?? []);
   if (isClusterRole(object)) {
-    // The future rules of an aggregated role are unknown.
+    // An aggregated role requires all permissions, because its future rules are unknown.
     const collects = object.aggregationRule !== undefined || isAggregatedRole(request.oldObject);
     const rules = collects ? everyRight : (object.rules ?? []);
     await requireRights(context, request, "escalate", object.metadata.name, rules);

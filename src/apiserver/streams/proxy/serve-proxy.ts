@@ -63,7 +63,7 @@ export async function proxyRequest(
   return async () => {
     const headers = returnedHeaders(incoming, backend, proxied.prefix);
     const links = createLinkRewriters(incoming, (link) => rewriteLinkForProxy(link, backend, proxied.prefix));
-    // A page whose links change is longer, and is no longer compressed.
+    // Drop these headers if links are rewritten: the page's length changes, and it is no longer compressed.
     const { "content-length": _, "content-encoding": __, ...changed } = headers;
     response.writeHead(incoming.statusCode ?? 502, links === undefined ? headers : changed);
     const ended = new Promise<void>((resolve) => response.once("close", resolve));

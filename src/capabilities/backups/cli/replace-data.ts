@@ -38,7 +38,7 @@ export interface ReplaceFlags extends VolumeFlags {
   readonly to?: string;
 }
 
-/** A claim whose pod exists gets its volume within this time. */
+/** The expected maximum time until a claim is bound, once its pod exists. */
 const bindingMsMax = 5_000;
 
 /** The value of `copyingAnnotation` while the restore stops the claims' pods and restores the host paths. */
@@ -77,7 +77,7 @@ export async function restoreClaimsTogether(
   let isPreparing = !isAlone;
   let mayBeMixed = false;
 
-  // A path may join the claims of several namespaces.
+  // Batch by namespace too, because claims of several namespaces may be in one group through a shared path.
   const batches = Map.groupBy(all, ({ claim, to }) => `${claim.metadata.namespace} ${to}`);
 
   async function stopPodsThenRestore([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {

@@ -39,7 +39,7 @@ export async function preparePathRestore(
   const { board } = first;
   const to = flags.to ?? board;
   const all = [first, ...others].map(({ path }) => path);
-  // Restoring a directory includes the paths below it.
+  // Skip nested paths, because restoring a directory includes everything below it.
   const paths = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
   await requireReady(session, to);
   if (pathRestoreOrder.read(await read(session, backupScheduleResource, schedule)).value !== undefined)

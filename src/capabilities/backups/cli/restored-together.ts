@@ -5,7 +5,7 @@ export interface GroupRestore {
   readonly backup: Backup;
   /** The further claims and paths that are restored. */
   readonly others: readonly string[];
-  /** The members of the group that are not in that backup. */
+  /** The claims and paths of the group that are missing from `backup`. */
   readonly lacking: readonly string[];
 }
 

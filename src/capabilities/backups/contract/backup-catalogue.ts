@@ -194,7 +194,7 @@ export function listBackupsUpTo(backups: readonly Backup[], id: string): Backup[
   return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
 }
 
-/** The last backup up to `id` whose state is of the same moment as its claims. */
+/** Finds the newest backup up to `id` that saved the fleet's current state, instead of repeating an older one. */
 export function findLastBackupWithOwnState(backups: readonly Backup[], id: string): Backup | undefined {
   return listBackupsUpTo(backups, id).find(({ stateTimeMs }) => stateTimeMs === undefined);
 }

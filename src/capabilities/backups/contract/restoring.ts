@@ -10,7 +10,7 @@ export const restoredAnnotation = "bramble.io/restored";
 
 const requestSchema = z.object({
   schedule: z.string(),
-  /** The claim gets the data of this backup, or of the last one before it that has the claim. */
+  /** The backup to restore. If it lacks the claim, the newest earlier backup with the claim is used. */
   backup: z.string(),
 });
 export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;

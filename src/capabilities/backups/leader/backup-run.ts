@@ -104,7 +104,7 @@ export class BackupRun {
       using session = await RepositorySession.open(client, ports, this.#schedule, signal);
       const earlier = await this.#openRepository(session);
       const unsaved = await catchBackupError(() => this.#saveClaimsAndState(session, earlier));
-      // Removing old backups may free a full disk.
+      // Continue if the disk is full, because removing old backups may free space.
       if (unsaved !== undefined && unsaved.reason !== "DiskFull") throw unsaved;
       if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#checkRepository(session);
       const unpruned = await catchBackupError(() => this.#removeOldBackups(session));
@@ -178,7 +178,10 @@ export class BackupRun {
     this.#status = { ...this.#status, ...toStatusLists(entries) };
   }
 
-  /** Claims are restorable only through a snapshot of a state, so an exposed repository gets its own last state again. */
+  /**
+   * Returns the state to save. If a thief may open the repository, returns the state from its last backup instead of
+   * the current one: claims can be restored only through a state snapshot.
+   */
   async #takeState(session: RepositorySession, [last]: readonly Backup[]): ReturnType<BackupPorts["takeState"]> {
     // Check again: a theft may have been reported while the claims were saved.
     this.#exposure ??= this.#context.findExposure();
@@ -211,7 +214,7 @@ export class BackupRun {
     const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
     const members = group.map((source) => {
       const last = findNewestBackup(earlier, source.key)?.saved;
-      // Falls back on the status, which also covers a backup that is unreadable at the moment.
+      // Fall back on the schedule's status, because the last backup may be unreadable at the moment.
       const hadFiles = (last?.files ?? known.get(source.key)?.bytes ?? 0) > 0;
       return {
         source,

@@ -47,7 +47,7 @@ export const backupShareRoutes: readonly ShareRoute[] = [
       const { backups } = await listOwnBackups(sources, namespace, request);
       if (!backups.some(({ id }) => id === request.backup)) throw outsideShareError();
       const { items } = await (await import("./read-backups.ts")).readBackupObjects(sources, request);
-      // Other objects, such as Secrets, need rights of their own.
+      // Return only claims: other objects, such as Secrets, need separate permissions.
       return { metadata: {}, items: items.filter(({ kind }) => kind === persistentVolumeClaimResource.kind) };
     },
   },

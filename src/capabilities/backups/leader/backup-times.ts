@@ -14,7 +14,7 @@ export function computeOrderFields(
   timeMs: number,
 ): Pick<Backup, "orderMs" | "isAfterLeap"> {
   if (previous === undefined) return {};
-  // restic keeps whole seconds.
+  // Add a whole second, because restic stores times in whole seconds.
   const nextMs = sortKeyMs(previous) + 1_000;
   return {
     ...(timeMs < nextMs && { orderMs: nextMs }),

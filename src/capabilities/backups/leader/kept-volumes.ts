@@ -53,7 +53,8 @@ function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefine
   const plan = getCopyPlan(volume);
   const annotations = {
     ...omitKeys(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
-    // Marks the volume as created: it may have got data since the backup, so a missing directory is not new.
+    // Marks the volume as created, so that a missing directory counts as lost data. It may have been used since the
+    // backup.
     [createdAnnotation]: "true",
     ...(plan !== undefined && copyPlanOrder.entry(withoutRemovals(plan))),
   };

@@ -48,7 +48,7 @@ function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
     return { ...manifest, metadata: { ...manifest.metadata, annotations: { ...annotations, ...since } } };
   }
   if (isPod(object)) return withSpec({ ...object.spec, nodeName: undefined });
-  // Another Service may have this cluster IP by now.
+  // Drop the cluster IP, because another Service may have it by now.
   if (isService(object) && object.spec.clusterIP !== "None")
     return withSpec({ ...object.spec, clusterIP: undefined, clusterIPs: undefined });
   return manifest;

@@ -1,4 +1,4 @@
-/** Runs each BackupSchedule when it is due. The code of a run is loaded with the first one. */
+/** Runs each BackupSchedule when it is due. The backup code is loaded on the first run. */
 
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -69,7 +69,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     return recheck;
   }
 
-  /** A state that was left out is saved as soon as the repository may get it. */
+  /** Returns what to back up now. If the fleet's state was skipped, all is due once the repository is safe again. */
   function findDueScope(schedule: BackupSchedule, nowMs: number): Scope | undefined {
     const { metadata, spec, status } = schedule;
     const lacksState = findCondition(status.conditions, backedUpCondition)?.reason === exposedReason;
@@ -111,7 +111,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     const status = Object.entries({ ...wanted, staleTime: fromMs === undefined ? undefined : formatTime(fromMs) });
     const present = Object.fromEntries(status.filter(([, value]) => value !== undefined));
     if (sameJson(present, schedules.cache.get(name)?.status)) return;
-    // A patch, because the schedule may be annotated during a run.
+    // Patch the status instead of replacing it, because the schedule may be annotated during a run.
     const patch = { metadata: { uid }, status: Object.fromEntries(status.map(([key, value]) => [key, value ?? null])) };
     const written = await client.mergePatchStatus(backupScheduleResource, { name }, patch, signal);
     await schedules.caughtUp(written.metadata.resourceVersion, signal);

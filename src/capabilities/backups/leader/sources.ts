@@ -49,7 +49,7 @@ export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects):
   const { pods } = objects;
   const [claims, paths] = selectClaimsAndPaths(spec, objects);
   let groups: Source[][] = [...splitIntoClaimGroups(claims, namespacedClaimName, pods), ...paths.map((path) => [path])];
-  // A path joins the groups of the pods that use it.
+  // Merge each host path's group with the groups of the other data that its pods use.
   for (const pod of paths.length === 0 ? [] : pods) {
     const uses = listDataKeys(pod);
     const used = groups.filter((group) => group.some((source) => sourceKeys(source).some((name) => uses.has(name))));

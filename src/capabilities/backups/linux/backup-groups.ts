@@ -65,7 +65,7 @@ export function restorePaths(
           `${chosen.path} is a mount point, which cannot be replaced while pods use it: stop the workloads that use it, then run this again`,
         );
       const place = stagingDirectory(found);
-      // The path may belong on a disk that is not mounted.
+      // Do not create a missing parent directory: the path may belong on a disk that is not mounted.
       if (!(await isThere(dirname(place))))
         throw new BackupError(
           "DiskMissing",

@@ -43,7 +43,7 @@ export async function requireVolumeDirectory(
   return directory;
 }
 
-/** Fetches the snapshot, then replaces the volume's directory, keeping its old data aside. Throws `BackupError`. */
+/** Restores a snapshot into the volume's directory. The old data is kept under another name. Throws `BackupError`. */
 export async function restoreClaim(
   restic: Restic,
   job: JobOf<"restoreClaim">,

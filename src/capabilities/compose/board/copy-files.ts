@@ -43,7 +43,7 @@ async function copyFile(root: string, path: string, claim: string, records: File
   {
     await using file = await open(incoming, "wx");
     await file.writeFile(bytes);
-    // Open to all users, like the claim's directory, because the program's user is unknown.
+    // Make the file writable by all users, like the claim's directory, because the program's user is unknown.
     await file.chmod(((await stat(join(root, path))).mode & 0o111) | 0o666);
     await file.sync();
   }

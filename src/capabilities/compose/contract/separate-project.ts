@@ -49,7 +49,7 @@ export interface Finding {
 export interface Separated {
   /** The object to apply for each of the project's objects. A claim of another project is left out. */
   readonly objects: ReadonlyMap<PlainObject, PlainObject>;
-  /** The names of claims that differ from the converter's. */
+  /** The claims that get a different name from the one that the converter gave them. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly findings: readonly Finding[];
 }

@@ -31,7 +31,7 @@ export interface DeviceUse {
   /** Undefined if the device has not disappeared since this process started. */
   readonly departure: Departure | undefined;
   readonly startedAtMs: number;
-  /** How many containers in a row before this one were replaced after a reset. */
+  /** How many earlier containers in a row were replaced because the device was reset. */
   readonly resets: number;
 }
 

@@ -25,7 +25,7 @@ export type PathContent =
 export interface DeviceFiles {
   /** Returns a string that changes when a device is added or removed, or a path changes. Costs a few system calls. */
   changeMark(paths: readonly string[]): string;
-  /** False while udev may still be about to add links. */
+  /** Whether udev has finished. While this is false, it may still add symbolic links. */
   isSettled(): boolean;
   scan(): Promise<readonly FoundDevice[]>;
   read(path: string): Promise<PathContent>;

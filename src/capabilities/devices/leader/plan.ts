@@ -82,7 +82,7 @@ export function planPodMoves(device: Device, { nodes, pods, podsOn, isReplacedFr
   const moves: Move[] = [];
   for (const pod of live) {
     const own = nodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
-    // An offline board cannot report an unplugged device, but a serial number seen elsewhere proves the move.
+    // An offline board cannot report an unplugged device. If another board has its serial number, it has moved.
     const isLost =
       own !== undefined && (!offersDevice(own, device) || (!isReady(own) && device.spec.usb?.serial !== undefined));
     if (!isLost || claimsOfPod(pod).length > 0 || !isReplacedFreely(pod)) continue;

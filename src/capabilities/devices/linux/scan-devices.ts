@@ -68,7 +68,7 @@ function mergeDevices(group: readonly FoundDevice[]): FoundDevice {
 }
 
 async function shouldSkipDevice(type: string, directory: string): Promise<boolean> {
-  // The kernel makes files for serial ports that the board does not have.
+  // Skip serial ports of type 0: the kernel creates their files although the hardware does not exist.
   if (type === "serial") return (await readSysfsAttribute(directory, "type")) === "0";
   if (type !== "usb") return false;
   const interfaces = (await readdir(directory).catch(() => [])).filter((name) => usbInterfaceName.test(name));

@@ -31,7 +31,7 @@ export interface Peer {
   readonly name: string;
   /** The board's mesh address. WireGuard authenticates packets from it. */
   readonly address: string;
-  /** Whether the board shares this board's uplink. */
+  /** Whether the peer uses the same internet connection as this board. */
   readonly isOnSite: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Any file can be sent to a board as an image that boards keep and pass on, but do not run. */
+/** Types for uploading any file as an image, which boards store and share but never run. */
 
 interface Content {
   readonly digest: string;

@@ -41,7 +41,7 @@ export const imagesApiPlugin: ApiPlugin = {
   ],
 };
 
-/** Uploading an image requires the right to name it afterwards, or to start an upgrade with it. */
+/** Returns the permission that an image upload needs: to create a LoadedImage, or an Upgrade. */
 function uploadRights(asked: RequestAttributes, { path, query }: RequestTarget): Rights {
   if (nameAfter(uploadsPath, path) === undefined) return [asked];
   const resource = query["for"] === "upgrade" ? "upgrades" : "loadedimages";

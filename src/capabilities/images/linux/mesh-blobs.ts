@@ -20,7 +20,7 @@ const proofsMax = 16;
 const answerMs = 3_000;
 /** The timeout for a stalled peer. It exceeds the registry timeout, so the downloading board gives up first. */
 const stallMs = 15_000;
-/** Timeout for a reader that has lost power. It is long, because rate-limited readers also pause. */
+/** The timeout for a client that stops reading, as after a power cut. It is long: rate-limited clients also pause. */
 const unreadMsMax = 60_000;
 const connectionsMax = 256;
 const headBytesMax = 4_096;

@@ -68,7 +68,7 @@ export interface Rewrite {
   readonly parts: readonly (string | { readonly capture: Capture | number })[];
   /** Set if the path is a regular expression. Captures are then group numbers. */
   readonly pattern?: string;
-  /** The number of elements of the old path before the captures. */
+  /** The number of segments in the original path before the captured part. */
   readonly elements: number;
 }
 
@@ -136,7 +136,7 @@ export function planProxy(
     const pool = isLeftOut ? leftOutPool : planPool(route, guards, sources);
     for (const each of guards.signIn === undefined ? [pool] : [pool, guards.signIn]) pools.set(each.name, each);
     if (guards.passwords !== undefined) passwords.set(guards.passwords.name, guards.passwords.users);
-    // The proxy may have refused the pattern, so close every path that the pattern could match.
+    // HAProxy may have refused this pattern. Use its literal prefix, so that all paths it could match get 503.
     const path =
       isLeftOut && route.path?.kind === "pattern" ? { ...route.path, key: literalPrefix(route.path.key) } : route.path;
     return { host: route.host, path, pool: pool.name };

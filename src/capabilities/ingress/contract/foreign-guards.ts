@@ -60,7 +60,7 @@ const publicEntryPoints = /^((web|websecure|https?)\s*(,\s*|$))+$/i;
 export function isForOtherProxy(key: string): boolean {
   const { owner, name } = splitAnnotationKey(key);
   if (tools.test(owner) || readPrefixes.some((prefix) => key.startsWith(prefix))) return false;
-  // `kubernetes.io/ingress.class` chooses the proxy.
+  // Exclude `kubernetes.io/ingress.class`, which only selects the proxy.
   return proxies.test(owner) && name !== "ingress-class";
 }
 

@@ -48,7 +48,7 @@ function requestedClassName({ metadata, spec }: Ingress): string | undefined {
 export function explainMissingClass(ingress: Ingress, classes: readonly IngressClass[]): string | undefined {
   const name = requestedClassName(ingress);
   if (name === undefined || findIngressClass(ingress, classes) !== undefined) return undefined;
-  // The older annotation may name a controller that has no IngressClass.
+  // Do not warn about the legacy class annotation: it may name a controller that has no IngressClass.
   if (ingress.spec.ingressClassName === undefined && !/traefik|nginx/i.test(name)) return undefined;
   const own = classes.find(({ metadata }) => metadata.name === ownClassName);
   const names = [...classSettings(own).otherNames, name.trim().toLowerCase()].join(",");

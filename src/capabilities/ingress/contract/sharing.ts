@@ -10,9 +10,9 @@ export const sharedWithAnnotation = "bramble.io/shared-with";
 export interface ForeignUse extends IngressProblem {
   /** Identifies the host or Service that is used, so that a new use can be distinguished from an existing one. */
   readonly target: string;
-  /** The Ingress to which the used host belongs. */
+  /** The Ingress that owns the host. */
   readonly hostOwner?: Ingress;
-  /** Users who may create Ingresses in this namespace are allowed the use anyway. Empty means all namespaces. */
+  /** The use is still allowed for users who may create Ingresses in this namespace. Empty means all namespaces. */
   readonly trustedIn?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Carries out `boards add`: examines the boards, installs them, and founds or joins their fleet. One failure stops one board. */
+/** `boards add`: checks and installs boards, and founds or joins a fleet. If one board fails, the others continue. */
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import type { EngineName } from "../../../lib/engines.ts";
@@ -114,7 +114,7 @@ class Addition {
     const members = boards.filter(
       ({ facts }) => identity !== undefined && facts.membership?.caSha256 === identity.caSha256,
     );
-    // An interrupted run may have left a member whose service is not started.
+    // Finish boards that have already joined: an interrupted run may not have started their service.
     const running = await this.#forEachBoard(members, (board) =>
       this.#finishBoard(board, board.facts.membership?.node ?? ""),
     );

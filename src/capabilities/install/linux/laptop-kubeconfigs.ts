@@ -41,7 +41,7 @@ export async function findKnownFleets(files: AdministratorFiles): Promise<readon
   // Look for a voter's own kubeconfig only on Linux. On Windows, any user could create that path.
   const ofVoter = process.platform === "linux" ? [new FleetDirectory(dataDir).adminKubeconfigPath] : [];
   const usual = [join(kubeDirectory(), "config"), ...ofVoter];
-  // The usual files may be missing, or belong to other clusters, whose kubeconfigs bramble cannot read.
+  // Ignore errors in the default files: they may be missing, or be for other clusters and unreadable to bramble.
   const found = await Promise.all([
     kubeconfigList === undefined ? undefined : readFleet(files, kubeconfigList, true).catch(() => undefined),
     ...saved.sort().map((path) => readFleet({ dataDir, kubeconfig: path }, path, false)),

@@ -88,7 +88,7 @@ async function fetchAnswer(server: string, caPem: string, named: string): Promis
   const transport = new HttpsTransport({ server, caPem });
   try {
     const reply = await transport.request({ method: "GET", path: firstSignInPath });
-    // A voter opens its port a moment before it serves the API.
+    // These codes mean that the voter is starting: it opens its port shortly before it serves the API.
     if (reply.status >= 500 || reply.status === 429)
       throw new FleetUnreachableError(`${named} is still starting: try again in a minute`);
     const answer = firstSignInSchema.safeParse(reply.body);

@@ -70,7 +70,7 @@ export async function startNameResolution(options: NamesOptions): Promise<Names>
   if (adopted !== undefined && isRunning(adopted)) {
     if (await raiseSerials(adopted, book.zones)) routeTo(adopted);
     else {
-      // unbound ignores zones with a serial number below its own. Pods use this server until its replacement answers.
+      // Replace the server, because unbound may ignore zones with a lower serial number. Pods use it until then.
       options.log.info("the name server does not report which names it serves, replacing it");
       servers = servers.map(markServerOutdated);
       onServer(adopted);

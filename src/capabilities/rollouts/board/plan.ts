@@ -30,7 +30,7 @@ const verdictSchema = z.object({
   uid: z.string(),
   /** Why the board stopped the pod. */
   cause: z.string(),
-  /** The pod's `status.reason`; absent until it is known whether the link comes back without the pod. */
+  /** The pod's `status.reason`. Absent until it is known whether stopping the pod has restored the connection. */
   reason: z.enum([wentBackReason, wentBackInVainReason]).optional(),
 });
 export type Verdict = z.infer<typeof verdictSchema>;

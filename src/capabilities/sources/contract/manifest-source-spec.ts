@@ -77,7 +77,7 @@ export function validateSourceSpec(spec: Spec): Cause[] {
 
 function validateGit({ url, branch, tag, path, secretName }: GitManifests): Cause[] {
   return [
-    // The error message must not repeat a password.
+    // Check for credentials first, so that the error message never quotes a password.
     ...(/^https?:\/\/[^/]*@|^ssh:\/\/[^/]*:[^/]*@/i.test(url)
       ? [forbidden("spec.git.url", "must not contain a user or password: put them into the Secret of `secretName`")]
       : validateText(url, checkGitUrl, "spec.git.url")),

@@ -62,7 +62,7 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
   return undefined;
 }
 
-/** The kinds whose versions the fleet can undo. */
+/** Whether the object is a workload that the fleet can roll back. */
 export function isWorkload({ apiVersion, kind }: PlainObject): boolean {
   return /^(apps|extensions)\//.test(apiVersion) && ["DaemonSet", "Deployment", "StatefulSet"].includes(kind);
 }

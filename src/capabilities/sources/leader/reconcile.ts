@@ -27,7 +27,7 @@ export function manifestSourceController(context: ControllerContext, ports: Sour
 
   return defineController(context, {
     name: "manifest-source",
-    // A repository that does not answer must not hold up the others.
+    // Reconcile in parallel, so that a repository that does not answer cannot block the others.
     concurrency: 8,
     // The controller ignores its own status writes, because each wake-up costs a request to the repository.
     watches: [

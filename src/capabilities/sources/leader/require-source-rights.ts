@@ -57,7 +57,7 @@ function requiredRights(
       name: git.secretName,
       why: "the source sends its Secret to the repository",
     });
-  // Needs a fleet-wide right: a namespace's administrator must not read the boards' files.
+  // A folder needs a fleet-wide permission, because a namespace's administrator must not read the boards' files.
   if (folder !== undefined)
     needs.push({
       group: "bramble.io",

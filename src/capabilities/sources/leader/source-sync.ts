@@ -38,7 +38,7 @@ const firstRetryMs = 5_000;
 const workMsMax = 10;
 const eventsMax = 10;
 const notesMax = 20;
-/** One round at a time per namespace, so that two sources cannot both take the same free claim name. */
+/** Allows one apply at a time per namespace, so that two sources cannot both take the same free claim name. */
 const projectRounds = new KeyedMutex();
 
 export class SourceSync {

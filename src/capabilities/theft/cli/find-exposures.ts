@@ -26,7 +26,7 @@ export interface BoardFacts {
   readonly node: Node | undefined;
   /** Whether the board is a voter, or the fleet remembers that it was one. */
   readonly wasVoter: boolean;
-  /** What the leader noted when the board was lost. */
+  /** The Secrets, claims and tokens of the board's pods, as the leader recorded them when the board went offline. */
   readonly noted: readonly Holding[] | undefined;
 }
 
@@ -51,7 +51,7 @@ export async function readFleetSecrets(client: ApiClient): Promise<FleetSecrets 
   return { all, rootCa, schedules, secret: (namespace, name) => byKey.get(`${namespace}/${name}`) };
 }
 
-/** A voter of a release without backups answers 404. */
+/** Lists the BackupSchedules; empty if the voter answers 404, because its release has no backups. */
 async function listSchedules(client: ApiClient): Promise<readonly BackupSchedule[]> {
   try {
     return (await client.list(backupScheduleResource)).items;

@@ -65,7 +65,7 @@ export async function describeThefts(
 }
 
 /**
- * Dismisses the items, and returns those that are still open. `all` spares open items that would give the thief the
+ * Dismisses the items, and returns those that are still open. `all` keeps open items that would give the thief the
  * fleet's keys. The record is deleted with its last open item. Throws `UsageError`.
  */
 export async function dismiss(

@@ -11,11 +11,11 @@ export const holdingSchema = z.object({
   id: z.string(),
   /** What it is, such as `a Secret of its pods`. */
   what: z.string(),
-  /** What to do about it; absent if the removal of the board settles it. */
+  /** Advice for the administrator; absent if removing the board is enough. */
   advice: z.string().optional(),
   /** The exposed Secret. The risk ends when all its secret values have changed, or only those in `keys` if given. */
   secret: z.object({ namespace: z.string(), name: z.string(), keys: z.array(z.string()).optional() }).optional(),
-  /** `secret` has the password of this repository. The holding is settled when its schedule has left both behind. */
+  /** The repository whose password is in `secret`. Resolved once the schedule has a new location and a new password. */
   repository: z.object({ schedule: z.string(), place: z.string() }).optional(),
 });
 export type Holding = z.infer<typeof holdingSchema>;
@@ -24,7 +24,7 @@ export interface StolenBoard {
   readonly name: string;
   /** Undefined for a voter-only machine, and if the Node has been deleted. */
   readonly node: Node | undefined;
-  /** The holdings of its pods, and those that earlier finders have added. */
+  /** The items exposed by the board's pods, and those that earlier finders have added. */
   readonly holdings: readonly Holding[];
   list<T extends ApiObject>(resource: Resource<T>): Promise<readonly T[]>;
 }

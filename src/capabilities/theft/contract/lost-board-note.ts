@@ -15,7 +15,7 @@ export function lostBoardNote(board: string, holdings: readonly Holding[]): Conf
   return { apiVersion: "v1", kind: "ConfigMap", metadata: lostBoardNoteName(board), data };
 }
 
-/** Undefined if the note cannot be read. */
+/** Parses the record of what a lost board had; undefined if it is invalid. */
 export function readLostBoardNote({ data }: ConfigMap): readonly Holding[] | undefined {
   try {
     return z.array(holdingSchema).parse(JSON.parse(data?.["holdings"] ?? ""));

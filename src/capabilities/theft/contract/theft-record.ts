@@ -51,7 +51,7 @@ export function theftRecord(board: string, exposures: readonly Exposure[]): Secr
   return { apiVersion: "v1", kind: "Secret", type: theftRecordType, metadata: theftRecordName(board), data };
 }
 
-/** A record that cannot be read has one exposure, which says so. */
+/** Parses a theft record. If it is unreadable, returns a single entry that says so. */
 export function readTheftRecord({ data }: Secret): readonly Exposure[] {
   try {
     return z.array(exposureSchema).parse(JSON.parse(atob(data?.["exposures"] ?? "")));
@@ -69,7 +69,7 @@ export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
   const secret = holding.secret && fleet.secret(holding.secret.namespace, holding.secret.name);
   if (secret === undefined) return holding;
   const isToken = secret.type === "kubernetes.io/service-account-token";
-  // A certificate that is renewed for the same key protects nothing.
+  // For a TLS Secret, track only the private key: a new certificate for a stolen key is still unsafe.
   const usual = secret.type === "kubernetes.io/tls" ? ["tls.key"] : isToken ? ["token"] : undefined;
   const keys = holding.secret?.keys ?? usual;
   const held = Object.entries(secret.data ?? {}).filter(
@@ -95,8 +95,8 @@ export function isOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
 }
 
 /**
- * Whether the exposure opens the schedule's repository. A new password at the same place is not enough, because restic
- * keeps the key that the old password has opened.
+ * Whether the stolen credentials can open the schedule's repository. Changing the password of the same repository does
+ * not help, because restic keeps the master key that the old password has decrypted.
  */
 export function opensRepository(
   { repository, digests }: Exposure,
@@ -109,7 +109,7 @@ export function opensRepository(
   return password !== undefined && contentVersion(password) === digests?.["password"];
 }
 
-/** Deleting the schedule settles nothing, because it may be created again with the same repository. */
+/** Whether the repository is still exposed. Deleting its schedule does not help, as it may be created again. */
 function isRepositoryOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
   const own = fleet.schedules.find(({ metadata }) => metadata.name === exposure.repository?.schedule);
   if (own === undefined || passwordOf(own, fleet) === undefined) return true;

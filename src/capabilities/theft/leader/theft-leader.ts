@@ -1,4 +1,4 @@
-/** Keeps the note of each board that is not Ready, and removes it when the board is back. */
+/** Records the Secrets, claims and tokens of each board that is not Ready, in case it was stolen, until it is back. */
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
@@ -18,7 +18,7 @@ export function theftLeader(context: ControllerContext): ControllerExtension {
 
   async function reconcile(board: string, signal: AbortSignal): Promise<Outcome> {
     const node = nodes.cache.get(board);
-    // The note outlasts the Node, because a board may be removed first and reported as stolen later.
+    // Keep the record after the Node is deleted: a board may be removed first and reported as stolen later.
     if (node === undefined) return done;
     const note = maps.cache.get(objectKey({ metadata: lostBoardNoteName(board) }));
     if (isNodeReady(node)) {

@@ -1,4 +1,4 @@
-/** Keeps what stolen boards had on `attention`, until it has been changed or dismissed. */
+/** Reports the secrets and data on stolen boards as problems, until each is changed or dismissed. */
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
 import { objectKey } from "../../../client/object-cache.ts";

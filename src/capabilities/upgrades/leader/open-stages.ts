@@ -31,8 +31,8 @@ export function isPending({ state }: ObservedBoard): boolean {
 }
 
 /**
- * Upgraded boards that are not Ready, perhaps because of the release. They count until all stages have passed and the
- * voters are upgraded. After that only boards that were offline remain, and one lost board need not block them.
+ * Lists upgraded boards that are not Ready, perhaps because of the release. Empty once all stages have passed and the
+ * voters are upgraded: only boards that were offline remain then, and one lost board need not block them.
  */
 export function unreadyUpgradedBoards({ stages, boards, skip }: StageFacts, fleet: FleetState): readonly string[] {
   const isVoterPending = boards.some((board) => isPending(board) && findVoter(fleet, board.name) !== undefined);

@@ -42,7 +42,7 @@ export class ProgramSlots implements Slots {
       const trial = { note: await this.#readText("trial/note"), time: { elapsedMs, limitMs: trialMs } };
       return { running, previous: await this.#readText("trial/fallback"), trial };
     }
-    // `current` names another version if a newer package has overridden it.
+    // If a newer package has overridden the link `current`, that link names the previous version.
     const previous = (await this.#readLinkedVersion("current")) ?? (await this.#readLinkedVersion("previous"));
     const staged = await this.#readLinkedVersion("staged");
     const returned = await this.#readFailedTrial();

@@ -56,7 +56,7 @@ export class SlotOverlays {
     if ((await lstat(changes).catch(ignoreMissingPath)) !== undefined) {
       for (const directory of packageDirectories) {
         const path = `${changes}${directory}`;
-        // A symbolic link in the overlay may point anywhere.
+        // Remove the directory only if its path has no symbolic link, which could point anywhere.
         if ((await realpath(path).catch(ignoreMissingPath)) === path) await rm(path, { recursive: true });
       }
       const kept = join(slots, "left-behind");

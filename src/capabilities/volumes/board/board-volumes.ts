@@ -220,7 +220,7 @@ export class BoardVolumes {
       .finally(() => {
         this.#isCounting = false;
       })
-      // After a failure, the next check counts again.
+      // Ignore a failure, because the next check measures again.
       .then(
         () => this.wake(),
         () => {},

@@ -109,7 +109,7 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /** Initializes the volume for the request `id`: from the directory `source`, or else with its own data or empty. */
+  /** Initializes the volume from the directory `source`. Without one, keeps its data or creates it empty. Records `id`. */
   begin(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
       if (source === undefined) await this.#createIfMissing(directory);

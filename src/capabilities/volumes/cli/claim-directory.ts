@@ -168,7 +168,7 @@ async function createVolumeFromDirectory(
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
   await waitForVolumeData(session, volumeName, { board, id }, session.io.signal);
-  // Removes the request, because a leader of 0.6.0 does not. It would block pods after the next move or restore.
+  // Remove the request here, as a 0.6.0 leader leaves it. It would block pods after the next move or restore.
   await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });
 }

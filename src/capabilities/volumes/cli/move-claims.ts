@@ -34,7 +34,7 @@ export interface Move extends VolumeFlags {
 
 /** The timeout for an answer to the move request. Boards and leaders of earlier releases never answer. */
 const answerMsMax = 20_000;
-/** The time that the leader gets to notice that the pods are gone. */
+/** How long to wait for the leader to notice that the pods are gone. */
 const lastPassDueMs = 60_000;
 /** The time to repair damage that the target has found after its verification. */
 const repairMsMax = 60_000;
@@ -233,7 +233,7 @@ async function watchMove<T extends string | true>(
     for (const state of states) {
       const obstacle = isLate ? "the timeout has expired" : (state.obstacle ?? lastingDamage(state));
       if (obstacle === undefined) continue;
-      // Once one volume has changed its board, the leader completes or undoes the move for all.
+      // Once one volume of the group has moved, the leader completes or undoes the move for the whole group.
       const isTakenAlong = states.some(({ plan }) => plan?.takeover?.along?.includes(state.claim));
       if (state.plan?.source !== move.to && !isTakenAlong)
         throw new UsageError(`${state.claim} stays on ${move.from}: ${obstacle}`);

@@ -34,7 +34,7 @@ interface StayingClaims extends Group {
 }
 
 interface Departure {
-  /** Also stop pods that no controller starts again. */
+  /** Whether to also stop pods that no controller would recreate. */
   readonly force: boolean;
   readonly stopPods?: (pods: readonly Pod[]) => Promise<unknown>;
   readonly deadlineMs?: number;

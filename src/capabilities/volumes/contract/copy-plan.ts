@@ -17,7 +17,7 @@ const names = z.array(z.string()).readonly();
 
 const formerSchema = z.object({
   board: z.string(),
-  /** The first epoch in which the board's directory is no longer the volume. */
+  /** The plan's first `epoch` in which this board no longer holds the volume. */
   epoch: z.int(),
   /** What happens to the old directory. It is `remove` only after a move, which has transferred all data. */
   fate: z.enum(["aside", "remove"]),
@@ -52,7 +52,7 @@ const copyPlanSchema = z.object({
    * stopped for a move. `choosing`: before a promotion, boards refuse updates and report their copies' ages.
    */
   stage: z.enum(["held", "lastPass", "choosing"]).optional(),
-  /** Increases with each stage. Boards repeat the number in their answers. */
+  /** A counter that increases with each change of `stage`. Boards repeat it in their reports. */
   round: z.int(),
   moveTo: z.string().optional(),
   /** Boards that have failed to keep a copy, and are now chosen last. */

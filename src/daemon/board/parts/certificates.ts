@@ -82,7 +82,7 @@ async function renewDueCertificates(options: CertificateOptions, signal: AbortSi
       throw new OperationalError("the board's voter id has changed in the meantime");
     if (!isCertificateOf(certificatePem, pki)) throw new OperationalError("the new certificate is not this board's");
     const renewed = { ...pki, certificatePem: `${certificatePem.trim()}\n${pki.caPem}` };
-    // Save it before using it, so that the certificate in use survives a power cut.
+    // Save the certificate before using it, so that the one in use survives a power cut.
     await directory.replaceCertificate(renewed.certificatePem);
     credentials.replace(renewed);
     const until = new Date(new X509Certificate(certificatePem).validTo).toISOString();

@@ -61,7 +61,7 @@ function findFirewallFaults(
   const hasPeers = desired.slice.value.objects.some(({ kind, metadata }) => kind === "Node" && metadata.name !== node);
   const isVoter = voterId !== undefined;
   const lanLinks = [defaultLink(readKernelFile("/proc/self/net/route")) ?? "eth0"];
-  // Other boards only connect outwards, so their closed port matters only once a peer is unreachable.
+  // A board without its own broker only connects outwards, so its closed ports matter only if a peer is unreachable.
   const needsPorts =
     isVoter && board.identity.sharedBroker === undefined ? hasPeers : services.unreachable.value.size > 0;
   return firewallFaults(firewall, { ports, podCidr, isVoter, lanLinks, webPorts: [] }, { hasPeers, needsPorts });

@@ -18,7 +18,7 @@ function startHome({ node, board, desired, link, services }: Context): RunningPa
   const own = ownBrokerAddress(board.identity);
   let known = board.identity.voters;
   const connect = () => {
-    // After a change of this voter's address, the slice still has the old one.
+    // Add this voter's own address if it is missing: after an address change, the slice still has the old one.
     const voters = own === undefined || known.includes(own) ? known : [own, ...known];
     link.setVoters(voters, services.votersOnLan.value);
     services.voters.send(voters);

@@ -106,7 +106,7 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
     selector.setVoters(addresses.map((address) => ({ address, port: identity.ports.api })));
   };
   context.desired.followSlice(({ objects }) => {
-    // Checks both, because the stored slice may predate a rekey, and a board that joined later has no succession.
+    // Detect a rekey in both ways: the stored slice may predate it, and a board that joined later has no CA chain.
     if (credentials.succession === undefined && !isSliceOfRekeyedFleet(objects)) return;
     inMesh = votersInMesh(objects);
     setVoters();

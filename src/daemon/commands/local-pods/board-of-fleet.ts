@@ -30,7 +30,7 @@ export async function findBoardOfFleet(files: AdministratorFiles): Promise<Board
       .parse(JSON.parse(await readFile(join(directory, "identity.json"), "utf8")));
     return { isRoot, namespace, name: node };
   } catch {
-    // The error is dropped, because the command reports its own. Only voters have a kubeconfig of their own.
+    // Ignore the error, because the command reports its own. Only voters have a local kubeconfig.
     return isNamed ? undefined : { isRoot, namespace: "default" };
   }
 }

@@ -28,7 +28,7 @@ export async function connectTerminal(
   try {
     return await Promise.race([printOutput(session, terminal), aborted.promise]);
   } catch (error) {
-    // Only the first error is reported, and a frozen engine must not block the terminal.
+    // Ignore errors while closing, and limit the wait, so that a frozen engine cannot block the terminal.
     await Promise.race([session.close().catch(() => {}), once(AbortSignal.timeout(closeTimeoutMs), "abort")]);
     throw error;
   } finally {

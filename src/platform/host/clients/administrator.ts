@@ -46,7 +46,7 @@ export async function connectAsAdministrator(files: AdministratorFiles): Promise
 
 /** Runs a program in a pod, joined to this process's terminal. Throws `ApiError` and `UsageError`. */
 export async function executeAsAdministrator(files: AdministratorFiles, request: ExecRequest): Promise<number> {
-  // Checks reachability first, because a failed session may have run the program and must not count as unreachable.
+  // Find a reachable voter first. A failed session cannot be retried on another, as it may have run the program.
   const { server, user } = await chooseVoter(files, { mustAnswer: true });
   const namespace = request.namespace ?? user.namespace ?? "default";
   return executeInPod({ ...user, server: `https://${server}` }, { ...request, namespace }, process);

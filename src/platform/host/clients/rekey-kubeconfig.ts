@@ -22,7 +22,7 @@ export async function openKubeconfigTarget(files: AdministratorFiles): Promise<K
   const own = loaded.find(({ text }) => parts.every((part) => present(part) !== "" && text.includes(present(part))));
   const path = own === undefined ? `${loaded[0]?.path}.${user.fleet}` : await realpath(own.path);
   await requireWritable(path);
-  // The files may also name the voters of other fleets.
+  // Keep only this fleet's servers, because the files may also name the voters of other fleets.
   const servers = [user.server, ...user.otherServers];
   const named = loaded
     .flatMap((file) => votersOfKubeconfig(file.text, file.path))

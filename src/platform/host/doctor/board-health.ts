@@ -10,7 +10,7 @@ const bytesPerKibibyte = 1024;
 /** Searches the kernel log for under-voltage, because the driver clears the firmware's flag within two seconds. */
 const voltageLog = ["journalctl", "--dmesg", "--boot", "--quiet", "--lines=1", "--grep=Undervoltage detected"] as const;
 const timeDaemons: Readonly<Record<string, string>> = {
-  // The kernel cuts names at 15 characters.
+  // The kernel truncates process names to 15 characters.
   "systemd-timesyn": "systemd-timesyncd",
   chronyd: "chronyd",
   ntpd: "ntpd",

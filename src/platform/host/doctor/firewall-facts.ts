@@ -11,7 +11,7 @@ export async function readFirewall(root: Pick<HostRoot, "run">): Promise<readonl
     root.run(["nft", "--json", "--terse", "list", "ruleset"]).catch(() => ""),
   ]);
   const iptables = parseIptablesRules(ofIptables);
-  // nft also lists the iptables table, but cannot decode its matches.
+  // Skip the iptables table in the output of nft, because nft cannot decode its matches.
   const isOfIptables = ({ name, chains }: FilterTable) =>
     name === "ip filter" && chains.some((chain) => ["INPUT", "FORWARD"].includes(chain.name));
   const others = parseNftRules(ofNft).filter((table) => !isOfIptables(table) && !/ bramble(-|$)/.test(table.name));

@@ -13,7 +13,7 @@ export interface BoardResolvers {
 }
 
 export function readBoardResolvers(root = "/"): BoardResolvers {
-  // Synchronous: a file that is read every few seconds stays in memory, and a promise would wake other threads.
+  // Read synchronously: the file stays in the page cache, and an asynchronous read would wake other threads.
   const own = readKernelFile(`${root}etc/resolv.conf`);
   const { nameservers } = parseResolvConf(own);
   const isStub = nameservers.length > 0 && nameservers.every((server) => /^(127\.|::1$)/.test(server));

@@ -4,7 +4,7 @@ import type { PodCutoff } from "../../../network/policies/ports.ts";
 import type { RunCommand } from "../run-command.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
 
-/** The routing rules by priority, just before the main table. The board itself still reaches the pod, for probes. */
+/** Routing rules that cut off a pod, by priority, just before the main table. The board still reaches it for probes. */
 const rules = {
   31066: (address: string) => `to ${address} iif lo lookup main`,
   31067: (address: string) => `to ${address} prohibit`,

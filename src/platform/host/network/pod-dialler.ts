@@ -75,7 +75,7 @@ export function podDialler(clock: Clock): PodDialler {
         else resolve(outcome);
       });
       helper.child.send({ id, hosts, port, timeoutMs: connectMsMax }, (error) => {
-        // The process may have ended just now, before its end was noticed.
+        // Sending fails if the helper process has just exited and its exit has not been noticed yet.
         if (error) helper.waiting.get(id)?.(new Error(networkGone, { cause: error }));
       });
       helper.cancelEnd = clock.after(lingerMs, () => endWhenIdle(helper));

@@ -168,7 +168,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
 
   #abandonSilentVoter(home: PresentVoter): void {
     const others = this.#voters.all.filter((voter) => voter.start !== home.start && this.#isVoterAvailable(voter));
-    // Without an alternative the board waits, because this voter may start to answer.
+    // If there is no other voter, keep waiting for this one, because it may start to answer.
     if (others.length === 0) this.#silent.clear();
     else this.#silent.add(home.start);
     this.#recheckHomeVoter();

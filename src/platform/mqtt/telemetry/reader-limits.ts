@@ -20,7 +20,7 @@ export const filtersMax = 512;
 
 /** Packets sent to one reader before the process handles other events. */
 export const packetsInARowMax = 16;
-/** Messages that are not retained and wait for a reader's connection. Beyond this number, the oldest are dropped. */
+/** The maximum number of non-retained messages queued for one reader. Beyond it, the oldest are dropped. */
 export const newsMax = 100;
 
 /** Interval at which the readers' rights are checked again. A revocation must be in force within 5 s. */

@@ -87,7 +87,7 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
       "CheckFailed",
       `${at} is damaged (${quote(line)}): \`restic check --read-data\` shows which files are affected`,
     );
-  // The message for a refused signature also contains "does not match".
+  // Exclude access errors: the message for a refused request signature also contains "does not match".
   const damage = lines.find((line) => damagePattern.test(line) && !deniedPattern.test(line));
   if (command === "check" && damage !== undefined) return damagedError(damage);
   const cap = find(capPattern);
@@ -103,7 +103,7 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
       `${at} denies access (${quote(denied)}): check the credentials, and the rights on the server`,
     );
   const transport = find(transportPattern);
-  // `check` fails alike for damage and for network errors, so only a failure without the latter means damage.
+  // `check` fails in the same way for damage and for network errors. Without a network error, assume damage.
   if (command === "check" && transport === undefined) return damagedError(find(/^Fatal: /) ?? lines.at(-1));
   // ssh prints the cause before restic reports that ssh has ended.
   const cause =

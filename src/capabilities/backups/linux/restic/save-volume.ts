@@ -99,7 +99,7 @@ async function runFirstPass(
     throw new BackupError("VolumeEmpty", "its volume has no files, but its last backup has");
   };
   const changes = await watchChanges(directory, restic.scratch);
-  // Files that vanish while they are read are no failure of this pass.
+  // The first pass does not fail if files vanish while they are read.
   const first = await pass(parentFlags(parent), { tolerates: incompleteStatus });
   return {
     first,

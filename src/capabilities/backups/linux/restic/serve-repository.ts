@@ -64,7 +64,7 @@ async function handleRequest(
     const { bavail, bsize } = await statfs(root);
     const isFull = bavail * bsize < reservedBytes + Number(request.headers["content-length"] ?? 0);
     if (!isFull || type === "locks") return saveUpload(path, name, request);
-    // A client that is still sending would see a broken connection instead of the status.
+    // Read the whole body first, or a client that is still sending would see a broken connection, not the status.
     await once(request.resume(), "end");
     return 507;
   }
@@ -76,7 +76,7 @@ async function handleRequest(
 async function sendFileList(directory: string, response: ServerResponse): Promise<undefined> {
   const files: { name: string; size: number }[] = [];
   for (const { name, parentPath } of await readdir(directory, { recursive: true, withFileTypes: true })) {
-    // A lock may be gone by now.
+    // Ignore errors, because a lock file may have been removed since the listing.
     const found = namePattern.test(name) ? await stat(join(parentPath, name)).catch(() => undefined) : undefined;
     if (found !== undefined) files.push({ name, size: found.size });
   }

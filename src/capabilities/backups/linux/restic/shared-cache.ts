@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { createScratchDirectory } from "./restic.ts";
 
-/** The leader sends a board's next job at once. The cache uses memory, so it is removed soon after the last job. */
+/** How long an unused cache is kept. This is short: it uses memory, and the leader sends the next job at once. */
 const idleMsMax = 15_000;
 
 export class SharedCache {

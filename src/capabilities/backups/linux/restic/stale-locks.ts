@@ -28,7 +28,7 @@ export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promi
   // A held lock prevents pruning anyway, so the other locks can wait for the next run.
   if (states.has("held")) return;
   if (states.has("mistaken")) {
-    // Removes all locks, unless one is unreadable and so may be in use. The dead lock then expires by age.
+    // Remove all locks, unless one is unreadable and may be in use. In that case the stale lock expires later.
     if (!states.has("unreadable")) await restic.run(["unlock", "--remove-all"], { timeoutMs });
   } else if (states.has("stale")) await restic.run(["unlock"], { timeoutMs });
 }

@@ -32,7 +32,7 @@ export async function takeSnapshot(
   args: readonly string[],
   run: ResticRun,
 ): Promise<TakenSnapshot> {
-  // The leader's time: this board's clock may be wrong.
+  // Use the leader's time, because this board's clock may be wrong.
   const time = new Date(timeMs).toISOString().slice(0, 19).replace("T", " ");
   const labels = [`--host=${host}`, `--time=${time}`, ...tags.map((tag) => `--tag=${tag}`)];
   // Limits connections, because each one keeps a restic pack file in memory.

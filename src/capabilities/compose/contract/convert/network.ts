@@ -1,4 +1,4 @@
-/** How services reach one another by name, and how their published ports are reached. */
+/** Converts the host names and published ports of Compose services to Services and host ports. */
 
 import { dnsLabel, dnsSubdomain } from "../../../../api/validation/names.ts";
 import { aliasesAnnotation, appNameLabel } from "../annotations.ts";

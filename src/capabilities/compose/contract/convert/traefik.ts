@@ -43,7 +43,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
   };
   const backends = [...labels.keys()].flatMap((key) => /^http\.services\.([^.]+)\.loadbalancer\./.exec(key)?.[1] ?? []);
   const served = new Set<string>();
-  // If a host has two routers, the plain HTTP one usually only redirects to the other.
+  // Take TLS routers first: if a host has two routers, the plain HTTP one usually only redirects to the other.
   const isSecure = (router: string) => [...labels.keys()].some((key) => key.startsWith(`http.routers.${router}.tls`));
   for (const router of routerNames(labels).toSorted((one, other) => Number(isSecure(other)) - Number(isSecure(one)))) {
     const [rule, named, middlewares] = ["rule", "service", "middlewares", "entrypoints"].map((key) =>

@@ -3,7 +3,7 @@ import { nearestWord } from "../../../../lib/nearest-word.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";
 
-/** The keys of a service that have an effect, for suggestions. */
+/** The supported keys of a service. Used to suggest a correction for an unknown key. */
 const supportedKeys =
   `annotations build cap_add cap_drop command configs container_name cpus depends_on deploy devices dns
 dns_opt dns_search entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init ipc

@@ -53,7 +53,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     for (const claim of planMissingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
       const known = claims.cache.get(objectKey(claim));
       if (known?.metadata.deletionTimestamp !== undefined) return { kind: "after", delayMs: deletedClaimMs };
-      // A claim that a user has restored under this name may lack its labels.
+      // Patch an existing claim too: if a user has restored it under this name, it may lack its labels.
       if (known === undefined) await createClaim(claim, workload, signal);
       else await patchClaim(known, claim.metadata, signal);
     }

@@ -26,7 +26,7 @@ export interface PlatformImage {
 
 /** Minimum size of an archive; a smaller one is not worth a separate request. */
 const batchBytesMin = 8 * 2 ** 20;
-/** Polling intervals while waiting for a layer's bytes: at offset 0, and later. */
+/** The polling intervals while waiting for a layer: before its first byte, and after it. */
 const firstCheckMs = 50;
 const checkMs = 250;
 

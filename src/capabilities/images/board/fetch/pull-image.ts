@@ -51,7 +51,7 @@ export class ImagePuller {
       try {
         return await this.#pullBuild(request, build, origin, signal);
       } catch (thrown) {
-        // Registries delete builds that have lost their tag.
+        // If the build is missing, resolve the tag again below: registries delete builds that have lost their tag.
         if (!isFetchFailure(thrown, "missing")) throw thrown;
       }
     }

@@ -26,7 +26,7 @@ export class BlobServer implements BlobService {
     const { digest } = question;
     const peer = this.#findAuthorizedPeer(address, question);
     if (peer === undefined) return undefined;
-    // Read the state first: a blob whose download ends between the two reads is then complete, or not offered.
+    // Read the state before the blob: if its download ends in between, the blob is complete or is not offered.
     const state = site.recordPeerQuestion(peer, digest, isReserving);
     const isArriving = store.isDownloading(digest);
     const { bytes, isWhole } = await store.statBlob(digest);

@@ -12,7 +12,7 @@ export interface BlobFacts {
   readonly isUploaded: boolean;
   /** The blob's image is not in the engine: not yet, or no longer. */
   readonly isAwaited: boolean;
-  /** This board fetched the blob for its site, and the engine still has its image. */
+  /** True if this board downloaded the blob for the boards of its site, and the engine still has its image. */
   readonly isCached: boolean;
   /** Time since the blob was last downloaded or requested, or since this process started. */
   readonly idleMs: number;

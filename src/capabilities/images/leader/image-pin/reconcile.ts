@@ -8,7 +8,7 @@ import { defineController, watch } from "../../../../client/define-controller.ts
 import { imagePinResource } from "../../contract/image-pin.ts";
 import { findPodStartedWithPin, isPinValid, isPrefetchPin, pinKeysOf } from "../../contract/image-pins.ts";
 
-/** Time for a board that has fetched the build to list it on its Node. */
+/** How long a board may take to list a downloaded image build on its Node. */
 const settleMs = 30_000;
 /** How often pins are checked again, to notice builds that boards have removed. */
 const recheckMs = 3_600_000;

@@ -97,7 +97,7 @@ export function ingressCertificatesController(
     const accountKey = await ensureAccount(signal);
     await publishThumbprint(wanting, accountKey, signal);
     const boards = wanting.flatMap(({ status }) => (status.loadBalancer.ingress ?? []).flatMap(({ ip }) => ip ?? []));
-    // The boards' proxies answer the ACME challenge. The Ingress's status changes once they are listening.
+    // Wait until a board's proxy can answer the ACME challenge. The Ingress's status changes once one is listening.
     if (boards.length === 0) return done;
     return orderCertificate(plan, { key, secret, wanting, accountKey, boards: Array.from(new Set(boards)) }, signal);
   }

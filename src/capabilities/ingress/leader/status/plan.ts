@@ -51,7 +51,7 @@ export interface IngressPlan {
   /** The Ingresses whose status changes. */
   readonly statuses: readonly { readonly ingress: Ingress; readonly status: Ingress["status"] }[];
   readonly problems: readonly IngressProblem[];
-  /** Uses of other namespaces that are allowed for trusted authors. Only notices, because the author is unknown here. */
+  /** Cross-namespace uses that only trusted authors may make. They are not problems, as the author is unknown here. */
   readonly notices: readonly IngressProblem[];
 }
 
@@ -217,7 +217,7 @@ function findServiceProblem({ ingress, service }: IngressRoute, world: IngressIn
 function findCertificateProblem(ingress: Ingress, key: string, world: IngressInputs): IngressProblem | undefined {
   const secret = world.secret(key);
   const instead = "browsers get a certificate that they do not trust, because";
-  // A certificate that Bramble orders has its own events.
+  // Do not report a missing certificate that Bramble orders, because the order has its own events.
   const isOrdered = orderedCertificates(ingress).length > 0;
   if (secret === undefined)
     return isOrdered

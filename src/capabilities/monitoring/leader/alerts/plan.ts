@@ -28,7 +28,7 @@ export interface AlertPlan {
 
 /** How long a problem must last to raise an alert. This ignores a change of voter, or a single pod restart. */
 const lastsMs = 15_000;
-/** Problems of at least this age join a new alert's message, because a site's boards go offline seconds apart. */
+/** When an alert is sent, other problems at least this old are included: a site's boards go offline seconds apart. */
 const joinsMs = 4_000;
 /** The limit for each group: open board alerts, other open alerts, and ended alerts that await delivery. */
 const alertsMax = 100;

@@ -19,14 +19,14 @@ export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "
   readonly nodes: readonly string[];
   /** When the problem was first seen, by the monotonic clock. `goneMs` uses the same clock. */
   readonly firstSeenMs: number;
-  /** Set while the problem is absent but may still return. */
+  /** When the problem disappeared. Set while it is absent but does not yet count as ended. */
   readonly goneMs?: number;
 }
 
 /** The current problems, keyed by the `problem` field of their alerts. */
 export type Problems = ReadonlyMap<string, Problem>;
 
-/** A problem has ended when it has been absent for so long. */
+/** A problem counts as ended after it has been absent for this long. */
 export const endMs = 10_000;
 
 const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([

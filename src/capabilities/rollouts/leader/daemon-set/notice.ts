@@ -14,7 +14,7 @@ interface Notice {
   readonly pod: Pod | undefined;
 }
 
-/** Plans the one placeholder pod that shows an image pull error. It stays with a board while that board's pull fails. */
+/** Plans one placeholder pod that shows an image pull error. It stays on the same board while the pull fails there. */
 export function planNotice(boards: readonly BoardView[], existing: readonly Pod[]): Notice | undefined {
   const notices = boards.flatMap((board): Notice | [] => {
     const { name, target } = board;

@@ -14,7 +14,7 @@ export interface Gate {
   /** Versions that were replaced before they passed their rollout. */
   readonly abandoned: readonly string[];
   readonly hours: RolloutHours | undefined;
-  /** Whether the rollout enforces its own deadline: it is in progress, or about to be rolled back. */
+  /** Whether the rollout is in progress or about to be rolled back. It then enforces its own deadline. */
   readonly isProgressing: boolean;
   /** How many boards or pods may run the current version. */
   readonly admitted: number;

@@ -57,7 +57,7 @@ export class StateWriter {
       status,
     } as const;
     const { client, informers } = this.#context;
-    // An earlier workload of this name may have left its state behind.
+    // Overwrite an existing RolloutState, which an earlier workload of this name may have left behind.
     const { resourceVersion } = informers.for(rolloutStateResource).cache.get(objectKey(state))?.metadata ?? {};
     try {
       return await (resourceVersion === undefined

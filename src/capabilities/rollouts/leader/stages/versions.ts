@@ -33,8 +33,8 @@ export function beginVersion(change: VersionChange): RolloutStatus {
 }
 
 /**
- * A version that runs well everywhere counts as good when the next one arrives, even after a short time: users expect a
- * rollback to the version that they saw working.
+ * Whether a version that is being replaced counts as good. It does if it runs well everywhere, even for a short time:
+ * users expect a rollback to the version that they saw working.
  */
 function countsAsGood({ phase, failures = [], version }: RolloutStatus, members: readonly Member[]): boolean {
   const failed = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));

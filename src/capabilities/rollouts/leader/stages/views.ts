@@ -102,7 +102,7 @@ export function deploymentView(
     const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod)).sort(compareByAge);
     const [tried, old] = [true, false].map((is) => staying.filter((pod) => (versionOf(pod) === version) === is));
     const set = sets.find((_, index) => revisions[index]?.version === version);
-    // The ReplicaSet replaces failed pods, so they fill no slot and need this separate check.
+    // Check failed pods separately: the ReplicaSet replaces them, so they do not count as replicas below.
     const hasFailedPods = pods.some((pod) => versionOf(pod) === version && isPodFinished(pod));
     const isRefused = isConditionTrue(set?.status.conditions, "ReplicaFailure") || hasFailedPods;
     return Array.from({ length: deployment.spec.replicas }, (_, index): Member => {

@@ -130,7 +130,7 @@ export class CopyChecks {
   async #runContentChecks(signal: AbortSignal): Promise<never> {
     const { clock } = this.#context;
     await delay(clock, firstReadMs, signal);
-    // Includes the entries that were due while the board restarted.
+    // Start two intervals in the past, to include the entries that were due while the board restarted.
     for (let untilMs = clock.nowMs() - 2 * readEveryMs; ; await delay(clock, readEveryMs, signal)) {
       const next = nextRangeToCheck(untilMs, clock.nowMs());
       await this.#checkCopy({ share: next.share }, signal);

@@ -35,7 +35,7 @@ export interface SenderOptions {
 }
 
 export class CopySender {
-  /** Each volume's lasting failure. The first message is kept, because each change would cost a write. */
+  /** The persistent failure of each volume. The first message is kept, because each change would cost a write. */
   readonly failures = new Map<string, SendFailure>();
   readonly #context: CopyContext;
   readonly #options: SenderOptions;

@@ -203,7 +203,7 @@ export class VolumeDuty {
     const { place } = this.kept;
     const isGone = isKeeper && !(await this.#context.files.isThere(place));
     if (isKeeper && !isGone) await this.#updateRecord({ copy: this.#record.copy ?? { epoch: 0 } });
-    // A complete copy that has vanished may be on an unmounted disk, whose mount point looks empty.
+    // Report a complete copy that has vanished: its disk may be unmounted, so that the mount point looks empty.
     const wasComplete = (this.#record.copy?.epoch ?? 0) > 0;
     this.#absence = isGone && wasComplete ? `${place} is missing: if its disk is not mounted, mount it` : undefined;
     if (this.#record.copy !== undefined) await this.kept.open();
@@ -219,7 +219,8 @@ export class VolumeDuty {
         await files.rename(directory, oldDataName(directory, entry));
         log.warn("the data of a volume was put aside", { volume: name, path: oldDataName(directory, entry) });
       }
-      // Finds the renamed data before `cleared` is written, because the leader then drops the plan's entry.
+      // Look for the renamed directories first: after `cleared` is written, the leader removes their entry from the
+      // plan.
       this.#aside = await this.#findAsideEpochs(directory, plan);
       await this.#updateRecord({ cleared: entry.epoch });
     }

@@ -47,7 +47,7 @@ export class Channel {
     this.#onBytes(bytes.length);
     await untilAborted(
       this.#link.write(bytes).catch(async (thrown: unknown) => {
-        // The other board's last message may contain the cause.
+        // Wait briefly for the other board's last message, which may explain the failure.
         await endsWithin(this.#clock, lingerMs, this.#reading);
         throw linkLostError(thrown);
       }),

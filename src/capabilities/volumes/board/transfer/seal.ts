@@ -63,7 +63,7 @@ export function findTypeOrSizeChange(entry: Entry, status: Status): string | und
   return entry.kind === "f" && status.size !== entry.size ? `has ${status.size} of ${entry.size} bytes` : undefined;
 }
 
-/** Whether the entry has the listed time, and hard links only if the listing has them. */
+/** Whether the file on disk matches the listing in its modification time, and in whether it has hard links. */
 export function matchesListing(entry: Entry, status: Status): boolean {
   const listedSeconds = Number.parseInt(entry.stamp.slice(entry.stamp.lastIndexOf(" ") + 1), 10);
   const isLinkedRight = entry.kind !== "f" || entry.links > 1 === status.links > 1;

@@ -38,7 +38,7 @@ export type RemovalCause = "expired" | "emptied" | "space";
 export interface TrashOptions {
   readonly calls: DiskCalls;
   readonly clock: Clock;
-  /** Whether a volume is about to get this directory, which then must not be removed. */
+  /** Whether this entry is about to be restored into a volume, and so must not be removed. */
   readonly isWanted: (id: string) => boolean;
   readonly onPut: (entry: TrashEntry) => void;
   readonly onRemoved: (entry: TrashEntry, cause: RemovalCause) => void;

@@ -85,7 +85,7 @@ function describeMissingCopy(facts: CopyFacts, { source, keepers }: CopyPlan, cl
   return `no board has a copy. ${describeRemedyWithoutCopy(claim, aside, isReady(facts, source))}`;
 }
 
-/** Adjusts the claim's own condition for the other claims of its pods. */
+/** Adjusts the claim's condition to reflect the state of the other claims that its pods use. */
 function adjustForGroup(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
   const adding = (text: string) => ({ ...own, message: `${own.message}; ${text}` });
   const copied = listCopiedSiblings(facts);

@@ -33,7 +33,7 @@ export interface CopyFacts {
   readonly copying: string | undefined;
   /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
-  /** The claims that move only together. */
+  /** The claims that must move together with this one. */
   readonly moveWith?: readonly string[] | undefined;
   readonly promoteTo: string | undefined;
   /** The board whose copy the user accepts although it is damaged. */

@@ -43,7 +43,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
     keepers.includes(board) || spared.includes(board) || (board === plan.source && plan.takeover !== undefined);
   const isReplacing = spared.some((holder) => ![...chosen, plan.source, plan.moveTo].includes(holder));
   const isSettled = chosen.length === keepers.length && chosen.every((board) => hasCurrentCopy(facts, plan, board));
-  // Keeps `wasCopied` while a copy is wanted or kept, because only then is a missing directory reported.
+  // `wasCopied` stays set while a copy is wanted or exists. Boards report a missing directory only if it is set.
   const isGuarded = settings.copies > 0 || spared.some((holder) => holder !== plan.moveTo && holder !== plan.source);
   return {
     keepers,

@@ -47,7 +47,7 @@ export interface CopyStep {
 }
 
 export interface CopyDecision extends CopyStep {
-  /** Old data that boards have kept. Each needs a volume and a claim before `plan`, which omits it, is written. */
+  /** Old data that boards have kept. Create a volume and a claim for each before writing `plan`, which omits them. */
   readonly asides: readonly FormerBoard[];
   /** The delay after which the decision may change without any event. */
   readonly recheckMs: number | undefined;
@@ -90,7 +90,7 @@ function planSourceBoard(facts: CopyFacts, plan: CopyPlan): CopyStep {
   );
 }
 
-/** Updates the plan after a command has changed the board label. The command cleans up an old board that is online. */
+/** Updates the plan after a command has changed the board label. If the old board is online, the command cleans it up. */
 function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   const next = withSource(facts, plan, facts.board);
   const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
@@ -263,7 +263,7 @@ function planHandover(
 function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan {
   const known = [...facts.boards.values()].flatMap(({ report }) => [report?.copy?.epoch ?? 0, report?.cleared ?? 0]);
   const ended = { takeover: undefined, stage: undefined, moveTo: undefined };
-  // If the last change of board was not finished, its data was not transferred, so old directories are kept.
+  // Keep the old directories if the last move was not finished, because their data was not transferred.
   const former = plan.former.map((entry) => (plan.takeover ? { ...entry, fate: "aside" as const } : entry));
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
 }

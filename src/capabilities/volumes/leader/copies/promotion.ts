@@ -95,8 +95,8 @@ function canPromoteTogether(sibling: CopyFacts, own: Member, board: string): boo
 }
 
 /**
- * The time until the group's longest `promote-after` has passed since one of its volumes was lost. Undefined while no
- * volume is lost, or if the claim has no such setting.
+ * Returns the time until automatic promotion: the group's longest `promote-after`, counted from the first loss of one
+ * of its volumes. Undefined while no volume is lost, or if the claim has no such setting.
  */
 export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | undefined {
   const members = [{ ...facts, plan }, ...facts.siblings.filter(hasPlan).filter(({ board }) => board === plan.source)];

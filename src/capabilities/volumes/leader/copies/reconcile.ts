@@ -118,7 +118,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     }
     await deletePodsOnOtherBoards(users, facts, decision.plan, signal);
     const condition = computeCopiedCondition(facts, decision.plan, { namespace, name: claimName });
-    // Shows the condition even with copies switched off, while the remaining ones may be the only data left.
+    // Show the condition even if copying is off, as long as the remaining copies may be the only data left.
     const isTold = wantsCopies || (decision.plan.wasCopied && !isSourceAvailable(facts, decision.plan));
     return writeCopiedCondition(claim, isTold ? condition : undefined, decision.recheckMs, signal);
   }

@@ -36,7 +36,7 @@ export function listCopiesWithAges(volume: PersistentVolume | undefined, view: C
   });
 }
 
-/** Clocks of boards differ by this much at most, unless one is wrong. */
+/** The largest expected difference between the clocks of boards. More than this means that one is wrong. */
 const clockSkewMsMax = 5_000;
 
 /** Computes an age from a timestamp. Returns undefined for a future time, which comes from a wrong clock. */

@@ -46,7 +46,7 @@ export interface PodMarks {
 }
 
 export interface ValuesPlan {
-  /** Annotations to write. */
+  /** The pods to annotate, with their new annotations. */
   readonly mark: readonly PodMarks[];
   /** Pods to mark as restarting, and to replace as `RestartRules.method` specifies. */
   readonly restart: readonly Pod[];

@@ -11,7 +11,7 @@ import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 export interface ReadingPlan {
   /** Whether to read this file. Called once for each entry, in the order of the listing. */
   isWanted(sealed: SealedEntry): boolean;
-  /** Present if the source reads the same entries at the same time. */
+  /** The connection to the source board. Set if that board reads the same files at the same time, for comparison. */
   readonly source?: { readonly channel: Channel; readonly damage: Findings } | undefined;
 }
 

@@ -11,7 +11,7 @@ import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
 const writtenBits = 2 ** 23;
 
-/** The entries that a copy has written. Uses bounded memory, so false positives are possible. */
+/** A Bloom filter of the entries that were written to a copy. Its size is fixed, so false positives are possible. */
 export class WrittenEntries {
   #bits: Buffer | undefined;
 

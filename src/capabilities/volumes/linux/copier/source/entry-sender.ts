@@ -13,7 +13,7 @@ import type { Extent } from "../scratch.ts";
 import { type OpenEntry, openListedEntry } from "./open-entry.ts";
 import type { PassOptions, Source } from "./source.ts";
 
-/** Two writes within this time may leave the same time on a file: some file systems count whole seconds. */
+/** Two writes within this period may give a file the same timestamp, as some file systems store whole seconds. */
 const sameTimeMsMax = 2_000;
 /** Marks a skipped file, whose state in the copy is unknown. Most other such marks are digests of attributes. */
 const unknown = "unknown";

@@ -122,7 +122,7 @@ async function runPassesUntilConsistent(
     // Only a single volume may skip the pause: a group's volumes may have been unchanged at different times.
     const wasStill = options.all === undefined && pass.isComplete && !pass.hasChanged;
     if (wasStill && pass.listingMs > longListingMs) return { last: pass, heldMs };
-    // A pause that is too short to list the volume would only harm the pods.
+    // Fail without pausing the pods if listing the volume alone takes longer than the longest allowed pause.
     if (pass.listingMs > holdMsMax) throw pauseTooLongError(holdMsMax, pass);
     const limits = { holdMsMax, wholeBytesMax: hold < holdsMax ? wholeBytesMax : Infinity };
     const held = await runPausedPass(source, pass, holdStill, limits);
@@ -164,7 +164,7 @@ async function runPausedPass(
   const held = await holdStill(async () => {
     const cancel = clock.after(holdMsMax, () => limit.abort(pauseTooLongError(holdMsMax, before)));
     passing = runPass(source, before.pages, { writer, signal, held: { wholeBytesMax } });
-    // The writers resume even if a disk read hangs.
+    // Stop waiting on abort, so that the paused containers resume even if a disk read hangs.
     const pass = await untilAborted(passing, signal).finally(cancel);
     return { pass, heldMs: Math.ceil(pass.tookMs) };
   }).finally(() => {

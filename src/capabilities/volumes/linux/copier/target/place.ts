@@ -34,7 +34,7 @@ export class Place {
   readonly #record: string;
   /** The path of the next record. Once that file exists, the journal is complete and will be applied. */
   readonly #nextRecord: string;
-  /** The path of the next record while the journal waits for those of the group's other volumes. */
+  /** The temporary path of the next record, used until the journals of all volumes in the group are complete. */
   readonly #preparedRecord: string;
 
   constructor(directory: string, makeSpace?: MakeSpace) {
@@ -136,7 +136,7 @@ export class Place {
       if (!used.has(name)) await unlink(join(this.listing, name));
   }
 
-  /** Removes the copy's files, listing and record. A record left by an interruption describes no copy. */
+  /** Removes the copy's files, listing and record. If this is interrupted, a leftover record does not count as a copy. */
   async #removeCopyFiles(): Promise<void> {
     for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
   }
