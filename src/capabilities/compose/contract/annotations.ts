@@ -38,3 +38,13 @@ export function userAnnotation(container: string): string {
 export function annotationItems({ annotations }: Annotated, key: string): readonly string[] {
   return (ownValue(annotations, key) ?? "").split(",").flatMap((item) => item.trim() || []);
 }
+
+/** The maximum number of aliases, because each one repeats all of the Service's addresses in DNS. */
+const aliasesMax = 32;
+
+/** Lists the aliases of a Service that get DNS records, in lower case. */
+export function listServiceAliases(service: Annotated): readonly string[] {
+  return annotationItems(service, aliasesAnnotation)
+    .slice(0, aliasesMax)
+    .map((alias) => alias.toLowerCase());
+}

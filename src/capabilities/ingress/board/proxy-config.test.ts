@@ -72,6 +72,23 @@ describe("the proxy's configuration", () => {
     await expect(text).toMatchFileSnapshot("testdata/external-site.txt");
   });
 
+  it.each([
+    ["db.internal", ["10.43.0.7"]],
+    ["cache", ["10.43.0.7"]],
+    ["db-0.db", ["10.42.1.9"]],
+    ["internal", []],
+  ])("allows only the Service's addresses for an ExternalName to %s", (name, serviceAddresses) => {
+    const externalName = `${name}.default.svc.cluster.local`;
+    const annotations = { "bramble.io/aliases": "DB.internal,cache" };
+    const endpoints = [anEndpoint({ address: "10.42.1.9" })];
+    const known = new Map([
+      ["default/db", aService({ name: "db", clusterIP: "10.43.0.7", annotations, endpoints })],
+      ["default/old", aService({ name: "old", type: "ExternalName", externalName })],
+    ]);
+    const { pools } = planProxy([anIngress("old", { defaultBackend: to("old") })], { services: known });
+    expect(pools).toMatchObject([{ external: { serviceAddresses } }]);
+  });
+
   it("holds text of an Ingress in one harmless spelling alone", async () => {
     const hostile = `/"a' b\n#c;d%e$f\\g{h}\r\n  http-request deny\t`;
     const paths = [{ path: hostile, pathType: "ImplementationSpecific", backend: to("web") }];

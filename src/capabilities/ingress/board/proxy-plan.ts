@@ -3,13 +3,14 @@
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
 import type { BoardService } from "../../../api/services/board-service.ts";
+import { clusterDomain } from "../../../api/services/cluster-dns.ts";
 import { usableTargets } from "../../../api/services/usable-endpoints.ts";
 import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
-import { aliasesAnnotation, annotationItems } from "../../compose/contract/annotations.ts";
+import { listServiceAliases } from "../../compose/contract/annotations.ts";
 import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
-import { followExternalNames, serviceOfHost } from "../contract/external-names.ts";
+import { followExternalNames } from "../contract/external-names.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { findIngressClass } from "../contract/ingress-class.ts";
 import { certifiedHosts, computeIngressRoutes, type IngressRoute, ingressKey } from "../contract/ingress-routes.ts";
@@ -232,18 +233,17 @@ function findBackendServers(
 
 function planExternalServer(server: ExternalServer, services: ProxySources["services"]): PoolExternalServer {
   const last = followExternalNames(server.host, (key) => services.get(key)?.externalName).at(-1) ?? "";
-  const { namespace, name = "" } = serviceOfHost(last) ?? {};
-  const isOfPod = !last.startsWith(`${name}.${namespace}.svc.`);
-  const serviceAddresses = Array.from(services.values())
-    .filter((each) => each.namespace === namespace && listNameAndAliases(each).includes(name))
-    .flatMap(({ clusterIP, endpoints }) =>
-      clusterIP === undefined || isOfPod ? endpoints.map(({ address }) => address) : clusterIP,
-    );
+  const serviceAddresses = Array.from(services.values()).flatMap((service) => listAddressesForHost(service, last));
   return { ...server, serviceAddresses: serviceAddresses.sort() };
 }
 
-function listNameAndAliases(service: BoardService): readonly string[] {
-  return [service.name, ...annotationItems(service, aliasesAnnotation).map((alias) => alias.toLowerCase())];
+/** Lists the Service's addresses to which `host` may resolve, as the name of the Service, an alias or a pod. */
+function listAddressesForHost(service: BoardService, host: string): readonly string[] {
+  const { name, namespace, clusterIP, endpoints } = service;
+  const zone = `.${namespace}.svc.${clusterDomain}`;
+  const isOfService = [name, ...listServiceAliases(service)].some((each) => host === `${each}${zone}`);
+  if (isOfService && clusterIP !== undefined) return [clusterIP];
+  return isOfService || host.endsWith(`.${name}${zone}`) ? endpoints.map(({ address }) => address) : [];
 }
 
 /** Plans the sticky cookie. Each Service of an Ingress gets its own name, so the cookies do not overwrite each other. */

@@ -1,6 +1,6 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
-import { aliasesAnnotation, annotationItems } from "../../compose/contract/annotations.ts";
+import { listServiceAliases } from "../../compose/contract/annotations.ts";
 
 /** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
@@ -8,16 +8,11 @@ export type ZoneRecord = string;
 const labelLengthMax = 63;
 const nameLengthMax = 253;
 
-/** The maximum number of aliases, because each one repeats all of the Service's addresses. */
-const aliasesMax = 32;
-
 export function serviceRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
   const own = recordsWithoutAliases(service, domain);
   const suffix = `${service.namespace}.svc.${domain}`;
   const start = `${service.name}.${suffix}. A `;
-  const aliases = annotationItems(service, aliasesAnnotation)
-    .slice(0, aliasesMax)
-    .map((alias) => `${alias.toLowerCase()}.${suffix}`);
+  const aliases = listServiceAliases(service).map((alias) => `${alias}.${suffix}`);
   const addresses = (alias: string) =>
     own.flatMap((record) => (record.startsWith(start) ? `${alias}. A ${record.slice(start.length)}` : []));
   return [...own, ...aliases.filter(isDomainName).flatMap(addresses)];
