@@ -1,20 +1,11 @@
-/** Installs programs from Debian's packages when the first Ingress needs them. */
+/** Installs programs from Debian's packages when they are first needed. */
 
 import { once } from "node:events";
-import { existsSync } from "node:fs";
-import { chmod, mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { startProcess } from "./child-process.ts";
 import { isInstalled, searchPath } from "./run-command.ts";
 
 const timeoutMs = 15 * 60_000;
-const unitDirectory = "/etc/systemd/system";
-
-export async function installProxy(): Promise<void> {
-  if (isInstalled("apt-get")) await disableHaproxyService();
-  await installProgram("haproxy", "haproxy openssl");
-}
 
 /** Installs the Debian `packages` that provide a program. On failure, throws `UsageError` with advice. */
 export async function installProgram(program: string, packages = program): Promise<void> {
@@ -44,19 +35,4 @@ function runAptGet(command: string): Promise<string | undefined> {
   const reason = () => /^E: .*/m.exec(stderr())?.[0] ?? "apt-get failed";
   // Waits for the exit, not for `ended`: a service that the package starts may keep the pipe open.
   return once(child, "exit").then(([status]) => (status === 0 ? undefined : reason()), messageOf);
-}
-
-/** Disables the haproxy service that the package would start, because Bramble runs haproxy itself. */
-async function disableHaproxyService(): Promise<void> {
-  if (!existsSync(unitDirectory)) return;
-  const directory = join(unitDirectory, "haproxy.service.d");
-  await mkdir(directory, { recursive: true });
-  const text = `# Bramble runs haproxy for Ingresses, and not this service. Remove this file to use the service yourself.
-[Unit]
-ConditionPathExists=!/
-`;
-  await writeFile(join(directory, "bramble.conf"), text);
-  // systemd warns about unit files that are not world-readable, which the service's umask would cause.
-  await chmod(directory, 0o755);
-  await chmod(join(directory, "bramble.conf"), 0o644);
 }

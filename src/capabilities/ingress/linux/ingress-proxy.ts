@@ -11,7 +11,6 @@ import { messageOf } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { childrenOf, FreezeDetector } from "../../../platform/host/frozen-process.ts";
-import { installProxy } from "../../../platform/host/install-program.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
 import type { WantedProxy } from "../board/ingress-view.ts";
@@ -20,6 +19,7 @@ import type { SecretData } from "../board/proxy-plan.ts";
 import { assignSlots, type ServerSlots, slotCommands } from "../board/server-slots.ts";
 import { readCertificate } from "./certificates.ts";
 import { isPortFree } from "./free-ports.ts";
+import { installProxy } from "./install-proxy.ts";
 import { activateFiles, contentDigest, type ProxyContent, writeAndCheckFiles, writeServers } from "./proxy-files.ts";
 import {
   createProxyError,

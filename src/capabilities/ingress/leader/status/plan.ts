@@ -157,7 +157,7 @@ function reportTrustedUses(uses: readonly ForeignUse[]): readonly IngressProblem
     Map.groupBy(uses, ({ ingress }) => ingress),
     ([ingress, own]) => {
       const messages = own.slice(0, noticedUsesMax).map(({ message }) => message);
-      const message = `it is served, but would be refused to a user of only this namespace, because ${messages.join("; ")}`;
+      const message = `it is served, but to create it again you need consent or rights outside this namespace, because ${messages.join("; ")}`;
       return { ingress, reason: "UsesOtherNamespace", message };
     },
   );
