@@ -3,9 +3,9 @@ import { makePod } from "../../../../client/testing/objects.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { readLastLogLines } from "./last-lines.ts";
 
-/** A board that has kept the logs of these runs, the oldest first. */
+/** A board that has kept the logs of these runs, the oldest first. A run is named `<container>-<number>`. */
 function boardWith(runs: readonly string[]): BoardStreams {
-  const listed = runs.map((run, startMs) => ({ run, pod: "web", container: "main", startMs }));
+  const listed = runs.map((run, startMs) => ({ run, pod: "web", container: run.split("-")[0], startMs }));
   return {
     open: async (_, request) => ({
       async *read() {
@@ -21,7 +21,11 @@ function boardWith(runs: readonly string[]): BoardStreams {
 }
 
 it.each([
-  [["first", "last"], "log of last"],
+  [["main-1", "main-2"], "log of main-2"],
+  [["main-1", "main-2", "main-3", "sidecar-1"], "log of main-3"],
+  [["sidecar-1", "sidecar-2", "sidecar-3", "main-1"], "log of sidecar-3"],
+  [["main-1", "sidecar-1"], "log of main-1"],
+  [["init-1", "migrate-1"], "log of migrate-1"],
   [[], undefined],
 ])("reads the kept log of a pod that its board has rolled back: %j", async (runs, log) => {
   const pod = makePod("web", { spec: { nodeName: "b1" }, status: { phase: "Failed", reason: "WentBack" } });

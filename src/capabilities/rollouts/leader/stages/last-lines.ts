@@ -5,7 +5,7 @@ import { openBoardLog } from "../../../../apiserver/streams/log/serve-log.ts";
 import { queryBoard } from "../../../../apiserver/streams/read-answer.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
-import { boardRunsSchema } from "../../../../protocol/log-runs.ts";
+import { type BoardRun, boardRunsSchema } from "../../../../protocol/log-runs.ts";
 import { wentBackReason } from "../../contract/trial.ts";
 
 const linesMax = 10;
@@ -42,12 +42,23 @@ function logRequest({ metadata: { name, namespace = "", uid = "" } }: Pod, conta
   return { ...parseLogOptions(query, 0), type: "log", namespace, pod: name, uid, container } as const;
 }
 
-/** Builds the log request for a rolled-back pod, whose containers are gone. Its last run is the one that crashed. */
+/** Builds the log request for a rolled-back pod, whose containers are gone. */
 async function lastRunLogRequest(boards: BoardStreams, { metadata, spec }: Pod, signal: AbortSignal) {
   const { name: pod, namespace = "" } = metadata;
   const listing = { type: "logRuns", namespace, filter: { pod } } as const;
   const answer = await queryBoard(boards, spec.nodeName ?? "", listing, { signal, answerMsMax: timeoutMs });
-  const run = boardRunsSchema.parse(JSON.parse(answer.toString())).at(-1)?.run;
+  const run = findFailedRun(boardRunsSchema.parse(JSON.parse(answer.toString())), spec)?.run;
   if (run === undefined) return undefined;
   return { type: "logRun", namespace, pod, run, timestamps: false, tailLines: linesMax } as const;
+}
+
+/**
+ * Finds the last run of the container that has restarted most often. Exit codes do not identify it, because the
+ * rollback has also ended the healthy containers. In a tie, the pod's first container is preferred.
+ */
+function findFailedRun(runs: readonly BoardRun[], { containers }: Pod["spec"]): BoardRun | undefined {
+  const groups = Array.from(Map.groupBy(runs, ({ container }) => container).values());
+  const countMax = Math.max(...groups.map(({ length }) => length));
+  const suspects = groups.filter(({ length }) => length === countMax).flat();
+  return suspects.findLast(({ container }) => container === containers[0]?.name) ?? suspects.at(-1);
 }
