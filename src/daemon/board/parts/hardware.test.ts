@@ -1,14 +1,16 @@
 import { writeFileSync } from "node:fs";
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { partContext } from "../../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { startHardware } from "./hardware.ts";
 
-it("reports a dip of the voltage that the kernel shows for only two seconds", async () => {
+vi.mock("node:fs/promises", { spy: true });
+
+it("reports a dip of the voltage that the kernel shows for only two seconds, and measures no more often during an alarm", async () => {
   const root = await mkdtemp(join(tmpdir(), "bramble-hardware-"));
   onTestFinished(() => rm(root, { recursive: true }));
   const sensor = join(root, "sys/class/hwmon/hwmon1");
@@ -30,4 +32,7 @@ it("reports a dip of the voltage that the kernel shows for only two seconds", as
   await reasonsAfter(2, "1\n");
   expect(await reasonsAfter(120, "0\n")).toContain("UnderVoltage");
   expect(await reasonsAfter(600, "0\n")).not.toContain("UnderVoltage");
+  vi.mocked(statfs).mockClear();
+  expect(await reasonsAfter(10, "1\n")).toContain("UnderVoltage");
+  expect(vi.mocked(statfs).mock.calls.length).toBeLessThanOrEqual(2);
 });

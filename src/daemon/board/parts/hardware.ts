@@ -47,7 +47,9 @@ export function startHardware(context: HardwareContext, root = "/"): PartLoop {
       async reconcile() {
         // The voltage driver keeps its alarm for only two seconds, so the alarm is read more often than the rest.
         const alarm = await gauge.readVoltageAlarm();
-        if (alarm !== false || clock.monotonicMs() >= dueAtMs) await measure();
+        const isNewAlarm = alarm === true && clock.monotonicMs() >= lowUntilMs;
+        if (alarm === true) lowUntilMs = clock.monotonicMs() + lowVoltageLastsMs;
+        if (alarm === undefined || isNewAlarm || clock.monotonicMs() >= dueAtMs) await measure();
         return { faults, againMs: untilNext(clock, alarm === undefined ? checkMs : pulseMs) };
       },
     },
