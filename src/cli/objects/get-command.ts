@@ -75,7 +75,7 @@ async function fetchObjects(session: ObjectSession, target: Target, flags: GetFl
   if (target.name !== undefined) {
     const reply = await session.reply({ method: "GET", path });
     if (reply.status === 404 && flags.ignoreNotFound) return [];
-    return [parsePlainObject(await session.ask({ method: "GET", path }))];
+    return [parsePlainObject(successBody(reply))];
   }
   const objects = [];
   let next: string | undefined = "";

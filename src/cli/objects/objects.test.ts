@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
 import { textTable } from "../output.ts";
@@ -214,6 +214,14 @@ describe("bramble get", () => {
       out: "",
       err: "",
     });
+  });
+
+  it("requests a named object only once", async () => {
+    const api = fleet.api.asTransport(administrator);
+    const request = vi.spyOn(api, "request");
+    const connect = async () => connectionTo(api);
+    await brambleCommand(["get", "namespace/default", "-o", "json"], { actions: { connect } });
+    expect(request.mock.calls.filter(([{ path }]) => path === "/api/v1/namespaces/default")).toHaveLength(1);
   });
 });
 

@@ -30,7 +30,7 @@ export function addBoardMaintenanceCommands(program: Command, open: Open, steps:
   const drain = addConnectionOptions(
     program
       .command("drain")
-      .description("move a board's claims and pods to other boards, and stop scheduling new ones on it"),
+      .description("move a board's workloads to other boards, and stop scheduling new pods on it"),
   )
     .argument("<board>")
     .option("--ignore-daemonsets", "leave pods of DaemonSets on the board", false)

@@ -21,7 +21,7 @@ export const volumeCommands: CommandSet<VolumeActions> = {
   extend: (actions, io) => ({
     commands: { afterExec: (program) => addVolumeCommands(program, actions, io) },
     beforeDrain: {
-      option: leaveClaims("do not move claims to other boards: their pods wait for this one"),
+      option: leaveClaims("do not move the board's claims along with their pods: those pods wait for this board"),
       async run(drain, flags) {
         if (!flags["leaveClaims"]) await drainClaims(drain, createArchiveTransfer(actions, flags, io));
       },
