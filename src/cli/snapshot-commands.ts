@@ -4,6 +4,10 @@ import { megabytes } from "../lib/byte-text.ts";
 import type { AdministratorFiles, CliActions, CliContext, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
+/** Printed after a restore, because a snapshot or backup cannot show what happened after it was saved. */
+export const restoredKeysNotice =
+  "If a board or credential was stolen or revoked after this state was saved, it works again: remove or revoke it again, then run `bramble rekey`.\n";
+
 type SnapshotActions = Pick<CliActions, "saveSnapshot" | "inspectSnapshot" | "restoreSnapshot">;
 
 export async function saveSnapshot(
@@ -48,6 +52,7 @@ export async function restoreSnapshot(
   }
   io.out(
     `The fleet ${restored.fleet} is restored from revision ${restored.snapshotRevision}; ${restored.node} at ${restored.address} is its only voter.\n` +
+      restoredKeysNotice +
       `Its administrator's kubeconfig is ${restored.kubeconfig}.\nStart it with:\n\n    ${startLine}\n`,
   );
 }

@@ -211,6 +211,20 @@ describe("the share", () => {
     expect((await askShare("POST", backupObjectsPath, objects)).status).toBe(405);
   });
 
+  it("has another fleet's backups once an administrator has allowed them", async () => {
+    const allow = (authority: string | null) =>
+      fleet.send(
+        "PATCH",
+        "/api/v1/namespaces/team",
+        { metadata: { annotations: { "bramble.io/backups-of-fleet": authority } } },
+        merge,
+      );
+    await allow("ee");
+    const { body } = await askShare("POST", backupListPath, { schedule: "nightly" });
+    await allow(null);
+    expect(body.backups.map(({ id }: Loose) => id)).toContain("cccccccc");
+  });
+
   it("cannot be opened to another fleet's backups by its user", async () => {
     const body = { metadata: { annotations: { "bramble.io/backups-of-fleet": "ee" } } };
     const refusal = await askAs("ann", { method: "PATCH", path: "/api/v1/namespaces/team", body, contentType: merge });

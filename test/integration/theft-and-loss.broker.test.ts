@@ -293,6 +293,14 @@ describe("bramble boards remove --stolen", { timeout: 90_000 }, () => {
     expect(await succeed("boards dismiss van --all")).toContain("nothing of van is left");
   });
 
+  it("keeps a list that cannot be read, until its item is dismissed by name", async () => {
+    await create("/api/v1/namespaces/kube-system/secrets", "bramble-stolen-board-van", {
+      type: "bramble.io/stolen-board",
+    });
+    expect((await voter.bramble("boards dismiss van --all")).err).toContain("unknown/record stays");
+    expect(await succeed("boards dismiss van unknown/record")).toContain("nothing of van is left");
+  });
+
   it("keeps no list for a mistyped name", async () => {
     expect((await voter.bramble("boards remove vna --stolen")).err).toContain('"vna" not found');
     expect(theftsSchema.parse(JSON.parse(await succeed("boards stolen -o json"))).thefts).toEqual([]);

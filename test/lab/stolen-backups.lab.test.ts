@@ -145,5 +145,5 @@ it("warns of the old state when the whole fleet is restored from the old reposit
   const printed = await lab.on("b3")([brambleProgram, ...`backup restore fleet ${source} ${board}`.split(" ")]);
   expect(printed).toContain(`restored from the backup ${backupAfter}`);
   expect(printed).toMatch(new RegExp(`repeats the state of .*--backup ${backupBefore}`));
-  expect(printed).toContain("Its BackupSchedules are suspended");
+  expect(printed).toContain("BackupSchedules are suspended");
 });

@@ -5,7 +5,7 @@ import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts"
 import type { Pod } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import type { MutatingStep, ObjectAdmissionRequest } from "./admission.ts";
-import { hasRight } from "./author-may.ts";
+import { hasRight } from "./has-right.ts";
 
 /** The annotations of static pods. A board never evicts such a pod, and gives it the named static pod's status. */
 const ofStaticPods = [mirrorAnnotation, staticPodAnnotation];

@@ -7,7 +7,7 @@ import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { servicePortKeys } from "../../api/services/service-port-keys.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
 import { forKind, type Submitted } from "./admission.ts";
-import { hasRight } from "./author-may.ts";
+import { hasRight } from "./has-right.ts";
 
 /** Requires a permission for each new external IP or port, because boards forward any IP, even a router's. */
 export const requireExternalIpRight = forKind(isService, async (context, request, service) => {

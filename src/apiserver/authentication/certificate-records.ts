@@ -46,7 +46,7 @@ export function subjectOf(certificate: X509Certificate): { readonly user: string
   return { user: [CN ?? []].flat().join(), groups: [O ?? []].flat() };
 }
 
-/** Records a certificate in the store, and deletes the records of expired ones. */
+/** Records a certificate in the store, and deletes the records that are no longer needed. */
 export async function recordCertificate(
   { store, clock }: RecordOptions,
   certificate: X509Certificate,
@@ -64,14 +64,28 @@ export async function recordCertificate(
     voter,
     certificatePem: certificate.toString(),
   });
-  const expired = records.filter((each) => each.key !== key && Date.parse(each.expires) < clock.nowMs());
+  const unneeded = await listUnneededRecords(
+    { store, clock },
+    records.filter((each) => each !== former),
+  );
   // This voter may lag, so the store itself must check that neither the key nor its user has been revoked.
   const absent = [removedBoardKey(key)];
   if (!isNew && former === undefined) absent.push(revokedUserKey(subject.user), `${recordPrefix}${key}`);
   await store.transact({
     compares: absent.map((each) => ({ key: each, modRevision: revision(0) })),
-    mutations: [{ type: "put", key: `${recordPrefix}${key}`, value }, ...expired.map(toRecordDeletion)],
+    mutations: [{ type: "put", key: `${recordPrefix}${key}`, value }, ...unneeded.map(toRecordDeletion)],
   });
+}
+
+/**
+ * Lists the records of expired certificates. This voter's clock may be ahead, so it omits records that could not be
+ * written again: a revoked user's certificate is refused without its record, and a stolen voter never returns.
+ */
+async function listUnneededRecords({ store, clock }: RecordOptions, records: readonly CertificateRecord[]) {
+  const { revokedUsers } = await readCertificateState(store.reader);
+  return records.filter(
+    ({ expires, user, voter }) => Date.parse(expires) < clock.nowMs() && voter === undefined && !revokedUsers.has(user),
+  );
 }
 
 /** Lists the recorded certificates that are valid. `caller` is the certificate of the request, in DER. */
@@ -104,7 +118,7 @@ export async function revokeCertificates({ store, clock }: RecordOptions, body: 
   await store.readBarrier();
   const records = (await readRecords(store.reader)).filter(isAsked);
   if (records.length === 0 && "key" in asked) throw ApiError.notFound({ group: "", plural: "certificates" }, asked.key);
-  // Revoke the keys, but keep their records until they expire: these show which boards have been voters.
+  // Revoke the keys, but keep their records: these show which boards have been voters.
   const mutations = records.map(({ key }) => put(removedBoardKey(key)));
   if (mutations.length > 0) await store.transact({ compares: [], mutations });
   return { keys: records.map(({ key }) => key) };

@@ -1,9 +1,10 @@
 import { createHash, X509Certificate } from "node:crypto";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { voterOnlyRecord } from "../../api/rules/voter-only.ts";
 import { createKeyAndCsr } from "../../platform/pki/board-key.ts";
 import { joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
 import { TestHttps } from "../testing/test-https.ts";
+import { successionKey } from "./stored-succession.ts";
 
 const server = await TestHttps.open();
 afterAll(() => server.server.close());
@@ -114,5 +115,31 @@ describe("a board that may not join", () => {
     await join({ token: `aaaaaa.${digest}`, node: "b5" });
     expect(server.fleet.store.reader.revision).toBe(before);
     expect((await server.ask(joinPath, { as: undefined })).status).toBe(404);
+  });
+});
+
+describe("a rekey", () => {
+  const { store } = server.fleet;
+  async function recordRekey(): Promise<void> {
+    await store.transact({ compares: [], mutations: [{ type: "put", key: successionKey, value: "{}" }] });
+  }
+  const forgetRekey = async () => {
+    await store.transact({ compares: [], mutations: [{ type: "delete", key: successionKey }] });
+  };
+
+  it("ends a token that it did not delete, but no later one", async () => {
+    onTestFinished(forgetRekey);
+    const earlier = await giveToken("rekey1");
+    await recordRekey();
+    expect((await join({ token: earlier, node: "b7" })).status).toBe(401);
+    expect((await join({ token: await giveToken("rekey2"), node: "b7" })).status).toBe(200);
+  });
+
+  it("leaves no voter that was being added meanwhile", async () => {
+    onTestFinished(forgetRekey);
+    const addMember = store.addMember.bind(store);
+    vi.spyOn(store, "addMember").mockImplementationOnce((member) => recordRekey().then(() => addMember(member)));
+    const { status } = await join({ token: good, node: "b8", role: "voter", voterId: "b8.00000001" });
+    expect([status, store.members.some(({ node }) => node === "b8")]).toEqual([503, false]);
   });
 });

@@ -17,13 +17,14 @@ import {
   type SharedBroker,
 } from "../../protocol/join-exchange.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
-import { revision } from "../../store/types.ts";
+import { type Compare, revision } from "../../store/types.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { createObjectStore, type ObjectStore } from "../storage/object-store.ts";
 import { boardRecordKey, parseBoardRecord, recordOf } from "./board-record.ts";
 import type { CertificateAuthority } from "./certificate-authority.ts";
 import { checkToken, parseJoinTokenOrRefuse, tokenNamespace } from "./check-token.ts";
 import { readVoterOnly } from "./read-voter-only.ts";
+import { addVoterUnlessRekeyed, readLastRekey } from "./rekey-fence.ts";
 
 export interface JoinServiceOptions {
   readonly store: ReplicatedStore;
@@ -58,13 +59,14 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
     async join(body) {
       const request = parseJoinRequest(body);
       await objects.barrier(undefined);
-      await requireToken(objects, request, clock.nowMs());
+      const lastRekey = await readLastRekey(store.reader);
+      await requireToken(objects, request, lastRekey, clock.nowMs());
       const authority = await options.openAuthority();
       const certificatePem = await signCsr(authority, fleet, request);
       await protectVoterOnlyName(store, request);
       await claimName(objects, request.node, certificatePem);
       const { node, role, address } = request;
-      if (role === "voter") await becomeMember(store, request, `${address}:${options.brokerPort}`);
+      if (role === "voter") await becomeMember(store, request, `${address}:${options.brokerPort}`, lastRekey);
       log.info("board joined", { node, role, address });
       const { members } = store;
       return {
@@ -95,11 +97,24 @@ function parseJoinRequest(body: unknown): JoinRequest {
 }
 
 /** Checks the request's join token. Throws `ApiError`: 401 if it is invalid, 403 if it is for another role. */
-async function requireToken(objects: ObjectStore, { token, role }: JoinRequest, nowMs: number): Promise<void> {
+async function requireToken(
+  objects: ObjectStore,
+  { token, role }: JoinRequest,
+  lastRekey: Compare,
+  nowMs: number,
+): Promise<void> {
   const credential = parseJoinTokenOrRefuse(token);
   const name = tokenSecretName(credential.id);
-  const found = await objects.get(objectKey(secretResource, { namespace: tokenNamespace, name }));
-  checkToken(credential, role, found !== undefined && isSecret(found.object) ? found.object : undefined, nowMs);
+  const key = objectKey(secretResource, { namespace: tokenNamespace, name });
+  const [found, stored] = await Promise.all([objects.get(key), objects.reader.get(key)]);
+  // A rekey ends all earlier tokens, also one that was created too late for the rekey to delete it.
+  const isCurrent = stored !== undefined && stored.createRevision >= lastRekey.modRevision;
+  checkToken(
+    credential,
+    role,
+    isCurrent && found !== undefined && isSecret(found.object) ? found.object : undefined,
+    nowMs,
+  );
 }
 
 /** Signs the board's certificate. Throws `ApiError` (400) if the CSR is invalid. */
@@ -163,11 +178,16 @@ async function claimName(objects: ObjectStore, node: string, certificatePem: str
 }
 
 /** Adds the voter. One that lost its disk returns with a new ID, so its old membership is removed. */
-async function becomeMember(store: ReplicatedStore, request: JoinRequest & { role: "voter" }, address: string) {
+async function becomeMember(
+  store: ReplicatedStore,
+  request: JoinRequest & { role: "voter" },
+  address: string,
+  lastRekey: Compare,
+) {
   const id = voterIdOf(request);
   if (store.members.some((member) => member.id === id)) return;
   for (const member of store.members) if (member.node === request.node) await store.removeMember(member.id);
-  await store.addMember({ id, node: request.node, address });
+  await addVoterUnlessRekeyed(store, { id, node: request.node, address }, lastRekey);
 }
 
 /** Casts the ID, which the request's schema has already validated. */

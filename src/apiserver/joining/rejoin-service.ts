@@ -16,6 +16,7 @@ import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "./board-record.ts";
 import { signOrRefuse } from "./certificate-authority.ts";
 import type { JoinServiceOptions } from "./join-service.ts";
+import { addVoterUnlessRekeyed, readLastRekey } from "./rekey-fence.ts";
 import { invitationKey } from "./voter-invitation.ts";
 
 /** A board that sends a request, identified by its TLS client certificate. */
@@ -43,6 +44,7 @@ export async function rejoin(options: RejoinOptions, caller: BoardCaller, body: 
   const request = parseRequest(node, body);
   await store.readBarrier();
   await requireMembership(store, caller);
+  const lastRekey = await readLastRekey(store.reader);
   const authority = await options.openAuthority();
   const id = request.voterId as VoterId;
   const certificatePem = await signOrRefuse(() =>
@@ -51,7 +53,7 @@ export async function rejoin(options: RejoinOptions, caller: BoardCaller, body: 
   if (certificateKeyHash(certificatePem) !== certificateKeyHash(caller.certificate)) {
     throw ApiError.badRequest("the request's key differs from the key of the board's certificate");
   }
-  await store.addMember({ id, node, address: `${request.address}:${options.brokerPort}` });
+  await addVoterUnlessRekeyed(store, { id, node, address: `${request.address}:${options.brokerPort}` }, lastRekey);
   for (const former of store.members.filter((member) => member.node === node && member.id !== id)) {
     await store.removeMember(former.id);
   }

@@ -23,6 +23,13 @@ export function isOfBoard(socket: TLSSocket): boolean {
   return [socket.getPeerCertificate()?.subject?.O].flat().includes("system:nodes");
 }
 
+/** Parses the certificate that the peer has shown, if any. */
+export function readPeerCertificate(socket: TLSSocket): X509Certificate | undefined {
+  // Do not use `getPeerX509Certificate`: it returns nothing after the connection has closed.
+  const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
+  return raw && new X509Certificate(raw);
+}
+
 /** The store key that marks a board as removed, by the hash in its board record. */
 export function removedBoardKey(publicKeySha256: string): StoreKey {
   return `${removedPrefix}${publicKeySha256}`;
@@ -39,10 +46,12 @@ export class RemovedBoards {
    * connection is open.
    */
   admits(socket: TLSSocket, onRemoved: () => void): boolean {
-    // Do not use `getPeerX509Certificate`: it returns nothing after the connection has closed.
-    const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
-    if (raw === undefined) return true;
-    const key = publicKeySha256(new X509Certificate(raw));
+    const certificate = readPeerCertificate(socket);
+    return certificate === undefined || this.admitsKey(publicKeySha256(certificate), socket, onRemoved);
+  }
+
+  /** Like `admits`, for a caller that has already read the key of the peer's certificate. */
+  admitsKey(key: string, socket: TLSSocket, onRemoved: () => void): boolean {
     if (this.#keys.has(key)) return false;
     const open = this.#connections.get(key) ?? new Map<TLSSocket, () => void>();
     this.#connections.set(key, open);

@@ -54,17 +54,18 @@ export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
   return { voters, boards: Array.from(boards, ([node, isAway]) => ({ node, isAway })) };
 }
 
-function rekeyError(why: string): ApiError {
+export function rekeyError(why: string): ApiError {
   return ApiError.fleetConflict(`the fleet cannot be rekeyed, because ${why}`);
 }
 
 async function requireRekeySupport(state: VoterState, { metadata: { name }, status }: Node): Promise<void> {
   const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
   if (version !== undefined && compareVersions(version, rekeySince) < 0) throw oldReleaseError(name);
-  if ((await recordedKey(state, name)) !== undefined) return;
-  throw rekeyError(
-    `it has no record of the key of ${name}: reset that board and join it again, or run \`bramble delete node ${name}\``,
-  );
+  const deletion = `or run \`bramble delete node ${name}\``;
+  if ((await recordedKey(state, name)) === undefined)
+    throw rekeyError(`it has no record of the key of ${name}: reset that board and join it again, ${deletion}`);
+  if (version === undefined)
+    throw rekeyError(`${name} has reported no release that can be read: start or upgrade that board, ${deletion}`);
 }
 
 /** Fetches a voter's certificate, and compares its key with the stored one: a thief could sign with the old CA. */

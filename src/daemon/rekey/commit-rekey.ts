@@ -15,6 +15,7 @@ import { type EncryptionKey, newEncryptionKey } from "../../apiserver/encryption
 import { nextKey, primaryKey, primaryText } from "../../apiserver/encryption/primary-key.ts";
 import { encryptValue } from "../../apiserver/encryption/value-cipher.ts";
 import { tokenNamespace } from "../../apiserver/joining/check-token.ts";
+import { readLastVoterAddition } from "../../apiserver/joining/rekey-fence.ts";
 import { isLatestCa, readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
 import { objectKey } from "../../apiserver/storage/object-key.ts";
 import { hostOf } from "../../lib/endpoint.ts";
@@ -24,12 +25,14 @@ import { extendSuccession } from "../../platform/pki/succession.ts";
 import type { RekeyAnswer } from "../../protocol/rekey-exchange.ts";
 import { type Mutation, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
 import { fleetKeyKey, foundingKeyKey } from "../voter/fleet-key.ts";
-import { type CheckedFleet, checkRekey, concurrentRekey, type RekeyContext } from "./check-rekey.ts";
+import { type CheckedFleet, checkRekey, concurrentRekey, type RekeyContext, rekeyError } from "./check-rekey.ts";
 
 /** Rekeys the fleet. Throws `ApiError` (409), without changes, if a machine is not ready or another rekey came first. */
 export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   const { identity, credentials, environment } = context.board;
   const { store, replicated } = context.state;
+  await store.readBarrier();
+  const lastVoterAddition = await readLastVoterAddition(store.reader);
   const checked = await checkRekey(context);
   // Read without decrypting first: this voter cannot decrypt a key that a concurrent rekey has just stored.
   const caRevision = (await replicated.reader.get(fleetKeyKey))?.modRevision ?? revision(0);
@@ -68,6 +71,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
     compares: [
       { key: fleetKeyKey, modRevision: caRevision },
       { key: nextKey, modRevision: revision(0) },
+      lastVoterAddition,
     ],
     mutations: [
       { type: "put", key: successionKey, value: JSON.stringify(succession) },
@@ -78,6 +82,8 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
       ...(await deleteJoinTokens(replicated.reader)),
     ],
   });
+  if (result.kind === "conflict" && result.key === lastVoterAddition.key)
+    throw rekeyError("a voter was added meanwhile: run `bramble rekey` again once that voter has started");
   if (result.kind !== "committed") throw concurrentRekey();
   environment.log.warn("the fleet has new keys", { ca: certificateSha256(next.caPem) });
   return { caPem: next.caPem, ...administrator };
@@ -95,6 +101,7 @@ function issueVoterCredentials({ voters }: CheckedFleet, fleet: string, authorit
   );
 }
 
+/** A token that is created after this read stays in the store, but the join service refuses it. */
 async function deleteJoinTokens(reader: StoreReader): Promise<readonly Mutation[]> {
   const prefix = objectKey(secretResource, { namespace: tokenNamespace, name: tokenSecretName("") });
   const { items } = await reader.range({ prefix, keysOnly: true });

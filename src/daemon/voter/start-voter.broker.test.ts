@@ -10,6 +10,7 @@ import { tokenSecret } from "../../api/board-token.ts";
 import { nodeResource, nodeSchema } from "../../api/kinds/node.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../api/kinds/service-account.ts";
+import { addVoterUnlessRekeyed, readLastRekey } from "../../apiserver/joining/rekey-fence.ts";
 import { type WriteSnapshotOptions, writeSnapshot } from "../../apiserver/operations/write-snapshot.ts";
 import { successBody } from "../../client/reply.ts";
 import { FleetClock } from "../../lib/fleet-clock.ts";
@@ -26,11 +27,14 @@ import { systemClock, systemRandom } from "../../platform/host/system-clock.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { createFleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import { rekeyAnswerSchema, rekeyPath } from "../../protocol/rekey-exchange.ts";
+import type { VoterId } from "../../replication/ports.ts";
+import type { Txn } from "../../store/types.ts";
 import { initFleet } from "../commands/init.ts";
 import { joinFleet } from "../commands/join.ts";
 import { requireFleetNotRunning } from "../commands/running-fleet.ts";
 import { openCredentials } from "../rekey/board-rekeys.ts";
 import { checkRekey, type RekeyContext } from "../rekey/check-rekey.ts";
+import { commitRekey } from "../rekey/commit-rekey.ts";
 import { followVoter } from "../rekey/follow-rekey.ts";
 import { startVoter } from "./start-voter.ts";
 
@@ -179,10 +183,31 @@ it("a fleet is not rekeyed while a board could not follow", { timeout: 120_000 }
   };
   await expect(checkAs({ sharedBroker: { url: "mqtts://127.0.0.1:1" } })).rejects.toThrow("meet at a shared broker");
   await expect(checkAs({ voterOnly: true })).rejects.toThrow("none of its voters is a board");
+  await fleet.join("unreadable");
+  await fleet.addNode("unreadable", "v1.34.0");
+  await expect(checkAs({})).rejects.toThrow("unreadable has reported no release");
   await fleet.addNode("unknown", bramble.kubeletVersion);
   await expect(fleet.rekey()).rejects.toThrow("it has no record of the key of unknown");
   await fleet.addNode("older", bramble.kubeletVersion.replace(bramble.version, "0.6.0"));
   await expect(fleet.rekey()).rejects.toThrow("older runs an older release");
+});
+
+it("a rekey fails if a voter is added between its check and its commit", { timeout: 120_000 }, async () => {
+  const { board, voter } = await fleetOfOne();
+  const { store, client } = voter;
+  const member = { id: "b2.00000001" as VoterId, node: "b2", address };
+  // Raft's configuration stays as it is, because no second voter runs.
+  const joining = {
+    addMember: async () => {},
+    removeMember: async () => {},
+    transact: (txn: Txn) => store.transact(txn),
+  };
+  async function transact(txn: Txn) {
+    await addVoterUnlessRekeyed(joining, member, await readLastRekey(store.reader));
+    return store.transact({ ...txn, mutations: [] });
+  }
+  const state = { id: store.self, store, replicated: { reader: store.reader, transact } } as RekeyContext["state"];
+  await expect(commitRekey({ board, state, client })).rejects.toThrow("a voter was added");
 });
 
 it("no snapshot is saved halfway through a rekey, and no earlier one is restored beside the rekeyed fleet", {

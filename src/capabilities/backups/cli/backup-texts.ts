@@ -3,6 +3,7 @@
 import { formatTime } from "../../../api/meta/time.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { textTable } from "../../../cli/output.ts";
+import { restoredKeysNotice } from "../../../cli/snapshot-commands.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
@@ -49,24 +50,27 @@ export function describeRestoredFleet(
       `Volumes that were created by hand are not restored automatically. Restore their data first: ${byHand.join(", ")}.\n`,
     paths.length > 0 &&
       `These paths of lost boards stay empty until you run \`bramble backup restore path PATH --board BOARD\`: ${paths.join(", ")}.\n`,
-    ...describeStateFromBeforeTheft(restored),
+    ...listTheftWarnings(restored),
     isCordoned && `When the other boards have joined, run \`bramble uncordon ${node}\`.\n`,
     `Its administrator's kubeconfig is ${kubeconfig}.\nStart it with:\n\n    ${startLine}\n`,
   ];
   return lines.filter((line) => line !== false).join("");
 }
 
-function describeStateFromBeforeTheft({ backup: { stateTimeMs }, theft }: FleetFromBackup): (string | false)[] {
-  if (theft === undefined) return [];
+function listTheftWarnings({ backup: { stateTimeMs }, theft }: FleetFromBackup): (string | false)[] {
+  // A repository shows no theft if its schedule was suspended or moved before the next run.
+  if (theft === undefined) return [restoredKeysNotice];
   const { original, missingClaims } = theft;
   const otherChoice =
-    original === undefined ? "" : ` For data of that time too, restore into an empty folder with --backup ${original}.`;
+    original === undefined
+      ? ""
+      : ` To get objects and data of the same time, restore again into an empty folder with --backup ${original}.`;
   return [
+    "Warning: a board was stolen after the fleet's objects were saved, so the thief may know the restored keys and Secrets. Run `bramble rekey`, and replace the Secrets.\n",
     stateTimeMs !== undefined &&
-      `Warning: this backup repeats the state of ${formatTime(stateTimeMs)}, so all objects are older than the claims' data.${otherChoice}\n`,
+      `Because of the theft, this backup repeats the state of ${formatTime(stateTimeMs)}: Deployments, Secrets and all other objects are from that time, but the claims' data is newer.${otherChoice}\n`,
     missingClaims.length > 0 &&
-      `These claims are newer than the state. Create each one, then run \`bramble backup restore claim\`: ${missingClaims.join(", ")}.\n`,
-    "Warning: a board was stolen after this state was saved, so the fleet has the keys and Secrets from before the theft. Run `bramble rekey`, and replace the Secrets.\n",
-    "Its BackupSchedules are suspended. Restore all claims first; then give each schedule a new repository and password, and remove `suspend`.\n",
+      `These claims were created later, so the repository has only their data: ${missingClaims.join(", ")}. Create each claim, then run \`bramble backup restore claim\` for it.\n`,
+    "The fleet's BackupSchedules are suspended. Restore all claims first; then give each schedule a new repository and password, and remove `suspend`.\n",
   ];
 }

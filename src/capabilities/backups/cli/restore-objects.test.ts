@@ -2,7 +2,7 @@
 import { beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
-import { type BackupList, backupListPath } from "../contract/backup-catalogue.ts";
+import { type BackupList, backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 
 const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
 const names = ["db", "files"];
@@ -133,4 +133,20 @@ it("opens another fleet's backups to the namespace only if one of them is restor
   expect(await opened()).toBeUndefined();
   const { code, err } = await restore("--backup 0000000f");
   expect([code, await opened(), err]).toEqual([0, "ee", expect.stringContaining("belongs to another fleet")]);
+});
+
+it("sends the user to `restore claim` for a namespace that is newer than a repeated state", async () => {
+  const bodies: Loose = {
+    [backupListPath]: { backups: [{ ...backupOf("0000000c", names), stateTimeMs: 0 }] },
+    [backupObjectsPath]: { metadata: {}, items: [] },
+  };
+  const transport = api.api.asTransport(administrator);
+  const withBackups = Object.assign(Object.create(transport), {
+    request: (request: Loose, signal: Loose) =>
+      request.path in bodies ? { status: 200, body: bodies[request.path] } : transport.request(request, signal),
+  });
+  const { err } = await brambleCommand("backup restore namespace default --backup 0000000c", {
+    actions: { connect: async () => connectionTo(withBackups) },
+  });
+  expect(err).toMatch(/create the namespace and its claims, then run `bramble backup restore claim`/);
 });

@@ -173,15 +173,12 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
     claim.startsWith(`${namespace}/`),
   );
   const [itself, ...objects] = await fetchBackupObjects(session, request);
-  if (itself === undefined)
-    throw new UsageError(
-      `the backup ${request.backup} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
-    );
+  const backup = chooseBackup(backups, request.backup);
+  if (itself === undefined) throw missingNamespaceError(backup, namespace ?? "");
+  warnOfRepeatedState(io, backup);
   await createIfMissing(session, itself);
   await allowEarlierBackups(session, namespace ?? "", oldestAllowedMs({ annotations: itself.metadata.annotations }));
-  const backup = chooseBackup(backups, request.backup);
   if (backup.authority !== authority) await allowForeignBackup(session, namespace ?? "", backup);
-  warnOfRepeatedState(io, backup);
   // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
@@ -215,10 +212,20 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
 }
 
+function missingNamespaceError({ id, stateTimeMs, claims }: Backup, namespace: string): UsageError {
+  if (stateTimeMs !== undefined && claims.some(({ claim }) => claim.startsWith(`${namespace}/`)))
+    return new UsageError(
+      `the backup ${id} has only the data of ${namespace}, because its objects are those of ${formatTime(stateTimeMs)}, from before a theft: create the namespace and its claims, then run \`bramble backup restore claim\` for each claim`,
+    );
+  return new UsageError(
+    `the backup ${id} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
+  );
+}
+
 function warnOfRepeatedState(io: RestoreSession["io"], { id, stateTimeMs }: Backup): void {
   if (stateTimeMs === undefined) return;
   io.err(
-    `Warning: the backup ${id} has the objects of ${formatTime(stateTimeMs)}, from before a theft. Restore newer claims with \`bramble backup restore claim\`\n`,
+    `Warning: the backup ${id} has the objects of ${formatTime(stateTimeMs)}, from before a theft. Afterwards, create each newer claim, then run \`bramble backup restore claim\` for it\n`,
   );
 }
 

@@ -199,11 +199,19 @@ export function findLastBackupWithOwnState(backups: readonly Backup[], id: strin
   return listBackupsUpTo(backups, id).find(({ stateTimeMs }) => stateTimeMs === undefined);
 }
 
-/** Whether a theft was reported after this backup. Then this or a later backup contains an older state again. */
+/** Whether a theft was reported after this backup. Then this or a later backup of the fleet contains an older state again. */
 export function hasStateFromBeforeTheft(backups: readonly Backup[], backup: Backup): boolean {
   return backups
-    .filter(isOwnedBy(backup))
+    .filter(({ fleet, authority }) => fleet === backup.fleet && authority === backup.authority)
     .some((each) => each.stateTimeMs !== undefined && sortKeyMs(each) >= sortKeyMs(backup));
+}
+
+/** Lists the claims and paths that the backup's schedule has saved after the backup's state, each once. */
+export function listClaimsSavedAfterState(backups: readonly Backup[], backup: Backup): string[] {
+  const own = backups.filter(isOwnedBy(backup));
+  const original = findLastBackupWithOwnState(own, backup.id);
+  const later = original === undefined ? own : own.slice(0, own.indexOf(original));
+  return Array.from(new Set(later.flatMap(({ claims }) => claims.map(({ claim }) => claim))));
 }
 
 /** Finds the claim's data in the backup `id`, or else in the latest earlier backup of the same schedule. */

@@ -1,7 +1,6 @@
 /** The API routes that let a namespace's user list backups and restore that namespace's claims. */
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { parseTime } from "../../../api/meta/time.ts";
 import type { OperationSources, ShareRoute } from "../../../apiserver/api-plugin.ts";
 import { outsideShareError } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
@@ -13,7 +12,7 @@ import {
   backupObjectsRequestSchema,
 } from "../contract/backup-catalogue.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
-import { oldestAllowedMs } from "../contract/backups-since.ts";
+import { mayUseForeignBackup, oldestAllowedMs } from "../contract/backups-since.ts";
 
 const schedulesPath = collectionPath(backupScheduleResource, undefined);
 
@@ -69,9 +68,8 @@ async function listOwnBackups(sources: OperationSources, namespace: string, body
     groups: backup.groups?.map((group) => group.filter(isOwn)).filter((group) => group.length > 0),
   });
   const sinceMs = oldestAllowedMs(metadata);
-  const createdMs = parseTime(metadata.creationTimestamp ?? "") ?? 0;
-  // Hides backups of other fleets that use this repository, except earlier ones that a restore has allowed.
-  const isOpen = ({ timeMs, authority }: Backup) =>
-    timeMs >= sinceMs && (timeMs < createdMs || authority === list.authority);
+  // Hides backups of other fleets that use this repository, except those that a restore has allowed.
+  const isOpen = (backup: Backup) =>
+    backup.timeMs >= sinceMs && (backup.authority === list.authority || mayUseForeignBackup(metadata, backup));
   return { ...list, backups: list.backups.filter(isOpen).map(reduceBackup) };
 }

@@ -10,7 +10,7 @@ import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { theftRecord, toExposure } from "../../theft/contract/theft-record.ts";
+import { theftRecord, toExposure, unknownHolding } from "../../theft/contract/theft-record.ts";
 import { findLastGroupBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { backupHoldings } from "../contract/backup-holdings.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
@@ -247,6 +247,16 @@ describe("a repository whose password a stolen board had", () => {
     await api.send("DELETE", `${secretsPath}/bramble-stolen-board-van`);
     await pass();
     expect([savedKeys(), await trouble()]).toEqual([["old", "old", "new"], undefined]);
+  });
+
+  it.each([
+    ["unknown/record", { exposures: btoa("damaged") }],
+    ["unknown/backup-passwords", theftRecord("van", [unknownHolding("backup-passwords", "passwords")]).data],
+  ])("does not get the state while the list has %s", async (id, data) => {
+    await send("PATCH", `${secretsPath}/bramble-stolen-board-van`, { data });
+    await pass(dayMs);
+    expect(savedKeys()).toEqual(["old", "old"]);
+    expect((await trouble())?.advice).toContain(`boards dismiss van ${id}`);
   });
 
   it("does not get the state with a new password", async () => {

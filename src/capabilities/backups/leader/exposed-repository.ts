@@ -1,7 +1,12 @@
 /** Finds out whether a stolen board could open a schedule's repository, which then must not get the fleet's state. Pure. */
 import type { Secret } from "../../../api/kinds/secret.ts";
 import type { ObjectCache } from "../../../client/object-cache.ts";
-import { boardOfRecord, opensRepository, readTheftRecord } from "../../theft/contract/theft-record.ts";
+import {
+  boardOfRecord,
+  mayOpenAnyRepository,
+  opensRepository,
+  readTheftRecord,
+} from "../../theft/contract/theft-record.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { exposedReason } from "./plan.ts";
@@ -15,7 +20,14 @@ export function findRepositoryExposure(
   for (const record of secrets.values()) {
     const board = boardOfRecord(record);
     if (board === undefined) continue;
-    const exposure = readTheftRecord(record).find((each) => opensRepository(each, schedule, fleet));
+    const exposures = readTheftRecord(record);
+    const unknown = exposures.find(mayOpenAnyRepository);
+    if (unknown !== undefined)
+      return new BackupError(
+        exposedReason,
+        `the fleet's present state is not saved, because it is not known which repositories the stolen board ${board} could open: give each schedule that it may have used a new spec.repository and a new password, then run \`bramble boards dismiss ${board} ${unknown.id}\``,
+      );
+    const exposure = exposures.find((each) => opensRepository(each, schedule, fleet));
     if (exposure === undefined) continue;
     return new BackupError(
       exposedReason,

@@ -150,8 +150,14 @@ it("suspends the schedules of a state from before a theft, and lists the claims 
   expect(outcomes).toEqual([
     [undefined, []],
     [true, ["shop/newer"]],
-    [true, []],
+    [true, ["shop/newer"]],
   ]);
+});
+
+it("learns of a theft from the backups of another schedule of the same fleet", () => {
+  const other = { ...fleet.backup, id: "0000000b", schedule: "hourly", timeMs: 1, stateTimeMs: 0 };
+  const schedule: Loose = planLostBoardRemoval(objects, { ...fleet, backups: [other, fleet.backup] }).put.at(-1);
+  expect(schedule.spec.suspend).toBe(true);
 });
 
 it("brings a namespace back without what controllers make, but with their Secrets", () => {

@@ -14,7 +14,12 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { getCopyPlan } from "../../volumes/contract/copy-plan.ts";
 import { readCopyReports } from "../../volumes/contract/copy-report.ts";
-import { type Backup, findLastGroupBackup, hasStateFromBeforeTheft } from "../contract/backup-catalogue.ts";
+import {
+  type Backup,
+  findLastGroupBackup,
+  hasStateFromBeforeTheft,
+  listClaimsSavedAfterState,
+} from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
   backedUpCondition,
@@ -60,7 +65,7 @@ export interface FleetChanges {
   readonly copied: readonly string[];
   /** The claims whose volumes were created manually on a board. */
   readonly byHand: readonly string[];
-  /** The claims whose data is in the backup, but which its state lacks. */
+  /** The claims that the state lacks, but whose data was saved after it. */
   readonly missingClaims: readonly string[];
 }
 
@@ -111,9 +116,9 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
     waiting: waiting.map(objectKey),
     copied: claimsBoundTo(stranded.filter(isCopied)).map(objectKey),
     byHand: claimsBoundTo(byHand).map(objectKey),
-    missingClaims: backup.claims
-      .map(({ claim }) => claim)
-      .filter((key) => parsePathKey(key) === undefined && !objects.claims.some((claim) => objectKey(claim) === key)),
+    missingClaims: listClaimsSavedAfterState(fleet.backups, backup).filter(
+      (key) => parsePathKey(key) === undefined && !objects.claims.some((claim) => objectKey(claim) === key),
+    ),
   };
 }
 

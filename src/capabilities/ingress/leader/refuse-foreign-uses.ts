@@ -10,7 +10,7 @@ import { serviceResource } from "../../../api/kinds/service.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../api/resource.ts";
 import { type AdmissionContext, forKind, type Submitted } from "../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../apiserver/admission/author-may.ts";
+import { hasRight } from "../../../apiserver/admission/has-right.ts";
 import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import {

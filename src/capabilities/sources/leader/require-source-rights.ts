@@ -3,7 +3,7 @@ import { ApiError } from "../../../api/api-error.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { isOfKind } from "../../../api/resource.ts";
 import { forKind } from "../../../apiserver/admission/admission.ts";
-import { hasRight, type Right } from "../../../apiserver/admission/author-may.ts";
+import { hasRight, type Right } from "../../../apiserver/admission/has-right.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { acceptAnnotation, type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 

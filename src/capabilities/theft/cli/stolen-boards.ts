@@ -12,6 +12,7 @@ import {
   type Exposure,
   findUnchangedKeys,
   isOpen,
+  mayOpenAnyRepository,
   readTheftRecord,
   theftRecord,
   theftRecordName,
@@ -79,14 +80,16 @@ export async function dismiss(
   const wrong = ids === "all" ? undefined : ids.find((id) => !exposures.some((each) => each.id === id));
   if (wrong !== undefined)
     throw new UsageError(`${board} has no item ${JSON.stringify(wrong)}: see \`bramble boards stolen ${board}\``);
-  const kept = exposures.filter(({ id, caPem, repository }) =>
-    ids === "all" ? caPem !== undefined || repository !== undefined : !ids.includes(id),
-  );
+  const kept = exposures.filter((exposure) => (ids === "all" ? mayExposeKeys(exposure) : !ids.includes(exposure.id)));
   const fleet = await readFleetSecrets(client);
   const open = kept.filter((exposure) => isOpen(exposure, fleet));
   if (open.length === 0) await client.remove(secretResource, record);
   else await client.update(secretResource, { ...theftRecord(board, kept), metadata: record.metadata });
   return open;
+}
+
+function mayExposeKeys(exposure: Exposure): boolean {
+  return exposure.caPem !== undefined || exposure.repository !== undefined || mayOpenAnyRepository(exposure);
 }
 
 /** Adds to the record of an earlier theft under the same name, whose items may still be open. */

@@ -64,6 +64,11 @@ export function unknownHolding(name: string, what: string): Holding {
   return { id: `unknown/${name}`, what, advice: "Work out by hand what the board had, and replace it." };
 }
 
+/** Whether the exposure stands for passwords of backups that are not known, and so may open any repository. */
+export function mayOpenAnyRepository({ id }: Exposure): boolean {
+  return id === "unknown/record" || id === "unknown/backup-passwords";
+}
+
 /** Adds the present digests of the holding's Secret. */
 export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
   const secret = holding.secret && fleet.secret(holding.secret.namespace, holding.secret.name);

@@ -12,7 +12,7 @@ import type {
   Submitted,
   ValidatingStep,
 } from "../../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../../apiserver/admission/author-may.ts";
+import { hasRight } from "../../../../apiserver/admission/has-right.ts";
 import { objectKey } from "../../../../apiserver/storage/object-key.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
