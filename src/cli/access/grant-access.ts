@@ -3,6 +3,7 @@ import { configMapResource } from "../../api/kinds/config-map.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { clusterRoleResource } from "../../api/kinds/rbac/cluster-role.ts";
 import { roleResource } from "../../api/kinds/rbac/role.ts";
+import { readPodSecurityPolicy } from "../../api/rules/pod-security/namespace-policies.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -26,6 +27,7 @@ export async function grantAccess(
 ): Promise<void> {
   const client = new ApiClient(fleet.api);
   const role = await findRole(client, flags);
+  const warning = await findPodSecurityWarning(client, flags);
   const trustedByPods = (await client.get(configMapResource, rootCa)).data?.["ca.crt"] ?? "";
   // Take only the first certificate, the current CA. An earlier CA may follow, and its key may have been stolen.
   const [caPem = ""] = trustedByPods.split(/(?=-----BEGIN )/);
@@ -60,6 +62,18 @@ export async function grantAccess(
   const where = flags.namespace === undefined ? "the whole fleet" : `the namespace ${flags.namespace}`;
   io.err(
     `Anyone with this kubeconfig has the role ${role.name} in ${where}, until: bramble access revoke grant/${name}\n`,
+  );
+  if (warning !== undefined) io.err(`Warning: ${warning}\n`);
+}
+
+/** A role in one namespace keeps its holder in that namespace only if privileged pods are refused there. */
+async function findPodSecurityWarning(client: ApiClient, { role, namespace }: GrantFlags): Promise<string | undefined> {
+  if (namespace === undefined || role === "view") return undefined;
+  const { metadata } = await client.get(namespaceResource, { name: namespace });
+  if (readPodSecurityPolicy(metadata.labels, "enforce").level !== "privileged") return undefined;
+  return (
+    `anyone who may create pods in ${namespace} can become root on every board, and so control the whole fleet. To prevent that, run: ` +
+    `bramble label namespace ${namespace} --overwrite pod-security.kubernetes.io/enforce=baseline`
   );
 }
 
