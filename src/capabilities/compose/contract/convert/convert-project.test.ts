@@ -63,6 +63,16 @@ it("lets a pod wait for its dependencies, and runs one that must complete as a J
   expect(names).toContainEqual(expect.stringMatching(/^Job setup-\w{6}$/));
 });
 
+it.each(["volumes: [/mnt/media:/media]", "ports: ['192.168.1.5:80:80']"])(
+  "with %s, advises a choice of the board that also works from git, where there are no flags",
+  (line) => {
+    const advice = '"node.hostname == BOARD" in deploy.placement.constraints';
+    expect(JSON.stringify(converted(service(line)).notes)).toContain(JSON.stringify(advice).slice(1, -1));
+    const { template } = converted(service(`${line}\ndeploy: {placement: {constraints: [node.hostname == shed]}}`));
+    expect(JSON.stringify(template("a").spec)).toContain('"shed"');
+  },
+);
+
 describe("ports", () => {
   it("answer at every board, unless they name an address", () => {
     const { find, template } = converted(service("ports: [53:53, 53:53/udp, '127.0.0.1:81:80', 9000]"));

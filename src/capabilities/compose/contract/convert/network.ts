@@ -94,7 +94,7 @@ export function publishPorts(
     if (address !== undefined && address !== "127.0.0.1" && conversion.options.board === undefined)
       conversion.note(
         value,
-        `the port is published only if the pod's board has the address ${address}: choose that board with --board`,
+        `the port is published only if the pod's board has the address ${address}: choose that board with "node.hostname == BOARD" in deploy.placement.constraints, or with \`bramble apply --board\``,
       );
   }
   // A user who applies the file on a board will try localhost. Services do not work there, so add host ports.

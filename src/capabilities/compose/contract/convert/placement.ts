@@ -64,7 +64,7 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
       if (first !== undefined)
         conversion.note(
           first[1],
-          `${first[0]} is a path of the board that first runs the service, which then stays there: to choose the board, use --board`,
+          `${first[0]} is a path of the board that first runs the service, which then stays there: choose the board with "node.hostname == BOARD" in deploy.placement.constraints, or with \`bramble apply --board\``,
         );
     }
     for (const pod of group) {
