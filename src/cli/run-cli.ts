@@ -28,7 +28,7 @@ export async function runCli(
       if (error.message !== "") io.err(`${error.message}\n`);
       return error.code;
     }
-    io.err(`bramble: ${messageOf(error).replaceAll("\n", " ")}${roleAdvice(error)}\n`);
+    io.err(`bramble: ${messageOf(error).replaceAll("\n", " ")}${findAccessAdvice(error)}\n`);
     if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${formatCauseChain(error)}\n`);
     return 1;
   }
@@ -38,8 +38,10 @@ function formatCauseChain(error: Error): string {
   return error.cause instanceof Error ? `\ncaused by ${error.cause.stack ?? ""}${formatCauseChain(error.cause)}` : "";
 }
 
-/** Returns advice to append to a "forbidden at the cluster scope" error: a role in one namespace is not enough. */
-function roleAdvice(error: unknown): string {
+/** Returns advice to append to the API's refusals, which have Kubernetes' words and name no remedy. */
+function findAccessAdvice(error: unknown): string {
+  if (messageOf(error) === "Unauthorized")
+    return ": the fleet refuses this kubeconfig's token or certificate, which may be revoked or expired; an administrator can make a new kubeconfig with `bramble access grant`";
   const isFleetWide = /User ".*" cannot \w+ resource ".*" at the cluster scope/.test(messageOf(error));
   return isFleetWide ? "; this needs a ClusterRoleBinding to a role with that right, such as cluster-admin" : "";
 }

@@ -1,11 +1,12 @@
 /** `bramble events`: recent events, the newest last. */
-import { ApiError } from "../../api/api-error.ts";
+
 import { shortDuration } from "../../api/printing.ts";
 import { textTable } from "../output.ts";
 import { fieldText, lastSeenMs } from "./describe-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainList, parsePlainObject } from "./plain-object.ts";
 import { parseTarget } from "./targets.ts";
+import { watchUntilInterrupted } from "./watch-until-interrupted.ts";
 
 export interface EventsFlags {
   /** Shows only the events of this object, given as `KIND/NAME`. */
@@ -27,9 +28,8 @@ export async function showEvents(session: ObjectSession, flags: EventsFlags): Pr
     session.io.out(textTable([header, ...events.map((event) => eventRow(event, session, withNamespace))]));
     if (!flags.watch) return;
     const watch = { ...query, watch: "true", resourceVersion: list.metadata.resourceVersion ?? "0" };
-    for await (const { type, object } of session.api.watch({ method: "GET", path, query: watch }, session.io.signal)) {
-      if (type === "ERROR") throw ApiError.fromReply(500, object);
-      if (type === "BOOKMARK" || type === "DELETED") continue;
+    for await (const { type, object } of watchUntilInterrupted(session, { method: "GET", path, query: watch })) {
+      if (type === "DELETED") continue;
       const event = parsePlainObject(object);
       if (isShown(event)) session.io.out(textTable([eventRow(event, session, withNamespace)]));
     }

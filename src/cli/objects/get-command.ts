@@ -1,5 +1,5 @@
 /** `bramble get`: prints objects as tables, JSON or YAML, and can watch for changes. */
-import { ApiError } from "../../api/api-error.ts";
+
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
@@ -9,6 +9,7 @@ import { parsePlainList, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 import { parseTable, type ShownTable, type TableView, tableText } from "./table-text.ts";
 import { parseTargets, type Target } from "./targets.ts";
+import { watchUntilInterrupted } from "./watch-until-interrupted.ts";
 
 export interface GetFlags {
   readonly output?: OutputForm;
@@ -124,9 +125,7 @@ async function watchChanges(session: ObjectSession, target: Target, table: Shown
     resourceVersion,
   };
   const request = { method: "GET", path: collection, query, accept: tableAccept } as const;
-  for await (const { type, object } of session.api.watch(request, session.io.signal)) {
-    if (type === "BOOKMARK") continue;
-    if (type === "ERROR") throw ApiError.fromReply(500, object);
+  for await (const { object } of watchUntilInterrupted(session, request)) {
     const row = parseTable(object);
     session.io.out(
       rowsText(

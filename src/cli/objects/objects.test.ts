@@ -4,8 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { ApiError } from "../../api/api-error.ts";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { FleetUnreachableError } from "../../lib/errors.ts";
 import { textTable } from "../output.ts";
 import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
 
@@ -376,6 +378,68 @@ describe("bramble rollout", () => {
     expect(body.metadata.annotations).toEqual({ "kubernetes.io/change-cause": "picture 1" });
     expect(body.spec.template.metadata.labels).toEqual({ app: "web" });
     expect(body.spec.template.spec.containers[0].image).toBe("web:1");
+  });
+});
+
+describe("after a grant is revoked", () => {
+  const runWith = (api: ApiTransport, line: string) =>
+    brambleCommand(line, { actions: { connect: async () => connectionTo(api) } });
+
+  it.each(["get pods --watch", "events --watch"])("%s reports that its watch has ended", async (line) => {
+    const api = withTables({
+      request: (request) => fleet.api.asTransport(administrator).request(request),
+      async *watch() {
+        yield { type: "BOOKMARK", object: {} };
+      },
+    });
+    const ended = { code: 1, err: expect.stringContaining("later changes are not shown") };
+    expect(await runWith(api, line)).toMatchObject(ended);
+  });
+
+  it("the next command names the cause and the remedy", async () => {
+    const body = ApiError.unauthorized().toStatus();
+    const api: ApiTransport = { request: async () => ({ status: 401, body }), watch: () => expect.unreachable() };
+    expect((await runWith(api, "get pods")).err).toMatch(/^bramble: Unauthorized: .*revoked.*bramble access grant/);
+  });
+});
+
+describe("bramble rollout status", () => {
+  const deployment = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  selector: {matchLabels: {app: web}}
+  template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: web}]}}
+`;
+
+  /** The voter goes away when the command begins to watch, and returns after the command's first `pauses` pauses. */
+  async function followWhileVoterIsAway(pauses: number) {
+    await bramble("apply", "-f", manifest(deployment));
+    const real = fleet.api.asTransport(administrator);
+    let paused = 0;
+    const api: ApiTransport = {
+      request: (...request) => real.request(...request),
+      async *watch() {
+        if (paused < pauses) throw new FleetUnreachableError("b1 does not answer");
+        await bramble("delete", "deployment", "web");
+        yield { type: "DELETED", object: {} };
+      },
+    };
+    const meanwhile = async () => {
+      paused += 1;
+    };
+    const connect = async () => connectionTo(api);
+    return brambleCommand("rollout status deployment/web", { actions: { connect }, meanwhile });
+  }
+
+  it("goes on when a voter has restarted", async () => {
+    const { err } = await followWhileVoterIsAway(3);
+    expect(err).toMatch(/^Trying again for up to 120 s: b1 does not answer\nbramble: .*web was deleted\n$/);
+  });
+
+  it("gives up when the voter stays away", async () => {
+    const result = await followWhileVoterIsAway(Number.POSITIVE_INFINITY);
+    expect(result).toMatchObject({ code: 1, err: expect.stringMatching(/\nbramble: b1 does not answer\n$/) });
   });
 });
 

@@ -1,10 +1,12 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
+import { ApiError } from "../../../api/api-error.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
+import { retry } from "../../../cli/poll.ts";
 import { successBody } from "../../../client/reply.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
 import { rollbackWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
@@ -25,8 +27,12 @@ export async function showRolloutStatus(
   let workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
-  while (!(await show(workload)) && watch) {
+  if ((await show(workload)) || !watch) return;
+  const showNextChange = async () => {
     workload = await waitForWorkloadChange(session, target, workload, signal);
+    return !signal.aborted && (await show(workload));
+  };
+  while (!(await retryWhileVoterIsAway(session, signal, showNextChange))) {
     if (timeout?.aborted === true)
       throw new UsageError(`the rollout is not complete yet: see \`bramble describe ${kind.singular} ${name}\``);
     if (signal.aborted) return;
@@ -35,6 +41,21 @@ export async function showRolloutStatus(
 
 /** Polling interval: stages and downloads progress without changing the workload. */
 const checkEveryMs = 2_000;
+
+const voterAwayMsMax = 120_000;
+
+/** A voter that restarts, as in an upgrade, must not end the command: scripts take its status 1 for a failed rollout. */
+function retryWhileVoterIsAway<T>({ io }: ObjectSession, signal: AbortSignal, action: () => Promise<T>): Promise<T> {
+  let isReported = false;
+  const isTemporary = (error: unknown) => {
+    const isAway = error instanceof FleetUnreachableError || (error instanceof ApiError && error.code === 503);
+    if (!isAway || signal.aborted) return false;
+    if (!isReported) io.err(`Trying again for up to ${voterAwayMsMax / 1_000} s: ${messageOf(error)}\n`);
+    isReported = true;
+    return true;
+  };
+  return retry(io, { everyMs: checkEveryMs, timeoutMs: voterAwayMsMax }, isTemporary, action);
+}
 
 /** Returns the workload after its next change, or unchanged after `checkEveryMs`. */
 async function waitForWorkloadChange(

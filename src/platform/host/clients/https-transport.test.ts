@@ -2,6 +2,7 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import type { ApiWatchEvent } from "../../../api/exchange.ts";
 import { TestFleet } from "../../mqtt/testing/test-fleet.ts";
@@ -61,6 +62,12 @@ describe("HttpsTransport", () => {
         body: { method: "PATCH", url: "/api/v1/nodes/b1", type: contentType, body: '{"a":1}' },
       },
     );
+  });
+
+  it("explains a stream of text that breaks off", async () => {
+    const broken = await transportTo((_, response) => response.write("a line", () => response.destroy()));
+    const chunks = broken.stream("/log", {}, new AbortController().signal);
+    await expect(buffer(chunks)).rejects.toThrow("has ended before the output was complete");
   });
 
   it("watches until the stream ends, however it ends", async () => {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../../api/exchange.ts";
-import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
 import { readJsonLines } from "../../../protocol/json-lines.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 import { unknownCaError } from "./unknown-ca.ts";
@@ -89,7 +89,10 @@ export class HttpsTransport implements ApiTransport {
     try {
       yield* response;
     } catch (error) {
-      if (!signal.aborted) throw error;
+      if (signal.aborted) return;
+      if (!isBrokenStream(error)) throw error;
+      const message = "the connection to the voter has ended before the output was complete: run the command again";
+      throw new UsageError(message, { cause: error });
     } finally {
       response.destroy();
     }
