@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
 import type { Lab } from "../../test/lab/lab.ts";
 import { boardNamespace, labDirectory, namespacePath } from "../../test/lab/lab-names.ts";
 import { processesIn } from "../../test/lab/namespace-processes.ts";
@@ -68,7 +68,7 @@ export async function ingressRates(
   started.push(haproxy(networkOf(first.name), "by-hand", byHand(pods)));
   try {
     await lab.kubectl(["apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items: site }));
-    const run = runCommandBehind("nsenter", `--net=${networkOf(second.name)}`);
+    const run = runCommandWithPrefix("nsenter", `--net=${networkOf(second.name)}`);
     const url = (port: number) => `http://${first.address}:${port}/`;
     const header = ["-H", `Host: ${host}`];
     for (const port of [80, handPort]) {

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
 import { leaves } from "./leftovers.ts";
 import { cpuSeconds } from "./process-figures.ts";
 import { quantile } from "./statistics.ts";
@@ -57,7 +57,7 @@ export class MeasuredPath {
 
   async measure(seconds: { readonly stream: number; readonly roundTrips: number }): Promise<PathFigures> {
     const { client, address } = this.#path;
-    const run = runCommandBehind("nsenter", `--net=${client}`);
+    const run = runCommandWithPrefix("nsenter", `--net=${client}`);
     const stream = ["--client", address, "--port", `${streamPort}`, "--time", `${seconds.stream}`];
     const tunnelSeconds = () => this.#tunnels.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
     const before = tunnelSeconds();

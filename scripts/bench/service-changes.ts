@@ -49,7 +49,7 @@ async function measure(services: number, changes: number) {
   const receive = () => {
     for (const payload of sent.splice(0)) {
       const message: unknown = JSON.parse(new TextDecoder().decode(payload));
-      teller.fleetChanged(holder.take(fleetMessageSchema.parse(message)));
+      teller.fleetChanged(holder.applyMessage(fleetMessageSchema.parse(message)));
       if (holder.question !== undefined) sender.answer("b0", holder.question);
     }
   };
@@ -58,7 +58,7 @@ async function measure(services: number, changes: number) {
     put(serviceForBoards(makeService(`s${at}`), []));
     put(endpointSliceForBoards(makeSlice(at, 0)));
   }
-  for (let board = 0; board < boardCount; board += 1) sender.begin(`b${board}`, holder.stateForHello());
+  for (let board = 0; board < boardCount; board += 1) sender.startSession(`b${board}`, holder.stateForHello());
   await new Promise((resolve) => setImmediate(resolve));
   while (sent.length > 0) receive();
 
@@ -67,7 +67,7 @@ async function measure(services: number, changes: number) {
     const slice = makeSlice(change % services, change);
     const startMs = performance.now();
     put(endpointSliceForBoards(slice));
-    sender.changed();
+    sender.scheduleFlush();
     clock.advance(20);
     const sentMs = performance.now();
     receive();

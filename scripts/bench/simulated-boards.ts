@@ -75,7 +75,7 @@ export async function runSimulatedBoards(boards: SimulatedBoards, signal: AbortS
       signal,
     );
     link.onConnection((connected) => {
-      if (connected) measuring.homeFound();
+      if (connected) measuring.onHomeFound();
     });
     signal.addEventListener("abort", () => link.close(), { once: true });
     link.setVoters(voters);

@@ -1,5 +1,5 @@
 /** What boards could use between them instead of Bramble's network: WireGuard alone, and Swarm's encrypted overlay. */
-import { runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
 import type { Lab } from "../../test/lab/lab.ts";
 import { boardNamespace, namespacePath } from "../../test/lab/lab-names.ts";
 import { initOf, processesIn } from "../../test/lab/namespace-processes.ts";
@@ -83,7 +83,7 @@ export async function encryptedOverlay(lab: Lab): Promise<Path | undefined> {
   }
   const [client, server] = places;
   const path = { client: client?.network ?? "", server: server?.network ?? "", address: server?.address ?? "" };
-  const run = runCommandBehind("nsenter", `--net=${path.client}`);
+  const run = runCommandWithPrefix("nsenter", `--net=${path.client}`);
   const url = `http://${path.address}:8080/`;
   // The engines exchange their keys first.
   const retry = ["--retry", "5", "--retry-connrefused", "--retry-delay", "1", "--max-time", "15"];

@@ -37,7 +37,7 @@ async function open(message: unknown): Promise<void> {
   if (endpoint === undefined) throw new Error(`${id} is not among the members`);
   const logger = pinoLogger("error");
   const heap = tuneHeap(systemClock);
-  heap.loosen();
+  heap.useLargeHeap();
 
   const voter = await openRealVoter({
     fleet,

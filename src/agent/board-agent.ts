@@ -81,7 +81,7 @@ export class BoardAgent {
     this.#engineStop = new EngineStop({
       ...shared,
       graceMsMax: () => this.graceMsMax,
-      endPods: () => Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.endBeforeEngine())),
+      endPods: () => Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.stopPodBeforeEngine())),
       startPods: () => this.#compareAllPods(),
     });
     this.context = {
@@ -100,7 +100,7 @@ export class BoardAgent {
       leavesServices: (uid) => options.services.leavesServices(uid),
       waitsForOther: (uid) => this.#waitsForOtherPod(uid),
       hooks: this.#extensions,
-      mayBeReplaced: (pod) => this.#voterWait.holdsBack(pod),
+      mayBeReplaced: (pod) => this.#voterWait.mustWait(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
       resizeRefusal: (pod) => this.#findResizeRefusal(pod),
       onPodGone: (uid) => this.#onPodGone(uid),
@@ -173,10 +173,10 @@ export class BoardAgent {
   /** Called with Bramble's containers when the engine is connected. Adopts the running ones without a restart. */
   engineReady(containers: readonly RuntimeContainer[]): void {
     if (this.#ended) return;
-    if (!this.#adopted) this.#voterWait.begin();
+    if (!this.#adopted) this.#voterWait.startTimeouts();
     this.#adopted = true;
     this.#found = observePods(containers);
-    for (const pod of this.#found.values()) this.context.addresses.note(pod);
+    for (const pod of this.#found.values()) this.context.addresses.recordPodAddress(pod);
     this.#options.policies.engineWasRead();
     this.#ensureWorkers();
     this.context.claims?.engineReady(containers);
@@ -215,7 +215,7 @@ export class BoardAgent {
   }
 
   /** Terminates all pods gracefully before the container engine stops. */
-  async endBeforeEngine(): Promise<void> {
+  async stopPodsBeforeEngine(): Promise<void> {
     if (!this.#ended) await this.#engineStop.endPods();
   }
 
@@ -232,7 +232,7 @@ export class BoardAgent {
       this.context.claims?.releasePods(),
       ...Array.from(this.#workers.values(), (worker) => worker.end()),
     ]);
-    await this.context.claims?.settled();
+    await this.context.claims?.whenIdle();
   }
 
   /** Creates the missing pod workers, except for pods that do not fit on the board. */
@@ -241,7 +241,7 @@ export class BoardAgent {
       this.#workers.has(uid) || this.#found.has(uid) || this.#uidsWithFiles.includes(uid);
     const isAdded = (uid: string) => this.#extensions.some((extension) => extension.hasAdded?.(uid));
     const ofFleet = new Map(Array.from(this.#view.pods).filter(([uid]) => !isAdded(uid)));
-    this.#admission.consider(ofFleet, this.#ownNode(), isOnBoard);
+    this.#admission.admitNewPods(ofFleet, this.#ownNode(), isOnBoard);
     // Workers remove unwanted pods, so pods found on the board get a worker only once the desired pods are known.
     if (this.#isSliceKnown) {
       for (const pod of this.#found.values()) this.#ensureWorker(pod.uid, pod);
@@ -251,7 +251,7 @@ export class BoardAgent {
       this.#uidsWithFiles = [];
     }
     for (const uid of this.#view.pods.keys())
-      if (!ofFleet.has(uid) || this.#admission.isTaken(uid)) this.#ensureWorker(uid);
+      if (!ofFleet.has(uid) || this.#admission.isAdmitted(uid)) this.#ensureWorker(uid);
   }
 
   #ensureWorker(uid: string, observed?: ObservedPod): void {
@@ -263,7 +263,7 @@ export class BoardAgent {
   }
 
   #compareAllPods(): void {
-    for (const worker of this.#workers.values()) worker.compare();
+    for (const worker of this.#workers.values()) worker.resync();
   }
 
   #resyncLater(): void {
@@ -298,13 +298,13 @@ export class BoardAgent {
   #findResizeRefusal(pod: Pod): Refusal | undefined {
     const node = this.#ownNode();
     const others = Array.from(this.#view.pods.values()).filter(
-      (other) => other !== pod && !isPodFinished(other) && this.#admission.isTaken(other.metadata.uid ?? ""),
+      (other) => other !== pod && !isPodFinished(other) && this.#admission.isAdmitted(other.metadata.uid ?? ""),
     );
     return node && planResize(node, others, pod);
   }
 
   #compareMirrors(): void {
-    this.#options.mirrors.compare(this.#view.mirrorPods, (uid) => this.#isOnBoard(uid));
+    this.#options.mirrors.syncMirrors(this.#view.mirrorPods, (uid) => this.#isOnBoard(uid));
   }
 
   #onPodGone(uid: string): void {

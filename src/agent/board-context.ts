@@ -105,7 +105,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
     onInStep: () => desired.fleetPartCurrent.send(),
   });
   const take = async (message: SliceMessage) => {
-    const outcome = await slice.take(message).catch((error: unknown) => {
+    const outcome = await slice.applyMessage(message).catch((error: unknown) => {
       health.set("slice", [sliceNotStoredFault(messageOf(error))]);
       throw error;
     });
@@ -115,7 +115,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
   const session = new AgentSession({
     ...options,
     slice: {
-      take,
+      applyMessage: take,
       get digest() {
         return slice.digest;
       },
@@ -136,7 +136,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
 function sliceNotStoredFault(cause: string): Fault {
   return {
     reason: "SliceNotStored",
-    message: `the board takes no changes from the fleet, because it cannot store them: ${cause}`,
+    message: `the board applies no changes from the fleet, because it cannot store them: ${cause}`,
     remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
     condition: "Degraded",
   };

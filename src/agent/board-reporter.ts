@@ -39,16 +39,16 @@ export class BoardReporter {
     if (change.type === "repaired") {
       const { part, damage, count } = change;
       if ((count & (count - 1)) === 0) this.#log.warn("a part of the board was repaired", { part, damage, count });
-      this.events.recordOf(this.ownNode, "Warning", "Repaired", `${part}: ${damage}; this has been repaired`);
+      this.events.recordForSubject(this.ownNode, "Warning", "Repaired", `${part}: ${damage}; this has been repaired`);
       return;
     }
     const { part, reason, message, remedy } = change.row;
     if (change.type === "shown") {
       this.#log.warn("a part of the board does not work", { part, reason, message, remedy });
-      this.events.recordOf(this.ownNode, "Warning", reason, describeRow(change.row));
+      this.events.recordForSubject(this.ownNode, "Warning", reason, describeRow(change.row));
     } else if (change.type === "cleared") {
       this.#log.info("a part of the board works again", { part, reason });
-      this.events.recordOf(this.ownNode, "Normal", "Recovered", `${part}: ${reason} is over`);
+      this.events.recordForSubject(this.ownNode, "Normal", "Recovered", `${part}: ${reason} is over`);
     }
     this.node.update();
   }

@@ -55,7 +55,7 @@ export class DesiredState {
   }
 
   /** Frees the memory of the Services and endpoints that were loaded from disk. */
-  partsHaveStarted(): void {
+  releaseStoredFleetPart(): void {
     this.#storedFleetPart = { upserts: [], removes: [] };
   }
 

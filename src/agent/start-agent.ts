@@ -106,7 +106,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       await onBegin(agent.graceMsMax);
       await agent.shutDown();
     },
-    endPodsBeforeEngine: () => agent.endBeforeEngine(),
+    endPodsBeforeEngine: () => agent.stopPodsBeforeEngine(),
     async [Symbol.asyncDispose]() {
       stopping.abort(new Error("the agent is stopping"));
       engine.stop();
@@ -131,7 +131,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
   const staticPods = new StaticPods({
     ...all,
     sources: options.manifests,
-    onProblem: (message) => reporter.events.recordOf(reporter.ownNode, "Warning", "InvalidStaticPod", message),
+    onProblem: (message) => reporter.events.recordForSubject(reporter.ownNode, "Warning", "InvalidStaticPod", message),
     onChange: () => agent.sliceChanged(),
   });
   await staticPods.load(signal);
@@ -162,7 +162,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(parallelStartLimit(facts.memoryBytes)),
       makeSpace: async (bytes) => void (await makeSpace(disk, signal, { bytes })),
-      onImagePulled: () => images.changed(),
+      onImagePulled: () => images.invalidate(),
       tokens: new PodTokens({
         questions: new TokenRequester(link, clock, random),
         keyId: options.tokenKeyId,
@@ -204,7 +204,7 @@ function setUpImageUpkeep(context: BoardContext, options: AgentOptions, agent: B
     },
     marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
     isPressed: () => reporter.node.has("DiskPressure"),
-    onRemoved: () => images.changed(),
+    onRemoved: () => images.invalidate(),
   };
   return { images, disk };
 }
@@ -259,7 +259,7 @@ function startEngine(context: BoardContext, options: AgentOptions, { agent, imag
     onReady(engine, containers) {
       context.reporter.node.setEngine(engine);
       agent.engineReady(containers);
-      images.changed();
+      images.invalidate();
     },
     onChange(podUid, change) {
       agent.workers.get(podUid)?.containerChanged(change);

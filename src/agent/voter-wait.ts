@@ -25,14 +25,14 @@ export class VoterWait {
     this.#onChange = onChange;
   }
 
-  holdsBack(pod: Pod): boolean {
+  mustWait(pod: Pod): boolean {
     if (this.#waitedMs >= claimTimeoutMs) return false;
     if (this.#waitedMs < nameTimeoutMs && pod.metadata.labels?.[exclusiveNameLabel] !== undefined) return true;
     return this.#context.claims?.mayHaveMoved(pod) === true;
   }
 
   /** Starts the timeouts. Call it when the container engine first answers. */
-  begin(): void {
+  startTimeouts(): void {
     this.#cancelTimer = this.#context.clock.after(nameTimeoutMs, () => this.#advanceWaitTo(nameTimeoutMs));
   }
 
@@ -53,7 +53,7 @@ export class VoterWait {
       if (
         slice()
           .pods.values()
-          .some((pod) => this.holdsBack(pod))
+          .some((pod) => this.mustWait(pod))
       )
         log.warn("no voter answers: pods of claims with copies are started when one does, or in 5 minutes");
       this.#cancelTimer = clock.after(claimTimeoutMs - waitedMs, () => this.#advanceWaitTo(claimTimeoutMs));

@@ -10,7 +10,7 @@ import { ageColumn, nameColumn } from "../api/printing.ts";
 import type { Resource } from "../api/resource.ts";
 import { cells, created, createErrors, updateErrors } from "../api/testing/kind-under-test.ts";
 import { invalid } from "../api/validation/cause.ts";
-import { immutable } from "../api/validation/object-meta.ts";
+import { validateUnchanged } from "../api/validation/object-meta.ts";
 import { buildOpenApiDocument } from "../api-machinery/openapi/build-document.ts";
 import { applyStrategicMergePatch } from "../api-machinery/patch/strategic-merge-patch.ts";
 import { builtInKinds } from "../daemon/lists/kinds.ts";
@@ -70,7 +70,7 @@ const greetingResource: Resource<Greeting> = defineResource<Greeting>({
   initialStatus: () => ({ said: 0 }),
   validate: ({ spec }) =>
     spec.replicas < 0 ? [invalid("spec.replicas", spec.replicas, "must be greater than or equal to 0")] : [],
-  validateUpdate: (next, current) => immutable("spec.language", next.spec.language, current.spec.language),
+  validateUpdate: (next, current) => validateUnchanged("spec.language", next.spec.language, current.spec.language),
 });
 
 // Step 10: another version.

@@ -147,7 +147,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const eventContext = { ...context, objects: createObjectStore(events, clock, prepareShared) };
   const contextOf: ContextOf = (resource, stepAside = () => {}) => {
     const kept = resource.backing === "events" ? eventContext : context;
-    const objects = inVersionOf(resource, convertedObjects(resource, kept.objects, converter, stepAside));
+    const objects = storeForVersion(resource, convertedObjects(resource, kept.objects, converter, stepAside));
     return objects === kept.objects ? kept : { ...kept, objects };
   };
 
@@ -167,7 +167,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     async request(request, identity, { fence, signal, stepAside = () => {} } = {}) {
       const notes = new WarningsAndAuditNotes();
       try {
-        const aggregated = await aggregator.apis.at(request.path);
+        const aggregated = await aggregator.apis.findByPath(request.path);
         if (aggregated !== undefined) {
           stepAside();
           return await aggregator.request(aggregated, request, identity, signal);
@@ -183,7 +183,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     },
 
     async openWatch(request, identity, signal) {
-      const aggregated = await aggregator.apis.at(request.path);
+      const aggregated = await aggregator.apis.findByPath(request.path);
       if (aggregated !== undefined) return aggregator.watch(aggregated, request, identity, signal);
       const route = parseRoute(request.path);
       if (route?.type !== "resource" || route.path.subresource !== undefined) throw ApiError.noSuchPath();
@@ -225,7 +225,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         dryRun: false,
       };
       const object = { ...options, metadata: { name: place.name } };
-      await context.webhooks.judge({ ...place, ...common, operation: "CONNECT", object });
+      await context.webhooks.callAllWebhooks({ ...place, ...common, operation: "CONNECT", object });
       return Object.fromEntries(notes);
     },
 
@@ -277,13 +277,13 @@ async function* withErrorEvent(
 }
 
 /** Wraps a store so that reads return objects in the API version of `resource`. Writes need no wrapping. */
-function inVersionOf({ conversion }: AnyResource, objects: ObjectStore): ObjectStore {
+function storeForVersion({ conversion }: AnyResource, objects: ObjectStore): ObjectStore {
   if (conversion === undefined) return objects;
   const { fromStored } = conversion;
   return {
     reader: objects.reader,
-    shared: { at: (key, revision, value) => fromStored(objects.shared.at(key, revision, value)) },
-    json: (key, revision, value) => jsonLine(JSON.stringify(fromStored(objects.shared.at(key, revision, value)))),
+    shared: { objectAt: (key, revision, value) => fromStored(objects.shared.objectAt(key, revision, value)) },
+    json: (key, revision, value) => jsonLine(JSON.stringify(fromStored(objects.shared.objectAt(key, revision, value)))),
     decode: (value, revision) => fromStored(objects.decode(value, revision)),
     async get(key) {
       const found = await objects.get(key);

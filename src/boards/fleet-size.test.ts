@@ -43,7 +43,7 @@ it("a pod and its reports cost one message of the slice, no look at other boards
 });
 
 it("a new board reaches all others in one round, and does not slow down a pod meanwhile", async () => {
-  const changes = vi.spyOn(Peers.prototype, "changeTo");
+  const changes = vi.spyOn(Peers.prototype, "diffTo");
   const node = makeNode("new", { spec: { podCIDR: "10.42.200.0/24" } });
   await fleet.client.create(nodeResource, { ...node, metadata: { name: "new" } });
   await fleet.client.create(podResource, { ...makePod("web", { spec: { nodeName: "b2" } }), metadata: web });

@@ -27,7 +27,7 @@ import { SliceSender } from "./slice/slice-sender.ts";
 import type { SliceExtension } from "./slice-extension.ts";
 import { answerTokenRequest } from "./tokens/token-issuer.ts";
 import { Turns } from "./turns.ts";
-import { keepVoterLabel } from "./voter-label.ts";
+import { maintainVoterLabel } from "./voter-label.ts";
 
 export interface BoardsOptions extends Environment {
   /** The API client. Its writes are not fenced, because every voter writes the reports of its own boards. */
@@ -50,7 +50,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const { client, informers, links, presence, clock, random, log } = options;
   const voters = () => options.voters().filter(({ role }) => role !== "learner");
   const onTouched = (board: string | undefined) => {
-    slices.touch(board);
+    slices.scheduleUpdate(board);
     fleet.podsChanged();
   };
   const touch = (boards: readonly string[]) => new Set(boards).forEach(onTouched);
@@ -60,14 +60,14 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   // A board may already have a newer slice from another voter, so reads must be up to date. When a voter dies, a
   // hundred boards reconnect at once and share a read.
   const podsShown = new SharedRead(async () => {
-    await pods.caughtUp(latestVersion(await client.list(podResource, {}, signal)), signal);
+    await pods.whenCaughtUp(latestVersion(await client.list(podResource, {}, signal)), signal);
     // Wait for the policies too, or new pods would be unprotected. The voter has caught up, so its cache is enough.
     const policies = await client.list(networkPolicyResource, { resourceVersion: "0" }, signal);
-    await networkPolicies.caughtUp(latestVersion(policies), signal);
+    await networkPolicies.whenCaughtUp(latestVersion(policies), signal);
   });
   const refresh = async (ended: AbortSignal) => {
     await informers.whenSynced(ended);
-    await podsShown.fresh();
+    await podsShown.waitForFreshRead();
   };
   const slices = new SliceSender({
     links,
@@ -82,7 +82,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const fleet = new FleetSender({
     links,
     stream,
-    caughtUp: feedFromInformers(stream, informers, hooks, () => fleet.changed()),
+    caughtUp: feedFromInformers(stream, informers, hooks, () => fleet.scheduleFlush()),
     namespacesOn: (board) => new Set(source.podsOn(board).map(({ metadata }) => metadata.namespace ?? "")),
     clock,
   });
@@ -97,9 +97,9 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
       const body: unknown = JSON.parse(new TextDecoder().decode(payload));
       if (kind === "hello") {
         const hello = helloSchema.parse(body);
-        desk.begin(board, hello.session);
-        slices.begin(board, hello);
-        if (hello.fleet !== undefined) fleet.begin(board, hello.fleet);
+        desk.startSession(board, hello.session);
+        slices.startSession(board, hello);
+        if (hello.fleet !== undefined) fleet.startSession(board, hello.fleet);
       } else if (kind === "fleet") {
         fleet.answer(board, fleetQuestionSchema.parse(body));
       } else if (kind === "part") {
@@ -109,7 +109,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
         const answer = () => answerTokenRequest({ client, links, cachedPod, log }, board, request, signal);
         // Wait for the cache: a voter that has just started knows no pods yet, and would refuse the token.
         informers.whenSynced(signal).then(
-          () => turns.take(answer),
+          () => turns.enqueue(answer),
           () => {},
         );
       } else if (kind === "report") {
@@ -123,13 +123,13 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   });
   links.onPresence((board, connected) => {
     if (connected) return;
-    slices.end(board);
-    fleet.end(board);
-    desk.end(board);
+    slices.endSession(board);
+    fleet.endSession(board);
+    desk.endSession(board);
   });
   reportPresence(links, presence, clock, signal);
-  const forgetVoters = options.onVotersChange(() => slices.touch(undefined));
-  const labelling = keepVoterLabel({ ...options, voters }, source.nodeInformer, signal);
+  const forgetVoters = options.onVotersChange(() => slices.scheduleUpdate(undefined));
+  const labelling = maintainVoterLabel({ ...options, voters }, source.nodeInformer, signal);
 
   await Promise.all([informers.run(signal), labelling]);
   forgetVoters();

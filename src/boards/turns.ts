@@ -19,7 +19,7 @@ export class Turns {
   }
 
   /** Runs `work` when a slot is free, in the order of the calls. `work` must not reject. */
-  take(work: () => Promise<void>): void {
+  enqueue(work: () => Promise<void>): void {
     void this.#turns.run(
       () =>
         new Promise<void>((endTurn) => {

@@ -14,7 +14,7 @@ interface VoterLabelOptions extends Environment {
 }
 
 /** Keeps the voter label on Nodes correct until the signal aborts. Runs on every voter; the first one writes the label. */
-export async function keepVoterLabel(
+export async function maintainVoterLabel(
   options: VoterLabelOptions,
   nodes: Informer<Node>,
   signal: AbortSignal,

@@ -119,7 +119,7 @@ export function addBoardCommands(
     .action((flags: LeaveFlags) => leaveFleet(actions, flags, io));
 
   addConnectionOptions(
-    program.command("status").description("show whether this board is Ready, and how the applications are"),
+    program.command("status").description("show whether this board is Ready, and the state of the applications"),
   )
     .option("-n, --namespace <namespace>", "with a kubeconfig: show only this namespace")
     .option("--wait <duration>", "wait until the board is Ready, at most this long", durationParser("--wait"))

@@ -68,10 +68,10 @@ export const configurationSchema = z
         "The board [evicts pods](operations.md#when-a-board-runs-short) when it has less left than this of memory, disk space, inodes or processes: amounts or shares, separated by commas. Signals that are not named keep their defaults.",
     }),
     imageGcHighThreshold: z.int().min(1).max(99).meta({
-      description: "Unused images are removed when the disk with the images is used to more than this, in percent.",
+      description: "Unused images are removed when the usage of their disk exceeds this percentage.",
     }),
     imageGcLowThreshold: z.int().min(1).max(99).meta({
-      description: "Removing unused images ends when the disk is used to this, in percent.",
+      description: "Removing unused images stops when the disk usage falls to this percentage.",
     }),
     systemReserved: schemaFromParser(reservedParser("systemReserved")).meta({
       description: "Memory and disk space that pods cannot request, because the board's own programs need them.",

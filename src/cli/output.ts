@@ -2,7 +2,7 @@
 
 import { Option } from "commander";
 import { UsageError } from "../lib/errors.ts";
-import { oneLine } from "../lib/one-line.ts";
+import { toOneLine } from "../lib/one-line.ts";
 
 const outputFormats = ["text", "json"] as const;
 export type OutputFormat = (typeof outputFormats)[number];
@@ -19,7 +19,7 @@ export function formatOption(): Option {
 
 /** Formats rows as a table. Each column is as wide as its widest cell. Line breaks in cells are removed. */
 export function textTable(cells: readonly (readonly string[])[]): string {
-  const rows = cells.map((row) => row.map((cell) => oneLine(cell)));
+  const rows = cells.map((row) => row.map((cell) => toOneLine(cell)));
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const line = (row: readonly string[]) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("   ");
   return rows.map((row) => `${line(row).trimEnd()}\n`).join("");

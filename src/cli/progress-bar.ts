@@ -1,7 +1,7 @@
 /** Shows progress on standard error: one redrawn line on a terminal, or an occasional line in a file. */
 
 import { byteText } from "../lib/byte-text.ts";
-import { oneLine } from "../lib/one-line.ts";
+import { toOneLine } from "../lib/one-line.ts";
 import type { CliContext } from "./cli-actions.ts";
 
 const barColumns = 20;
@@ -30,7 +30,7 @@ export class ProgressBar {
     }
     const done = Math.round((barColumns * Math.min(bytes, totalBytes)) / Math.max(1, totalBytes));
     const line = `[${"#".repeat(done).padEnd(barColumns, "-")}] ${what}, ${amounts}`;
-    this.#io.verbatim.err(`\r${oneLine(line).slice(0, columns - 1)}\x1b[K`);
+    this.#io.verbatim.err(`\r${toOneLine(line).slice(0, columns - 1)}\x1b[K`);
     this.#isShown = true;
   }
 

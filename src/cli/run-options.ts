@@ -52,7 +52,7 @@ export function addRunOptions(command: Command): Command {
     )
     .option("--audit-log <file>", "file in which this voter logs API requests, at most 32 MB")
     .addOption(
-      new Option("--audit-level <level>", "Request also logs submitted objects")
+      new Option("--audit-level <level>", "the level Request also logs submitted objects")
         .choices(auditLevels)
         .default("Metadata"),
     )

@@ -1,6 +1,6 @@
 /** `bramble snapshot`: saves the fleet's state to a file, inspects such a file, and restores a fleet from it. */
 
-import { megabytes } from "../lib/byte-text.ts";
+import { formatMegabytes } from "../lib/byte-text.ts";
 import type { AdministratorFiles, CliActions, CliContext, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
@@ -18,7 +18,7 @@ export async function saveSnapshot(
   io: CliContext,
 ): Promise<void> {
   const summary = await actions.saveSnapshot(files, path, (bytes, of) => {
-    io.err(`${path}: ${megabytes(bytes, 1)} of ${megabytes(of, 1)} MB\n`);
+    io.err(`${path}: ${formatMegabytes(bytes, 1)} of ${formatMegabytes(of, 1)} MB\n`);
   });
   if (output === "json") io.out(`${JSON.stringify(summary, undefined, 2)}\n`);
   else

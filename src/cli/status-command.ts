@@ -5,7 +5,7 @@
 
 import { successBody } from "../client/reply.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
-import { oneLine } from "../lib/one-line.ts";
+import { toOneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import { type Overview, overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
@@ -109,12 +109,12 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[]): 
   const sections = extensions.flatMap(({ statusSection }) => statusSection?.(overview) ?? []);
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
-    ...[oneLine(verdictText(verdict)), oneLine(address)],
+    ...[toOneLine(verdictText(verdict)), toOneLine(address)],
   ]);
   const problems = attention
     .toSorted((one, other) => one.severity.localeCompare(other.severity))
     .slice(0, problemsMax)
-    .map(({ severity, title, advice }) => `${severity}: ${oneLine(title)}\n    ${oneLine(advice)}\n`);
+    .map(({ severity, title, advice }) => `${severity}: ${toOneLine(title)}\n    ${toOneLine(advice)}\n`);
   const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
   return [
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,

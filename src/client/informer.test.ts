@@ -136,7 +136,7 @@ describe("WatchingInformer", () => {
   it("tells when it shows a version, and keeps indexes in step", async () => {
     const { source, informer, abort } = await startInformer([thing("apple", 1), thing("bean", 2)]);
     const index = informer.cache.indexBy(byFirst);
-    const caughtUp = informer.caughtUp("12", abort.signal);
+    const caughtUp = informer.whenCaughtUp("12", abort.signal);
     source.push({ type: "put", object: thing("avocado", 11) });
     source.push({ type: "delete", object: thing("apple", 12) });
     await caughtUp;
@@ -148,7 +148,7 @@ describe("WatchingInformer", () => {
   it("gives up waiting with the signal's reason", async () => {
     const { informer } = await startInformer([]);
     const abort = new AbortController();
-    const waiting = informer.caughtUp("99", abort.signal);
+    const waiting = informer.whenCaughtUp("99", abort.signal);
     abort.abort(new Error("no longer leader"));
     await expect(waiting).rejects.toThrow("no longer leader");
   });

@@ -34,7 +34,7 @@ export interface Informer<T> {
   /** Resolves once synced; rejects with the signal's reason. */
   whenSynced(signal: AbortSignal): Promise<void>;
   /** Resolves once the cache has reached `resourceVersion`, so that a controller can read its own writes. */
-  caughtUp(resourceVersion: string | undefined, signal: AbortSignal): Promise<void>;
+  whenCaughtUp(resourceVersion: string | undefined, signal: AbortSignal): Promise<void>;
   /** Calls `handler` for every existing object, then for every change, after the cache contains it. */
   onChange(handler: (change: Change<T>) => void): () => void;
 }
@@ -75,7 +75,7 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
     return this.#synced ? Promise.resolve() : this.#waitForVersion(0, signal);
   }
 
-  caughtUp(resourceVersion: string | undefined, signal: AbortSignal): Promise<void> {
+  whenCaughtUp(resourceVersion: string | undefined, signal: AbortSignal): Promise<void> {
     const version = versionNumber(resourceVersion);
     if (this.#synced && versionNumber(this.#resourceVersion) >= version) return Promise.resolve();
     return this.#waitForVersion(version, signal);

@@ -13,7 +13,7 @@ export class AwayBoards {
   readonly #sinceMs = new Map<string, number>();
 
   /** Records the current state of a board; `node` is undefined if its Node was deleted. */
-  note(name: string, node: Node | undefined, monotonicMs: number): void {
+  recordBoard(name: string, node: Node | undefined, monotonicMs: number): void {
     if (node === undefined || isNodeReady(node)) this.#sinceMs.delete(name);
     else if (!this.#sinceMs.has(name)) this.#sinceMs.set(name, monotonicMs);
   }

@@ -32,7 +32,7 @@ export async function writeOwnerChanges<W extends ApiObject, T extends ApiObject
     };
     const patch = { metadata: { uid, resourceVersion, ...changed } };
     const written = await client.mergePatch(claimed, metadata, patch, signal);
-    await informers.for(claimed).caughtUp(written.metadata.resourceVersion, signal);
+    await informers.for(claimed).whenCaughtUp(written.metadata.resourceVersion, signal);
   });
 }
 

@@ -4,16 +4,16 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 
-export function byControllerUid(object: ApiObject): readonly string[] {
+export function indexByControllerUid(object: ApiObject): readonly string[] {
   const owner = controllerOf(object);
   return owner === undefined ? [] : [owner.uid];
 }
 
-export function byOwnerUid(object: ApiObject): readonly string[] {
+export function indexByOwnerUid(object: ApiObject): readonly string[] {
   return (object.metadata.ownerReferences ?? []).map((owner) => owner.uid);
 }
 
-export function byNamespace({ metadata }: ApiObject): readonly string[] {
+export function indexByNamespace({ metadata }: ApiObject): readonly string[] {
   return [metadata.namespace ?? ""];
 }
 
@@ -23,11 +23,11 @@ export function orphansByNamespace(object: ApiObject): readonly string[] {
 }
 
 /** Indexes pods by the node that they are bound to. */
-export function byNodeName(pod: Pod): readonly string[] {
+export function indexByNodeName(pod: Pod): readonly string[] {
   return pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName];
 }
 
 /** `<namespace>/<claim>` for every PersistentVolumeClaim that the pod uses. */
-export function byClaimKey(pod: Pod): readonly string[] {
+export function indexByClaimKey(pod: Pod): readonly string[] {
   return claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace ?? ""}/${name}`);
 }

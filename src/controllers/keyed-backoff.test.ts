@@ -4,7 +4,7 @@ import { KeyedBackoff } from "./keyed-backoff.ts";
 it("waits longer with each failure, up to a limit, and forgets after success or calm", () => {
   const backoff = new KeyedBackoff({ delayMsMin: 1000, delayMsMax: 5000 });
   const waits = [0, 0, 0, 0].map(() => {
-    backoff.failed("a", 0);
+    backoff.recordFailure("a", 0);
     return backoff.waitMs("a", 0);
   });
   expect(waits).toEqual([1000, 2000, 4000, 5000]);
@@ -12,10 +12,10 @@ it("waits longer with each failure, up to a limit, and forgets after success or 
   expect(backoff.waitMs("a", 9000)).toBe(0);
   expect(backoff.waitMs("b", 0)).toBe(0);
 
-  backoff.failed("a", 15_001);
+  backoff.recordFailure("a", 15_001);
   expect(backoff.waitMs("a", 15_001)).toBe(1000);
-  backoff.failed("a", 15_001);
-  backoff.succeeded("a");
-  backoff.failed("a", 15_001);
+  backoff.recordFailure("a", 15_001);
+  backoff.recordSuccess("a");
+  backoff.recordFailure("a", 15_001);
   expect(backoff.waitMs("a", 15_001)).toBe(1000);
 });

@@ -24,7 +24,7 @@ export class KeyedBackoff {
     return this.#failures.has(key);
   }
 
-  failed(key: string, nowMs: number): void {
+  recordFailure(key: string, nowMs: number): void {
     const { delayMsMax } = this.#limits;
     for (const [each, { untilMs }] of this.#failures) if (nowMs - untilMs > 2 * delayMsMax) this.#failures.delete(each);
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
@@ -32,7 +32,7 @@ export class KeyedBackoff {
   }
 
   /** Resets the delay of `key`. */
-  succeeded(key: string): void {
+  recordSuccess(key: string): void {
     this.#failures.delete(key);
   }
 }

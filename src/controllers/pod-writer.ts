@@ -82,7 +82,7 @@ export class PodWriter {
       throw error;
     } finally {
       this.#keepFailedSuffixes(owner, [...failed, ...suffixes]);
-      await this.#context.informers.for(podResource).caughtUp(latest, signal);
+      await this.#context.informers.for(podResource).whenCaughtUp(latest, signal);
     }
   }
 
@@ -111,7 +111,7 @@ export class PodWriter {
     await inParallel(changes, writesMax, async ({ pod: { metadata }, annotations }) => {
       try {
         const written = await client.mergePatch(podResource, metadata, { metadata: { annotations } }, signal);
-        await informers.for(podResource).caughtUp(written.metadata.resourceVersion, signal);
+        await informers.for(podResource).whenCaughtUp(written.metadata.resourceVersion, signal);
       } catch (error) {
         if (!isNotFound(error)) throw error;
       }

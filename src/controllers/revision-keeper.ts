@@ -14,7 +14,7 @@ import { objectKey } from "../client/object-cache.ts";
 import { waitForDeletion } from "../client/wait-for-deletion.ts";
 import { writeOwnerChanges } from "./claim-writer.ts";
 import { planOwnerChanges } from "./claims.ts";
-import { byControllerUid, orphansByNamespace } from "./indexes.ts";
+import { indexByControllerUid, orphansByNamespace } from "./indexes.ts";
 import { planRevisions, type Revised } from "./template-revisions.ts";
 
 type Selecting = ApiObject & Revised & { readonly spec: { readonly selector: LabelSelector } };
@@ -43,7 +43,7 @@ export class RevisionKeeper<T extends Selecting> {
   }
 
   #revisionsOwnedBy({ metadata: { uid = "" } }: T): readonly ControllerRevision[] {
-    return this.#revisions.cache.indexBy(byControllerUid).get(uid);
+    return this.#revisions.cache.indexBy(indexByControllerUid).get(uid);
   }
 
   /** The name and the template of the revision with this hash. */
@@ -58,7 +58,7 @@ export class RevisionKeeper<T extends Selecting> {
    * Writes the workload's revisions, and waits for the cache. `hash` identifies the current template. Revisions for
    * which `isInUse` is true are kept beyond the history limit.
    */
-  async keep(
+  async syncRevisions(
     workload: T,
     hash: string,
     isInUse: (revision: ControllerRevision) => boolean,
@@ -109,7 +109,7 @@ export class RevisionKeeper<T extends Selecting> {
       await client.delete(controllerRevisionResource, revision.metadata, options, signal);
       await waitForDeletion(this.#revisions, objectKey(revision), revision.metadata.uid, signal);
     }
-    for (const revision of written) await this.#revisions.caughtUp(revision.metadata.resourceVersion, signal);
+    for (const revision of written) await this.#revisions.whenCaughtUp(revision.metadata.resourceVersion, signal);
     return collisions;
   }
 }

@@ -19,14 +19,14 @@ export function followSelectedPods(informers: SharedInformers, gatherMs = 0): Se
   const services = informers.for(serviceResource);
   const pods = informers.for(podResource);
   const podsByLabel = pods.cache.indexBy(labelIndexKeys);
-  const servicesByLabel = services.cache.indexBy(byFirstSelectedLabel);
+  const servicesByLabel = services.cache.indexBy(indexByFirstLabel);
   const keysOfServices = (pod: Pod) =>
     labelIndexKeys(pod)
       .flatMap((label) => servicesByLabel.get(label))
       .filter(({ spec }) => selectsPod(spec, pod))
       .map(objectKey);
   const podsOf = (service: Service) =>
-    byFirstSelectedLabel(service)
+    indexByFirstLabel(service)
       .flatMap((label) => podsByLabel.get(label))
       .filter((pod) => selectsPod(service.spec, pod));
   const watches = [
@@ -41,7 +41,7 @@ function labelIndexKeys({ metadata: { namespace = "", labels = {} } }: ApiObject
 }
 
 /** Indexes a Service by the first label of its selector. That is enough, because every selected pod has that label. */
-function byFirstSelectedLabel({ metadata: { namespace = "" }, spec: { selector = {} } }: Service): readonly string[] {
+function indexByFirstLabel({ metadata: { namespace = "" }, spec: { selector = {} } }: Service): readonly string[] {
   return Object.entries(selector)
     .slice(0, 1)
     .map(([key, value]) => `${namespace}/${key}=${value}`);

@@ -25,7 +25,7 @@ export class StatusWriter<T extends WithStatus> {
   async write(object: T, status: T["status"], recheckMs: number | undefined, signal: AbortSignal): Promise<Outcome> {
     if (!sameJson(object.status, status)) {
       const written = await this.#client.updateStatus(this.#resource, { ...object, status }, signal);
-      await this.#informer.caughtUp(written.metadata.resourceVersion, signal);
+      await this.#informer.whenCaughtUp(written.metadata.resourceVersion, signal);
     }
     return recheckMs === undefined ? done : { kind: "after", delayMs: recheckMs };
   }

@@ -45,7 +45,7 @@ const boardActions: BoardActions = {
   reset: async (options) => (await import("./commands/reset.ts")).resetBoard(options),
   leave: async (options, progress) => (await import("./commands/leave.ts")).leaveFleet(options, progress),
   uninstall: async (options, progress) => (await import("./commands/uninstall.ts")).uninstallBramble(options, progress),
-  chosenEngine: async () => (await import("../platform/docker/engine-socket.ts")).chosenEngine(),
+  chosenEngine: async () => (await import("../platform/docker/engine-socket.ts")).configuredEngine(),
   chooseEngine: async (choice, progress) =>
     (await import("./commands/choose-engine.ts")).chooseEngine(choice, progress),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),

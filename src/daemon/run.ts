@@ -70,7 +70,7 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
     });
   let isFirst = true;
   const onStarted = async () => {
-    heap.loosen();
+    heap.useLargeHeap();
     if (isFirst) await manager.ready();
     isFirst = false;
   };

@@ -1,7 +1,7 @@
 /** The state of the page, as signals that views read; signing in and out. */
 import { computed, signal } from "@preact/signals";
 import type { FleetFacts } from "./link/fleet-facts.ts";
-import { forgetToken, keepToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";
+import { forgetToken, saveToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";
 import { knownNamespaces, rememberNamespace } from "./link/known-namespaces.ts";
 import { KubeApi, RefusedError, unauthorized } from "./link/kube-api.ts";
 import { type Connection, LiveFeed } from "./link/live-feed.ts";
@@ -92,14 +92,14 @@ export async function signIn(token: string, facts: FleetFacts): Promise<void> {
     if (error instanceof RefusedError && error.code === unauthorized) forgetToken(token);
     throw error;
   });
-  keepToken(token);
+  saveToken(token);
   signInReason.value = undefined;
   fleet.value = emptyFleet;
   feed = new LiveFeed({
     url: `${location.origin.replace(/^http/, "ws")}/mqtt`,
     fleet: facts.fleet,
     token,
-    namespaces: () => api.namespaces().catch(() => knownNamespaces(user)),
+    namespaces: () => api.listNamespaces().catch(() => knownNamespaces(user)),
     onConnection: (changed) => {
       now.value = Date.now();
       connection.value = changed;
@@ -140,7 +140,7 @@ export function reconnectNow(): void {
 
 /** Subscribes to a namespace, and returns whether the user has access. If so, the browser remembers the name. */
 export async function showNamespace(name: string): Promise<boolean> {
-  const isSeen = (await feed?.hear(name)) === true;
+  const isSeen = (await feed?.subscribeToNamespace(name)) === true;
   if (isSeen) rememberNamespace(name);
   return isSeen;
 }

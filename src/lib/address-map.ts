@@ -22,7 +22,7 @@ export class AddressMap {
   }
 
   /** Marks a block as allocated. Ignores blocks outside the range. */
-  take(block: Prefix): void {
+  markAllocated(block: Prefix): void {
     if (!contains(this.#range, block)) return;
     const first = Math.floor((block.base - this.#range.base) / 2 ** (32 - this.#unitBits));
     const end = first + this.#unitsPerBlock(block.bits);

@@ -8,6 +8,6 @@ export function byteText(bytes: number): string {
 }
 
 /** The number of megabytes, without the unit. */
-export function megabytes(bytes: number, decimals = 0): string {
+export function formatMegabytes(bytes: number, decimals = 0): string {
   return (bytes / 1e6).toFixed(decimals);
 }

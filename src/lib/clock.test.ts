@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { delay, pulseMs, untilNext } from "./clock.ts";
+import { delay, msUntilNextInterval, pulseMs } from "./clock.ts";
 import { VirtualClock } from "./testing/virtual-clock.ts";
 
 it("looks at different intervals fall together, whenever they began", async () => {
@@ -8,7 +8,7 @@ it("looks at different intervals fall together, whenever they began", async () =
   const stopping = new AbortController();
   const look = async (pulses: number) => {
     while (!stopping.signal.aborted) {
-      await delay(clock, untilNext(clock, pulses * pulseMs), stopping.signal).catch(() => {});
+      await delay(clock, msUntilNextInterval(clock, pulses * pulseMs), stopping.signal).catch(() => {});
       looks.push({ pulses, atMs: clock.monotonicMs() });
     }
   };

@@ -31,7 +31,7 @@ export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
  * Starts a timeout, and returns a function that cancels it. It runs as two timers in a row: after a stall of this
  * process, replies that are already waiting are then read before the timeout fires.
  */
-export function deadline(clock: Clock, limitMs: number, action: () => void): () => void {
+export function startDeadline(clock: Clock, limitMs: number, action: () => void): () => void {
   let isCancelled = false;
   const secondHalf = () => {
     if (!isCancelled) cancel = clock.after(limitMs / 2, action);
@@ -46,7 +46,7 @@ export function deadline(clock: Clock, limitMs: number, action: () => void): () 
 /** Whether `work` resolves within the limit. Rejects if `work` rejects. */
 export function endsWithin(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const cancel = deadline(clock, limitMs, () => resolve(false));
+    const cancel = startDeadline(clock, limitMs, () => resolve(false));
     work.then(() => resolve(true), reject).finally(cancel);
   });
 }
@@ -58,7 +58,7 @@ export const pulseMs = 4_000 / 3;
  * Returns the milliseconds until the next multiple of `everyMs`. This aligns periodic tasks, so that the process wakes
  * up once for all of them.
  */
-export function untilNext(clock: Pick<Clock, "monotonicMs">, everyMs: number): number {
+export function msUntilNextInterval(clock: Pick<Clock, "monotonicMs">, everyMs: number): number {
   const restMs = everyMs - (clock.monotonicMs() % everyMs);
   // Because of rounding, a timer may fire just before its multiple. Skip to the next one then.
   return restMs < 0.01 ? restMs + everyMs : restMs;

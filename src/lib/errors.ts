@@ -11,7 +11,7 @@ export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
-/** No voter answers, or there is no kubeconfig with which to ask one. */
+/** No voter answers, or there is not a kubeconfig with which to ask one. */
 export class FleetUnreachableError extends UsageError {}
 
 /** The user has interrupted the command. */

@@ -37,10 +37,10 @@ it("holds schedules up until it is certain, or nobody has corrected a likely tim
 
 it("takes a voter's time where that is later, and keeps it", () => {
   const { machine, clock } = boot(20_000);
-  clock.learn(floorMs + 100 * hourMs);
+  clock.acceptVoterTime(floorMs + 100 * hourMs);
   machine.advance(hourMs);
   expect(clock.nowMs()).toBe(floorMs + 101 * hourMs);
-  clock.learn(floorMs + hourMs);
+  clock.acceptVoterTime(floorMs + hourMs);
   expect(clock.nowMs()).toBe(floorMs + 101 * hourMs);
   expect(clock.certainMs).toBe(clock.nowMs());
   expect(clock.trustedNowMs).toBeUndefined();
@@ -49,7 +49,7 @@ it("takes a voter's time where that is later, and keeps it", () => {
 it("is not moved by voters once a time server keeps the machine's clock", () => {
   const { clock } = boot(floorMs + hourMs);
   clock.trustMachineClock();
-  clock.learn(floorMs + 1_000_000 * hourMs);
+  clock.acceptVoterTime(floorMs + 1_000_000 * hourMs);
   expect(clock.nowMs()).toBe(floorMs + hourMs);
   expect(clock.trustedNowMs).toBe(floorMs + hourMs);
 });

@@ -26,7 +26,7 @@ export class FleetClock implements Clock {
 
   nowMs(): number {
     const shownMs = this.#machine.nowMs();
-    return this.#isMachineTrusted ? shownMs : Math.max(shownMs, this.#atLeastMs());
+    return this.#isMachineTrusted ? shownMs : Math.max(shownMs, this.#minimumTimeMs());
   }
 
   monotonicMs(): number {
@@ -58,7 +58,7 @@ export class FleetClock implements Clock {
 
   /** Whether the machine's clock is earlier than a time that is known to have passed. */
   get isBehind(): boolean {
-    return this.#machine.nowMs() < this.#atLeastMs();
+    return this.#machine.nowMs() < this.#minimumTimeMs();
   }
 
   /** Call this when a time server or a battery keeps the machine's clock. Ignored while that clock is behind. */
@@ -69,7 +69,7 @@ export class FleetClock implements Clock {
   }
 
   /** Accepts the time from a voter, if it is later than this clock's and the machine's clock is not trusted. */
-  learn(timeMs: number): void {
+  acceptVoterTime(timeMs: number): void {
     if (this.#isMachineTrusted) return;
     this.#isSure = true;
     if (timeMs <= this.nowMs()) return;
@@ -77,7 +77,7 @@ export class FleetClock implements Clock {
     this.#floorSinceMs = this.#machine.monotonicMs();
   }
 
-  #atLeastMs(): number {
+  #minimumTimeMs(): number {
     return this.#floorMs + this.#machine.monotonicMs() - this.#floorSinceMs;
   }
 }

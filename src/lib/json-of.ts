@@ -1,7 +1,7 @@
 /** Reads JSON that may be invalid. */
 
 /** Parses JSON. Returns undefined if the text is invalid. */
-export function jsonOf(text: string): unknown {
+export function parseJsonOrUndefined(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

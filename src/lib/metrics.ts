@@ -83,7 +83,7 @@ export class MetricRegistry {
   }
 
   /** A counter whose value is kept elsewhere. */
-  counted(name: string, help: string, read: () => number, labels: Labels = {}): void {
+  counterFrom(name: string, help: string, read: () => number, labels: Labels = {}): void {
     this.#add(name, help, "counter", labels, () => [{ suffix: "", labels, value: read() }]);
   }
 

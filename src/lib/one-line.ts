@@ -1,5 +1,5 @@
 /** Makes untrusted text one line, without control characters that could end a header or control a terminal. */
-export function oneLine(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
+export function toOneLine(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
   const line = text
     .slice(0, lengthMax)
     .toWellFormed()

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { remembered } from "./remembered.ts";
+import { memoizeByText } from "./remembered.ts";
 
 it("a result is made once while it is in use, and not kept without limit", () => {
   const read: string[] = [];
-  const length = remembered((text) => {
+  const length = memoizeByText((text) => {
     read.push(text);
     return text === "" ? undefined : { length: text.length };
   });
@@ -18,7 +18,7 @@ it("a result is made once while it is in use, and not kept without limit", () =>
 
 it("keeps as many results as its limits allow, of texts no longer than they allow", () => {
   const read: string[] = [];
-  const count = remembered((text) => read.push(text), { keptMax: 2, lengthMax: 3 });
+  const count = memoizeByText((text) => read.push(text), { keptMax: 2, lengthMax: 3 });
   for (const text of ["a", "b", "a", "long", "long", "c", "a"]) count(text);
   expect(read).toEqual(["a", "b", "long", "long", "c", "a"]);
 });

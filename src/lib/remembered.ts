@@ -12,7 +12,7 @@ const shortTexts: CacheLimits = { keptMax: 256, lengthMax: 256 };
  * Memoizes `read`; callers share the cached results. The key is `text` alone, so it must determine the other arguments.
  * Neither `undefined` nor an exception is cached.
  */
-export function remembered<Result, More extends readonly unknown[] = []>(
+export function memoizeByText<Result, More extends readonly unknown[] = []>(
   read: (text: string, ...more: More) => Result,
   { keptMax, lengthMax = Number.POSITIVE_INFINITY }: CacheLimits = shortTexts,
 ): (text: string, ...more: More) => Result {

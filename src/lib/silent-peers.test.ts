@@ -35,7 +35,7 @@ class Fleet {
       this.clock.advance(stepMs);
       for (const [index, node] of names.entries()) {
         const isDue = (this.clock.monotonicMs() + index * 1_000) % 4_000 === 0;
-        if (isDue && !this.withoutPower.has(node) && !this.standingStill.has(node)) this.#silent.heard(node);
+        if (isDue && !this.withoutPower.has(node) && !this.standingStill.has(node)) this.#silent.recordHeard(node);
       }
       for (let turn = 0; turn < 5; turn += 1) await Promise.resolve();
     }

@@ -39,17 +39,17 @@ export class SilentPeers {
     this.#options = options;
   }
 
-  heard(peer: string): void {
+  recordHeard(peer: string): void {
     this.forget(peer);
     const { clock, everyMs } = this.#options;
     this.#expected.set(
       peer,
-      clock.after(everyMs + lateMs, () => this.doubt(peer)),
+      clock.after(everyMs + lateMs, () => this.probePeer(peer)),
     );
   }
 
   /** Checks whether the peer's machine is alive. */
-  doubt(peer: string): void {
+  probePeer(peer: string): void {
     if (this.#doubtedMs.has(peer)) return;
     this.#doubtedMs.set(peer, this.#options.clock.monotonicMs());
     this.#options.probe(peer);
@@ -96,6 +96,6 @@ export class SilentPeers {
     for (const [peer, doubtedMs] of doubted) {
       if (countOf(peer) === 0 && clock.monotonicMs() - doubtedMs >= answerMsMax) this.#doubtedMs.delete(peer);
     }
-    if (doubted.some(([peer]) => countOf(peer) > 0)) for (const peer of this.#expected.keys()) this.doubt(peer);
+    if (doubted.some(([peer]) => countOf(peer) > 0)) for (const peer of this.#expected.keys()) this.probePeer(peer);
   }
 }

@@ -176,7 +176,7 @@ export class BoardMesh {
     });
   }
 
-  async traffic(): Promise<readonly NodeTraffic[]> {
+  async readTraffic(): Promise<readonly NodeTraffic[]> {
     const counters = await this.#ports.tunnel.traffic();
     this.#lacksPeers = counters.length < this.#peersByKey.size;
     return counters.flatMap(({ publicKey, ...traffic }) => {
@@ -208,7 +208,7 @@ export class BoardMesh {
   }
 
   /** Changes where the API's address and the name server's address are routed. */
-  route(change: Partial<Routes>): void {
+  updateRoutes(change: Partial<Routes>): void {
     const routes = { ...this.#routes, ...change };
     if (sameJson(routes, this.#routes)) return;
     this.#routes = routes;
@@ -248,7 +248,7 @@ export class BoardMesh {
     if (await probes.isTunnelFrozen()) return "wireguard-go was frozen";
     // Reads the peers again, because the last read may have overlapped a change.
     if (!this.#lacksPeers) return undefined;
-    await this.traffic();
+    await this.readTraffic();
     return this.#lacksPeers ? `another program removed peers from ${tunnelName}` : undefined;
   }
 

@@ -81,7 +81,7 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
     },
   });
   const mesh = await BoardMesh.open(ports, options, (podCidr) => {
-    services.check({ ...options, podCidr });
+    services.checkAndRepair({ ...options, podCidr });
     policies.check();
   });
   const podNetwork = createPodNetwork(
@@ -105,8 +105,8 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
     setBoardAddresses: (addresses) => services.setBoardAddresses(addresses),
     greetPeers: () => mesh.greetPeers(),
     setUnreachable: (nodes) => mesh.setUnreachable(nodes),
-    routeApiTo: (api) => mesh.route({ api }),
-    routeDnsTo: (dns) => mesh.route({ dns }),
+    routeApiTo: (api) => mesh.updateRoutes({ api }),
+    routeDnsTo: (dns) => mesh.updateRoutes({ dns }),
     updateServices: (change) => services.update(change),
     updatePolicies: (change) => policies.update(change),
     check: () => mesh.check(),
@@ -117,7 +117,7 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
       const podCidr = mesh.podCidrOf(node);
       if (podCidr !== undefined) await ports.connections.cutAllTo(podCidr);
     },
-    traffic: () => mesh.traffic(),
+    traffic: () => mesh.readTraffic(),
     stop,
     async tearDown() {
       await stop();

@@ -1,6 +1,6 @@
 /** Links that sign in to the dashboard once, and browsers that stay signed in. Both are Secrets. */
 import { z } from "zod";
-import { oneLine } from "../lib/one-line.ts";
+import { toOneLine } from "../lib/one-line.ts";
 
 /** POST, without credentials: exchanges a link's code for its token. */
 export const redeemPath = "/dashboard/sign-in";
@@ -55,7 +55,7 @@ export function parseSignIns(list: unknown): SignInRecord[] {
     name,
     id: name.replace(deviceSecretPrefix, ""),
     since: creationTimestamp,
-    device: oneLine(annotations[deviceNameAnnotation] ?? "", 80),
+    device: toOneLine(annotations[deviceNameAnnotation] ?? "", 80),
     expires: annotations[expiresAnnotation] ?? "",
   }));
 }

@@ -28,7 +28,7 @@ export class FleetDigest {
   readonly #halves = new Uint32Array(2 * arcCount);
 
   /** Adds an entry to the digest, or removes it if it is already included. */
-  toggle(key: string, version: string): void {
+  toggleEntry(key: string, version: string): void {
     const at = 2 * arcOf(ringPositionOf(key));
     const text = `${key} ${version}`;
     this.#halves[at] = (this.#halves[at] ?? 0) ^ mixHashBits(fnv1a(text));

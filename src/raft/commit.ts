@@ -13,7 +13,7 @@ import { sendTimeoutNowToBest } from "./transfer.ts";
  * Commits entries that the disks of a majority hold. Only entries of the current term are committed by counting;
  * earlier entries are committed with them (thesis §3.6.2, figure 3.7).
  */
-export function commitByCounting(raft: Raft): void {
+export function commitByMajority(raft: Raft): void {
   if (raft.role !== "leader") return;
   const index = quorumValue(votersOf(raft), (id) =>
     // A leader counts its own copy only once it is on disk.

@@ -3,8 +3,8 @@ import { voterIds } from "./configuration.ts";
 import { isUpToDate, lastIndex, lastTerm } from "./log.ts";
 import type { MessageOf, PeerId } from "./message.ts";
 import { countVotes } from "./quorum.ts";
-import { hearsLeader, peersOf, type Raft, votersOf } from "./raft.ts";
-import { appendOwn, broadcastAppend } from "./replication.ts";
+import { hasRecentLeader, peersOf, type Raft, votersOf } from "./raft.ts";
+import { appendAsLeader, broadcastAppend } from "./replication.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./role.ts";
 import { send } from "./send.ts";
 
@@ -114,7 +114,7 @@ function askForVotes(raft: Raft, isHandover: boolean): void {
 function startLeading(raft: Raft): void {
   becomeLeader(raft);
   // Append a no-op: entries of earlier terms are committed only together with an entry of the current term.
-  appendOwn(raft, [{ index: lastIndex(raft.log) + 1, term: raft.term, type: "noop" }]);
+  appendAsLeader(raft, [{ index: lastIndex(raft.log) + 1, term: raft.term, type: "noop" }]);
   broadcastAppend(raft);
 }
 
@@ -124,7 +124,7 @@ function startLeading(raft: Raft): void {
  * time, so they campaign one after another.
  */
 export function suspectLeader(raft: Raft, id: PeerId): void {
-  if (raft.role !== "follower" || raft.leader !== id || !hearsLeader(raft)) return;
+  if (raft.role !== "follower" || raft.leader !== id || !hasRecentLeader(raft)) return;
   const turn = votersOf(raft)
     .filter((voter) => voter !== id)
     .indexOf(raft.id);

@@ -4,7 +4,7 @@ import { lastIndex } from "./log.ts";
 import type { Entry, Peer } from "./message.ts";
 import { peersOf, type Raft } from "./raft.ts";
 import { hasCommittedOwnTerm } from "./read-index.ts";
-import { appendOwn, broadcastAppend } from "./replication.ts";
+import { appendAsLeader, broadcastAppend } from "./replication.ts";
 
 export type ProposalOutcome =
   | { readonly kind: "appended"; readonly firstIndex: number; readonly term: number }
@@ -20,7 +20,7 @@ export function propose(raft: Raft, commands: readonly Uint8Array[]): ProposalOu
   const entries = commands.map(
     (data, offset): Entry => ({ index: firstIndex + offset, term: raft.term, type: "command", data }),
   );
-  append(raft, entries);
+  appendEntries(raft, entries);
   return { kind: "appended", firstIndex, term: raft.term };
 }
 
@@ -43,11 +43,11 @@ export function proposeConfiguration(raft: Raft, peers: readonly Peer[]): Config
   if (isPending || !hasCommittedOwnTerm(raft)) return { kind: "tooEarly" };
   if (!majoritiesOverlap(peersOf(raft), peers)) return { kind: "unsafe" };
   const firstIndex = lastIndex(raft.log) + 1;
-  append(raft, [{ index: firstIndex, term: raft.term, type: "configuration", peers }]);
+  appendEntries(raft, [{ index: firstIndex, term: raft.term, type: "configuration", peers }]);
   return { kind: "appended", firstIndex, term: raft.term };
 }
 
-function append(raft: Raft, entries: readonly Entry[]): void {
-  appendOwn(raft, entries);
+function appendEntries(raft: Raft, entries: readonly Entry[]): void {
+  appendAsLeader(raft, entries);
   broadcastAppend(raft);
 }

@@ -193,6 +193,6 @@ export function uncommittedEntries(raft: Raft): Entry[] {
 }
 
 /** Whether the leader was heard so recently that this peer ignores other candidates (thesis §4.2.3). */
-export function hearsLeader(raft: Raft): boolean {
+export function hasRecentLeader(raft: Raft): boolean {
   return raft.leader !== undefined && raft.electionElapsedTicks < raft.tuning.electionTicksMin;
 }

@@ -34,7 +34,7 @@ function startRound(raft: Raft, reads: readonly PendingRead[]): void {
     read.index = raft.commitIndex;
     read.round = raft.heartbeatRound;
   }
-  askMajority(raft);
+  requestMajorityAck(raft);
   releaseReads(raft);
 }
 
@@ -42,7 +42,7 @@ function startRound(raft: Raft, reads: readonly PendingRead[]): void {
  * Sends heartbeats to only as many voters as a majority needs, the most recently active first. If one does not answer,
  * the next tick sends to all.
  */
-function askMajority(raft: Raft): void {
+function requestMajorityAck(raft: Raft): void {
   const voters = votersOf(raft);
   const others = voters.filter((id) => id !== raft.id);
   const needed = majorityOf(voters.length) - (voters.length - others.length);

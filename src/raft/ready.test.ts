@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../lib/random.ts";
 import type { Entry, Message, MessageBody, Peer } from "./message.ts";
 import { createRaft, defaultRaftTuning, type Raft } from "./raft.ts";
-import { persisted, type Ready, takeCommitted, takeReady, takeUrgent } from "./ready.ts";
+import { markPersisted, type Ready, takeCommitted, takeReady, takeUrgent } from "./ready.ts";
 import { step } from "./step.ts";
 
 const peers: Peer[] = ["a", "b", "c"].map((id) => ({ id, role: "voter", context: "" }));
@@ -40,7 +40,7 @@ describe("what is handed out to be persisted", () => {
     step(raft, message("c", 3, { type: "requestVote", lastIndex: 0, lastTerm: 0, isHandover: false }));
     const refusal = ready(raft);
     expect(refusal.hardState).toEqual({ term: 3, vote: undefined });
-    persisted(raft, refusal);
+    markPersisted(raft, refusal);
     step(raft, message("b", 3, { type: "requestVote", lastIndex: 1, lastTerm: 1, isHandover: false }));
     expect(takeUrgent(raft)).toEqual([]);
     const vote = ready(raft);
@@ -55,18 +55,18 @@ describe("what is handed out to be persisted", () => {
     expect(first.entries.map(({ index }) => index)).toEqual([2, 3, 4]);
     step(raft, append("c", 3, [2, 2], 3));
     expect(takeReady(raft)).toBeUndefined();
-    persisted(raft, first);
+    markPersisted(raft, first);
     const second = ready(raft);
     expect(second.entries).toMatchObject([{ index: 3, term: 3 }]);
     expect(second.previous).toEqual({ index: 2, term: 2 });
-    persisted(raft, second);
+    markPersisted(raft, second);
     expect(takeReady(raft)).toBeUndefined();
   });
 
   it("is nothing for a heartbeat", () => {
     const raft = peer();
     step(raft, message("b", 2, { type: "heartbeat", commitIndex: 0, round: 1 }));
-    persisted(raft, ready(raft));
+    markPersisted(raft, ready(raft));
     for (let round = 2; round < 100; round += 1) {
       step(raft, message("b", 2, { type: "heartbeat", commitIndex: 1, round }));
       expect(takeReady(raft)).toBeUndefined();

@@ -1,6 +1,6 @@
 /** Returns the pending work for the driver; `raft.ts` gives the order in which to do it. */
 import { assert } from "../lib/assert.ts";
-import { commitByCounting } from "./commit.ts";
+import { commitByMajority } from "./commit.ts";
 import { compactTo, entriesBetween, lastIndex, termAt } from "./log.ts";
 import type { Entry, EntryPosition, HardState, Message, PeerId, Snapshot } from "./message.ts";
 import type { Raft, ReadReady } from "./raft.ts";
@@ -44,7 +44,7 @@ export function takeReady(raft: Raft): Ready | undefined {
 }
 
 /** Call this once `ready` is durable and its messages are sent. */
-export function persisted(raft: Raft, ready: Ready): void {
+export function markPersisted(raft: Raft, ready: Ready): void {
   assert(raft.persisting, "one write at a time");
   raft.persisting = false;
   raft.durable = ready.hardState;
@@ -54,7 +54,7 @@ export function persisted(raft: Raft, ready: Ready): void {
     raft.appliedIndex = ready.snapshot.index;
     raft.pendingSnapshot = undefined;
   }
-  commitByCounting(raft);
+  commitByMajority(raft);
 }
 
 /** Committed entries that are on disk, to be applied in order. Each is returned once. */

@@ -10,7 +10,7 @@ import { send } from "./send.ts";
 import { repeatIfUnanswered, reusableSnapshot, startTransfer } from "./snapshot-transfer.ts";
 
 /** Appends entries to the leader's own log. A configuration among them is in effect at once. */
-export function appendOwn(raft: Raft, entries: readonly Entry[]): void {
+export function appendAsLeader(raft: Raft, entries: readonly Entry[]): void {
   assert(raft.role === "leader", "only a leader appends its own entries");
   replaceFrom(raft.log, entries);
   raft.uncommittedBytes += totalBytes(entries);

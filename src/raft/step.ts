@@ -1,6 +1,6 @@
 /** Handles one message. Without I/O: the results stay in `raft` until the driver takes them (see `raft.ts`). */
 import { assert, unreachable } from "../lib/assert.ts";
-import { commitByCounting } from "./commit.ts";
+import { commitByMajority } from "./commit.ts";
 import {
   handlePreVote,
   handlePreVoteResponse,
@@ -10,7 +10,7 @@ import {
 } from "./election.ts";
 import { handleAppendEntries, handleHeartbeat, handleInstallSnapshot } from "./following.ts";
 import type { Message } from "./message.ts";
-import { hearsLeader, type Raft } from "./raft.ts";
+import { hasRecentLeader, type Raft } from "./raft.ts";
 import { noteHeartbeatRound } from "./read-index.ts";
 import { handleAppendAccepted, handleAppendRejected, noteAlive } from "./replication.ts";
 import { becomeFollower } from "./role.ts";
@@ -26,7 +26,7 @@ export function step(raft: Raft, message: Message): void {
   }
   // Ignore vote requests while the leader is heard, so that a reconnected peer cannot depose it (thesis §4.2.3).
   const mayDisturb = message.type === "preVote" || (message.type === "requestVote" && !message.isHandover);
-  if (message.term > raft.term && mayDisturb && hearsLeader(raft)) return;
+  if (message.term > raft.term && mayDisturb && hasRecentLeader(raft)) return;
   if (message.term > raft.term && !hasPreVoteTerm(message)) {
     becomeFollower(raft, message.term, undefined);
   }
@@ -78,7 +78,7 @@ function dispatchMessage(raft: Raft, message: Message): void {
       break;
     case "appendAccepted":
       handleAppendAccepted(raft, message);
-      commitByCounting(raft);
+      commitByMajority(raft);
       sendTimeoutNow(raft, message.from);
       break;
     case "appendRejected":

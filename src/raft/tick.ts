@@ -42,7 +42,7 @@ function tickLeader(raft: Raft): void {
     raft.electionElapsedTicks = 0;
     // Without a majority this leader may have been replaced. It steps down, so that its clients do not wait (thesis
     // §6.2).
-    if (!heardMajority(raft)) {
+    if (!hasHeardMajority(raft)) {
       becomeFollower(raft, raft.term, undefined);
       return;
     }
@@ -61,7 +61,7 @@ function tickSnapshot(progress: Progress, snapshotTicksMax: number): void {
 }
 
 /** Whether a majority has answered since the last check. Also resets the activity flags. */
-function heardMajority(raft: Raft): boolean {
+function hasHeardMajority(raft: Raft): boolean {
   const voters = votersOf(raft);
   const heard = voters.filter((id) => id === raft.id || raft.progress.get(id)?.recentlyActive === true).length;
   for (const progress of raft.progress.values()) progress.recentlyActive = false;

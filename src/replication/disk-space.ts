@@ -62,13 +62,13 @@ export class DiskPressure {
   }
 
   /** The error for a write that this voter cannot accept. A follower's writes go to the leader's disk, so they pass. */
-  refusal(isStalled: boolean): DiskFullError | undefined {
+  findWriteError(isStalled: boolean): DiskFullError | undefined {
     const takesPart = isStalled || this.#raft.role === "leader";
     return this.#diskSpace.isShort && takesPart ? new DiskFullError() : undefined;
   }
 
   /** Replaces `NoLeaderError` with `DiskFullError` if the full disk is the real cause. */
-  explain(error: unknown): unknown {
+  explainError(error: unknown): unknown {
     return this.#diskSpace.isShort && error instanceof NoLeaderError ? new DiskFullError({ cause: error }) : error;
   }
 

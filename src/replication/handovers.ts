@@ -31,7 +31,7 @@ export class Handovers {
     const { kind } = transferLeadership(raft, to);
     switch (kind) {
       case "started":
-        return this.#wait(to, signal);
+        return this.#waitForHandover(to, signal);
       case "notLeader":
         throw new NoLeaderError("this voter is not the leader: ask the leader");
       case "notAnotherVoter":
@@ -43,7 +43,7 @@ export class Handovers {
     }
   }
 
-  #wait(to: VoterId, signal?: AbortSignal): Promise<void> {
+  #waitForHandover(to: VoterId, signal?: AbortSignal): Promise<void> {
     return abortablePromise<void>(signal, (settle) => {
       const waiting: Waiting = { to, expiresAtTick: this.#tick + this.#ticksMax, settle };
       this.#waiting.push(waiting);
@@ -60,20 +60,20 @@ export class Handovers {
 
   /** Resolves or rejects each waiting leadership transfer that has succeeded or failed. */
   update(raft: Readonly<Raft>): void {
-    if (this.#waiting.length > 0) this.#settle(({ to }) => handoverOutcomeOf(raft, to));
+    if (this.#waiting.length > 0) this.#resolveWaiting(({ to }) => handoverOutcomeOf(raft, to));
   }
 
   tick(): void {
     this.#tick += 1;
-    this.#settle(({ to, expiresAtTick }) => (expiresAtTick <= this.#tick ? notElectedError(to) : "pending"));
+    this.#resolveWaiting(({ to, expiresAtTick }) => (expiresAtTick <= this.#tick ? notElectedError(to) : "pending"));
   }
 
   /** Rejects all pending handovers when this voter stops. */
   close(): void {
-    this.#settle(({ to }) => notElectedError(to));
+    this.#resolveWaiting(({ to }) => notElectedError(to));
   }
 
-  #settle(decide: (waiting: Waiting) => HandoverOutcome): void {
+  #resolveWaiting(decide: (waiting: Waiting) => HandoverOutcome): void {
     const outcomes = this.#waiting.map((waiting) => ({ waiting, outcome: decide(waiting) }));
     this.#waiting = this.#waiting.filter((_, place) => outcomes[place]?.outcome === "pending");
     for (const { waiting, outcome } of outcomes) {

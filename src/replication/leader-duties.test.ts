@@ -23,8 +23,8 @@ describe("the age of revisions", () => {
   it("is never said to be more than it is, and at most a sixteenth less", () => {
     const times = new RevisionTimes(1_600);
     for (let at = 0; at <= 5_000; at += 10) {
-      times.note(revision(at), at);
-      const aged = times.aged(at);
+      times.recordRevision(revision(at), at);
+      const aged = times.newestExpiredRevision(at);
       if (at < 1_600) expect(aged).toBeUndefined();
       else expect(at - (aged ?? 0)).toSatisfy((ageMs: number) => ageMs >= 1_600 && ageMs <= 1_710);
     }

@@ -40,12 +40,12 @@ export class LeaderDuties {
 
   /** Records when a revision was reached. Call this after every change, also on followers, which may lead later. */
   noteChange(current: Revision, nowMs: number): void {
-    this.#times.note(current, nowMs);
+    this.#times.recordRevision(current, nowMs);
   }
 
   /** Proposes a compaction when one is due. Call it only after a change, so that an idle fleet never compacts. */
   compactIfDue(current: Revision, nowMs: number): void {
-    const aged = this.#times.aged(nowMs);
+    const aged = this.#times.newestExpiredRevision(nowMs);
     const through = planCompaction({ current, compacted: this.#compacted, aged }, this.#limits.historyRevisions);
     if (through === undefined || this.#raft.role !== "leader") return;
     const command: Command = { type: "compact", revision: through };
@@ -114,14 +114,14 @@ export class RevisionTimes {
   }
 
   /** Records when a revision was reached; call it as soon as that happens. */
-  note(revision: Revision, nowMs: number): void {
+  recordRevision(revision: Revision, nowMs: number): void {
     const last = this.#samples.at(-1);
     if (last !== undefined && nowMs - last.atMs < this.#ageMs / samplesPerAge) return;
     this.#samples.push({ revision, atMs: nowMs });
   }
 
   /** Returns the newest revision that is known to be older than the maximum age. */
-  aged(nowMs: number): Revision | undefined {
+  newestExpiredRevision(nowMs: number): Revision | undefined {
     const newest = this.#samples.findLastIndex(({ atMs }) => nowMs - atMs >= this.#ageMs);
     if (newest < 0) return undefined;
     this.#samples = this.#samples.slice(newest);

@@ -26,7 +26,7 @@ export class MembershipFeed {
 
   constructor(options: MembershipFeedOptions) {
     this.#options = options;
-    for (const contact of options.contacts) this.#addresses.note(contact.id, encodePeerContext(contact));
+    for (const contact of options.contacts) this.#addresses.recordAddress(contact.id, encodePeerContext(contact));
   }
 
   get members(): readonly Member[] {
@@ -36,8 +36,8 @@ export class MembershipFeed {
   }
 
   /** Returns a membership change for each voter whose new address is not in the membership yet. */
-  moves(): MemberChange[] {
-    return this.#addresses.moves();
+  addressChanges(): MemberChange[] {
+    return this.#addresses.addressChanges();
   }
 
   subscribe(listener: () => void): () => void {
@@ -47,7 +47,7 @@ export class MembershipFeed {
 
   /** Records the address (`context`) that a voter reports for itself. */
   noteContext(from: VoterId, context: string): void {
-    if (this.#addresses.note(from, context)) this.#updateTransport();
+    if (this.#addresses.recordAddress(from, context)) this.#updateTransport();
   }
 
   /** Announces the configuration if it has changed. */
@@ -59,14 +59,14 @@ export class MembershipFeed {
     onDeparted(departed.map(({ id }) => id));
     this.#announcedPeers = peers;
     this.#addresses.setPeers(peers);
-    if (context !== undefined) this.#addresses.note(raft.id as VoterId, context);
+    if (context !== undefined) this.#addresses.recordAddress(raft.id as VoterId, context);
     this.#updateTransport();
     for (const listener of this.#listeners) listener();
   }
 
   #updateTransport(): void {
     const { raft, transport } = this.#options;
-    const located = this.#addresses.locate(this.members);
+    const located = this.#addresses.withCurrentAddresses(this.members);
     transport.setMembers(located.filter(({ id }) => id !== raft.id));
   }
 }
@@ -85,7 +85,7 @@ class VoterAddresses {
   #peers: readonly Peer[] = [];
 
   /** Records the address that a verified voter reports for itself. Returns whether it is valid and new. */
-  note(from: VoterId, context: string): boolean {
+  recordAddress(from: VoterId, context: string): boolean {
     if (context === "" || this.#contexts.get(from) === context || parseContext(context) === undefined) return false;
     this.#contexts.set(from, context);
     for (const oldest of this.#contexts.keys()) {
@@ -105,7 +105,7 @@ class VoterAddresses {
   }
 
   /** `members` at their current addresses, followed by the other voters that have been heard. */
-  locate(members: readonly Member[]): Member[] {
+  withCurrentAddresses(members: readonly Member[]): Member[] {
     const named = new Set(members.map(({ id }) => id));
     const current = members.map((member) => ({ ...member, ...this.#reportedAddressOf(member.id) }));
     const others = Array.from(this.#contexts.keys(), (id) => ({ id, place: this.#reportedAddressOf(id) }));
@@ -118,7 +118,7 @@ class VoterAddresses {
   }
 
   /** Returns a membership change for each voter whose new address is not in the membership yet. */
-  moves(): MemberChange[] {
+  addressChanges(): MemberChange[] {
     return this.#peers.flatMap(({ id, context }) => {
       const present = this.#contexts.get(id as VoterId);
       return present === undefined || present === context ? [] : [{ type: "move", id, context: present }];

@@ -58,7 +58,7 @@ export class MessageRouter {
     if (from === driver.raft.id) {
       requests.noteReadAnswer(round, index);
       // Starts the next round, for readers that came meanwhile.
-      driver.schedule();
+      driver.schedulePendingWork();
     } else send(from as VoterId, { type: "readAnswer", id: round, index });
   }
 
@@ -102,7 +102,7 @@ export class MessageRouter {
       default:
         unreachable(call);
     }
-    driver.schedule();
+    driver.schedulePendingWork();
   }
 }
 

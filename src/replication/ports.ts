@@ -53,7 +53,7 @@ export interface ReplicatedStore {
   /** Resolves when `reader` shows everything committed before the call (ReadIndex, thesis §6.4). */
   readBarrier(signal?: AbortSignal): Promise<void>;
   /** Returns an error that names the missing voters, if this voter reaches too few for an election. */
-  missingMajority(): NoMajorityError | undefined;
+  findMajorityError(): NoMajorityError | undefined;
   /** Calls `listener` after every change of `members`. Returns a function that unsubscribes. */
   onMembers(listener: () => void): () => void;
   /**

@@ -6,7 +6,7 @@ import { suspectLeader } from "../raft/election.ts";
 import type { EntryPosition, Message, Snapshot } from "../raft/message.ts";
 import { peersOf, type Raft } from "../raft/raft.ts";
 import {
-  persisted,
+  markPersisted,
   type Ready,
   takeCommitted,
   takeReads,
@@ -130,11 +130,11 @@ export class RaftDriver {
     // Drop the message as if the network had lost it, because a stalled voter cannot answer.
     if (this.isStalled) return;
     this.#runOrFail(() => step(this.raft, message));
-    this.schedule();
+    this.schedulePendingWork();
   }
 
   /** Tells Raft that the process of voter `id` seems to have ended, so that an election can start sooner. */
-  suspect(id: VoterId): void {
+  suspectVoter(id: VoterId): void {
     this.#runOrFail(() => suspectLeader(this.raft, id));
   }
 
@@ -144,11 +144,11 @@ export class RaftDriver {
     // A stalled leader keeps ticking, so that it steps down. A stalled follower must not campaign.
     if (!this.isStalled || this.raft.role === "leader") this.#runOrFail(() => tick(this.raft));
     this.#markIfQuiet();
-    this.schedule();
+    this.schedulePendingWork();
   }
 
   /** Schedules Raft's pending work in one microtask, so that all proposals until then are grouped. */
-  schedule(): void {
+  schedulePendingWork(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
     queueMicrotask(() => {
@@ -170,7 +170,7 @@ export class RaftDriver {
     // After a failure the content of the disk is unknown until the next start, and a full disk accepts no writes.
     if (this.#hasFailed || this.#diskSpace.isShort) return;
     if (this.raft.pendingSnapshot === undefined) await this.#checkpoint();
-    await this.#log.mark();
+    await this.#log.writeDurableMark();
   }
 
   #runOrFail(action: () => void): void {
@@ -241,9 +241,9 @@ export class RaftDriver {
   #finishWrite(ready: Ready): void {
     this.#diskEnd = ready.entries.at(-1) ?? ready.snapshot ?? this.#diskEnd;
     this.#sendAll(ready.messages);
-    persisted(this.raft, ready);
+    markPersisted(this.raft, ready);
     if (ready.snapshot !== undefined) this.#noteInstalled(ready.snapshot);
-    this.schedule();
+    this.schedulePendingWork();
   }
 
   #noteInstalled(snapshot: Snapshot): void {
@@ -263,7 +263,7 @@ export class RaftDriver {
     if (peersOf(this.raft).every(({ id }) => id === this.raft.id)) return;
     this.#clock.after(0, () => {
       this.#runOrFail(() => broadcastCommit(this.raft));
-      this.schedule();
+      this.schedulePendingWork();
     });
   }
 
@@ -285,7 +285,7 @@ export class RaftDriver {
           this.counts.snapshotSentBytes = snapshot.data.byteLength;
           this.#runOrFail(() => sendSnapshot(this.raft, peer, snapshot));
         }
-        this.schedule();
+        this.schedulePendingWork();
       },
       // Raft will request the snapshot again later.
       (error: unknown) => this.#logger.warn("cannot make a snapshot, will retry", { error }),
@@ -295,7 +295,7 @@ export class RaftDriver {
   #markIfQuiet(): void {
     if (this.#ticksSinceWrite < this.#tuning.markAfterTicks || this.#isStopped || this.#log.isMarked) return;
     if (this.#diskSpace.isShort) return;
-    this.#log.mark().catch((error: unknown) => {
+    this.#log.writeDurableMark().catch((error: unknown) => {
       if (!(error instanceof DiskFullError)) this.#fail(error);
     });
   }

@@ -40,7 +40,7 @@ export class ReadBarriers {
    * another round is in progress; but for one tick at most, so that a lost answer does not delay them.
    */
   get isRoundDue(): boolean {
-    return this.#waiting.length > 0 && !this.#rounds.values().some((round) => this.#isFresh(round));
+    return this.#waiting.length > 0 && !this.#rounds.values().some((round) => this.#isUnsent(round));
   }
 
   /** Whether no reader is waiting. */
@@ -96,9 +96,9 @@ export class ReadBarriers {
   tick(): void {
     this.#tick += 1;
     const isExpired = (waiter: Waiter) => waiter.expiresAtTick <= this.#tick;
-    this.#waiting = settleExpired(this.#waiting, isExpired);
+    this.#waiting = rejectExpired(this.#waiting, isExpired);
     for (const [id, round] of this.#rounds) {
-      const waiters = settleExpired(round.waiters, isExpired);
+      const waiters = rejectExpired(round.waiters, isExpired);
       if (waiters.length === 0) this.#rounds.delete(id);
       else if (waiters.length < round.waiters.length) this.#rounds.set(id, { ...round, waiters });
     }
@@ -106,18 +106,18 @@ export class ReadBarriers {
 
   /** Rejects all waiting readers when this voter stops. */
   close(): void {
-    for (const round of this.#rounds.values()) settleExpired(round.waiters, () => true);
+    for (const round of this.#rounds.values()) rejectExpired(round.waiters, () => true);
     this.#rounds.clear();
-    this.#waiting = settleExpired(this.#waiting, () => true);
+    this.#waiting = rejectExpired(this.#waiting, () => true);
   }
 
-  #isFresh({ index, sentAtTick }: Round): boolean {
+  #isUnsent({ index, sentAtTick }: Round): boolean {
     return index === undefined && sentAtTick === this.#tick;
   }
 }
 
 /** Rejects the expired waiters, and returns the others. */
-function settleExpired(waiters: readonly Waiter[], isExpired: (waiter: Waiter) => boolean): Waiter[] {
+function rejectExpired(waiters: readonly Waiter[], isExpired: (waiter: Waiter) => boolean): Waiter[] {
   for (const waiter of waiters.filter(isExpired)) {
     waiter.settle(new NoLeaderError("no leader confirmed in time that this voter is up to date: try again"));
   }

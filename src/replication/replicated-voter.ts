@@ -127,7 +127,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     });
     transport.onEnded((id) => {
       this.#ticks.catchUp();
-      this.#driver.suspect(id);
+      this.#driver.suspectVoter(id);
       this.#ticks.update();
     });
     this.#notifyListeners();
@@ -197,27 +197,27 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (!this.#isOpen) return Promise.reject(stoppingError());
     this.#ticks.catchUp();
     const done = this.#requests.read(signal);
-    this.#driver.schedule();
+    this.#driver.schedulePendingWork();
     return done.catch((error: unknown) => Promise.reject(this.#withMissingVoters(error)));
   }
 
-  missingMajority(): NoMajorityError | undefined {
-    return this.#isOpen ? this.#reach.missingMajority(this.self, this.members) : undefined;
+  findMajorityError(): NoMajorityError | undefined {
+    return this.#isOpen ? this.#reach.findMajorityError(this.self, this.members) : undefined;
   }
 
   async transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {
     if (!this.#isOpen) throw stoppingError();
     const command: Command = { type: "txn", txn };
     assert(isCommand(command), "callers make transactions that the store can hold");
-    const refusal = this.#diskPressure.refusal(this.#driver.isStalled);
+    const refusal = this.#diskPressure.findWriteError(this.#driver.isStalled);
     if (refusal !== undefined) throw refusal;
     this.#ticks.catchUp();
-    const outcome = this.#options.meters.commit(this.#requests.propose(encodeCommand(command), signal));
-    this.#driver.schedule();
+    const outcome = this.#options.meters.measureCommit(this.#requests.propose(encodeCommand(command), signal));
+    this.#driver.schedulePendingWork();
     try {
       return await outcome;
     } catch (error) {
-      throw this.#withMissingVoters(this.#diskPressure.explain(error));
+      throw this.#withMissingVoters(this.#diskPressure.explainError(error));
     }
   }
 
@@ -240,7 +240,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (raft.role === "leader" && to === raft.id) return;
     this.#ticks.catchUp();
     const done = this.#handovers.start(raft, to, signal);
-    this.#driver.schedule();
+    this.#driver.schedulePendingWork();
     await done;
   }
 
@@ -268,32 +268,32 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (isInEffect(applier.peers, change) && isInEffect(peersOf(raft), change)) return;
     this.#ticks.catchUp();
     const done = this.#requests.changeMembers(change, signal);
-    this.#driver.schedule();
+    this.#driver.schedulePendingWork();
     await done.catch((error: unknown) => Promise.reject(this.#withMissingVoters(error)));
   }
 
   #withMissingVoters(error: unknown): unknown {
-    const cause = this.missingMajority();
+    const cause = this.findMajorityError();
     if (cause === undefined) return error;
     if (error instanceof OutcomeUnknownError) return new OutcomeUnknownError(error.message, { cause });
     return error instanceof NoLeaderError ? cause : error;
   }
 
   #tick(): void {
-    this.#requests.tick(this.#membership.moves());
+    this.#requests.tick(this.#membership.addressChanges());
     this.#handovers.tick();
     this.#diskPressure.tick(this.#options.log.bytesWritten);
     this.#driver.tick();
   }
 
   #ticksToEffect(): number {
-    const isAtRest = this.#requests.isIdle && this.#handovers.isIdle && this.#membership.moves().length === 0;
+    const isAtRest = this.#requests.isIdle && this.#handovers.isIdle && this.#membership.addressChanges().length === 0;
     if (!isAtRest) return 1;
     return Math.min(this.#driver.ticksToEffect, this.#diskPressure.ticksToCheck(this.#options.log.bytesWritten));
   }
 
   #beforePump(): void {
-    this.#requests.ask();
+    this.#requests.sendDueRequests();
     this.#duties.promoteIfDue();
   }
 

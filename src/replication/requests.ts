@@ -59,7 +59,7 @@ export class Requests {
   }
 
   /** Sends the requests that are due, if there is a leader. */
-  ask(): void {
+  sendDueRequests(): void {
     const { role, leader } = this.#raft;
     if (role === "leader") this.#handleAsLeader();
     else if (leader !== undefined) this.#forwardToLeader(leader as VoterId);

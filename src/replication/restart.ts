@@ -23,7 +23,7 @@ export async function restoreRaftState(
     if (applier.position.index > 0) throw logStateMismatchError("its log is missing");
     if (founders !== undefined) await writeFirstEntry(log, replayed, founders);
   }
-  await settleOpenSnapshot(log, replayed, applier);
+  await resolveOpenSnapshot(log, replayed, applier);
   const { index, term } = applier.position;
   if (index < replayed.base.index) throw logStateMismatchError("its state is older than its log");
   if (index > replayed.last.index) throw logStateMismatchError("its log ends before its state");
@@ -48,7 +48,7 @@ async function writeFirstEntry(log: SegmentLog, replayed: ReplayedLog, founders:
 }
 
 /** Repairs the log after a crash during a snapshot installation; the state shows whether that had finished. */
-async function settleOpenSnapshot(log: SegmentLog, replayed: ReplayedLog, applier: Applier): Promise<void> {
+async function resolveOpenSnapshot(log: SegmentLog, replayed: ReplayedLog, applier: Applier): Promise<void> {
   const position = replayed.openSnapshot;
   if (position === undefined) return;
   const { hardState } = replayed;

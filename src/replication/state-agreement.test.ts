@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { changeInventory, takeInventory } from "../store/inventory.ts";
+import { changeInventory, computeInventory } from "../store/inventory.ts";
 import { headerKey, headerText, parseHeader, parseState, stateKey, stateOperation, valueKey } from "../store/layout.ts";
 import type { MemoryDisk } from "../store/testing/memory-state-backend.ts";
 import { putVersion } from "../store/version.ts";
@@ -15,7 +15,7 @@ function goApart(disk: MemoryDisk): void {
   const [key = "", text = ""] = Array.from(disk.entries).find(([name]) => name.includes("/h/")) ?? [];
   const before = parseHeader({ key, value: text });
   const after = putVersion(before, "what the others do not have");
-  const inventory = changeInventory(record.inventory, takeInventory([after]), takeInventory([before]));
+  const inventory = changeInventory(record.inventory, computeInventory([after]), computeInventory([before]));
   disk.apply([
     { type: "put", key: headerKey(record.generation, after), value: headerText(after) },
     { type: "put", key: valueKey(record.generation, after), value: after.overlay ?? "" },

@@ -54,7 +54,7 @@ export class VoterMeters {
   }
 
   /** Measures one write through this voter. */
-  async commit<T>(outcome: Promise<T>): Promise<T> {
+  async measureCommit<T>(outcome: Promise<T>): Promise<T> {
     const startMs = this.#clock.monotonicMs();
     try {
       const result = await outcome;
@@ -104,10 +104,10 @@ export class VoterMeters {
     const registry = this.#registry;
     registry.gauge("bramble_log_bytes", "Size of the Raft log on the disk.", () => this.disk.bytes);
     registry.gauge("bramble_log_segments", "Files of the Raft log.", () => this.disk.segments);
-    registry.counted("bramble_log_written_bytes_total", "Written to the Raft log since the start.", () => {
+    registry.counterFrom("bramble_log_written_bytes_total", "Bytes written to the Raft log since the start.", () => {
       return voter.metrics.logBytesWritten;
     });
-    registry.counted("bramble_checkpoints_total", "Checkpoints of the state since the start.", () => {
+    registry.counterFrom("bramble_checkpoints_total", "Checkpoints of the state since the start.", () => {
       return voter.metrics.checkpoints;
     });
     const directions = [
@@ -115,7 +115,7 @@ export class VoterMeters {
       ["installed", () => voter.metrics.snapshotsInstalled, () => voter.metrics.snapshotInstalledBytes],
     ] as const;
     for (const [direction, count, bytes] of directions) {
-      registry.counted("bramble_snapshots_total", "Snapshots of the whole state since the start.", count, {
+      registry.counterFrom("bramble_snapshots_total", "Snapshots of the whole state since the start.", count, {
         direction,
       });
       registry.gauge("bramble_snapshot_bytes", "Size of the last snapshot, 0 for none.", bytes, { direction });

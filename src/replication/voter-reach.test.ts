@@ -10,7 +10,7 @@ it.each(["leader", "follower"])("a %s that is left alone names the missing voter
   await trio.pass(5_000);
   const alone = trio.voters.find(({ store }) => store?.leadership.role === role);
   const others = trio.voters.filter((voter) => voter !== alone).map(({ member }) => member);
-  expect(alone?.store?.missingMajority()).toBeUndefined();
+  expect(alone?.store?.findMajorityError()).toBeUndefined();
   for (const { id } of others) trio.cutOff.add(id);
   const read = alone?.store?.readBarrier().catch((error: unknown) => error);
   const write = alone?.store?.transact({ compares: [], mutations: [] }).catch((error: unknown) => error);
@@ -21,7 +21,7 @@ it.each(["leader", "follower"])("a %s that is left alone names the missing voter
   expect(await write).toMatchObject({ name: "OutcomeUnknownError", cause: expect.any(NoMajorityError) });
   for (const { id } of others.slice(1)) trio.cutOff.delete(id);
   await trio.pass(3_000);
-  expect(alone?.store?.missingMajority()).toBeUndefined();
+  expect(alone?.store?.findMajorityError()).toBeUndefined();
 });
 
 it("counts the voters that are heard, and no learners", () => {
@@ -32,12 +32,12 @@ it("counts the voters that are heard, and no learners", () => {
   const clock = new VirtualClock();
   const reach = new VoterReach(clock, 4_000);
   reach.noteLeader(false);
-  expect(reach.missingMajority(idOf("a"), members)).toBeUndefined();
+  expect(reach.findMajorityError(idOf("a"), members)).toBeUndefined();
   clock.advance(5_000);
   for (const node of ["b", "e"]) reach.noteHeard(idOf(node));
-  expect(reach.missingMajority(idOf("a"), members)?.message).toContain(
+  expect(reach.findMajorityError(idOf("a"), members)?.message).toContain(
     "2 of 4 voters (a, b) and needs 3; missing: c, d.",
   );
   reach.noteHeard(idOf("c"));
-  expect(reach.missingMajority(idOf("a"), members)).toBeUndefined();
+  expect(reach.findMajorityError(idOf("a"), members)).toBeUndefined();
 });

@@ -30,7 +30,7 @@ export class VoterReach {
    * Returns an error if too many voters are silent. Returns none just after the leader is lost, because followers do
    * not send to each other while they have a leader.
    */
-  missingMajority(self: VoterId, members: readonly Member[]): NoMajorityError | undefined {
+  findMajorityError(self: VoterId, members: readonly Member[]): NoMajorityError | undefined {
     const sinceMs = this.#clock.monotonicMs() - this.#silenceMs;
     if (this.#leaderlessSinceMs === undefined || this.#leaderlessSinceMs > sinceMs) return undefined;
     const voters = members.filter(({ role }) => role === "voter");

@@ -6,7 +6,7 @@ import type { Pod } from "../api/kinds/pod.ts";
 interface Board {
   /** The pods assumed to be on the board, by uid. */
   readonly assumed: Map<string, Pod>;
-  /** The cached result of `join`, valid until the board's pods change. */
+  /** The cached result of `withAssumedPods`, valid until the board's pods change. */
   joined: { readonly here: readonly Pod[]; readonly all: readonly Pod[] } | undefined;
 }
 
@@ -43,7 +43,7 @@ export class AssumedPods {
   }
 
   /** Returns the board's pods `here` plus its assumed pods. Returns the same array until either changes. */
-  join(nodeName: string, here: readonly Pod[]): readonly Pod[] {
+  withAssumedPods(nodeName: string, here: readonly Pod[]): readonly Pod[] {
     const board = this.#boards.get(nodeName);
     if (board === undefined) return here;
     if (board.joined?.here !== here) {

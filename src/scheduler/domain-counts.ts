@@ -22,18 +22,18 @@ export class DomainCounts {
   }
 
   /** Returns the count of the board's domain; 0 if nothing was counted there. */
-  at({ metadata }: Node, topologyKey: string): number {
+  countFor({ metadata }: Node, topologyKey: string): number {
     const place = ownValue(metadata.labels, topologyKey);
     return (place !== undefined && this.#byKey.get(topologyKey)?.get(place)) || 0;
   }
 
   /** The sum over all domains that the board belongs to. */
-  around(node: Node): number {
-    return this.#byKey.keys().reduce((sum, topologyKey) => sum + this.at(node, topologyKey), 0);
+  sumOfDomains(node: Node): number {
+    return this.#byKey.keys().reduce((sum, topologyKey) => sum + this.countFor(node, topologyKey), 0);
   }
 
   /** The counts of all domains of the label. */
-  all(topologyKey: string): readonly number[] {
+  allCounts(topologyKey: string): readonly number[] {
     return Array.from(this.#byKey.get(topologyKey)?.values() ?? []);
   }
 }

@@ -20,7 +20,7 @@ export class Nominations {
   }
 
   /** Pods with a reservation on the board that are at least as important as `pod`, which must leave space for them. */
-  before(pod: Pod, nodeName: string): readonly Pod[] {
+  podsAheadOf(pod: Pod, nodeName: string): readonly Pod[] {
     if (this.#pods.size === 0) return [];
     return Array.from(this.#pods.values()).filter(
       (other) =>

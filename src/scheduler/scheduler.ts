@@ -76,7 +76,7 @@ export function schedulerController(
   const budgets = informers.for(podDisruptionBudgetResource);
   const podsByBoard = pods.cache.indexBy(byBoard);
   const pendingPods = pods.cache.indexBy(pendingIndexKeys);
-  const podsByClaim = pods.cache.indexBy(byClaim);
+  const podsByClaim = pods.cache.indexBy(indexByClaim);
   const volumesByBoard = volumes.cache.indexBy(dataDiskIndexKeys);
   const antiAffinityPods = pods.cache.indexBy(antiAffinityIndexKeys);
   const recorder = new EventRecorder(context, schedulerName);
@@ -92,7 +92,7 @@ export function schedulerController(
     },
     users: (namespace, claim) => [
       ...podsByClaim.get(`${namespace}/${claim}`),
-      ...assumed.filter((pod) => byClaim(pod).includes(`${namespace}/${claim}`)),
+      ...assumed.filter((pod) => indexByClaim(pod).includes(`${namespace}/${claim}`)),
     ],
     isFilledOnBoard: (claim) => plugins.some((plugin) => plugin.isFilledOnBoard?.(claim)),
   };
@@ -194,8 +194,8 @@ export function schedulerController(
 
   function buildCandidate(node: Candidate["node"], pod: Pod): Candidate {
     const { name } = node.metadata;
-    const pods = assumed.join(name, podsByBoard.get(name));
-    const promised = nominations.before(pod, name);
+    const pods = assumed.withAssumedPods(name, podsByBoard.get(name));
+    const promised = nominations.podsAheadOf(pod, name);
     return { node, pods: promised.length === 0 ? pods : [...pods, ...promised] };
   }
 
@@ -215,7 +215,7 @@ export function schedulerController(
     const conditions = withPodCondition(pod, condition, formatTime(clock.nowMs()));
     const next = { ...status, conditions, ...(promised !== undefined && { nominatedNodeName: promised }) };
     const written = await client.updateStatus(podResource, { ...pod, status: next }, signal);
-    await pods.caughtUp(written.metadata.resourceVersion, signal);
+    await pods.whenCaughtUp(written.metadata.resourceVersion, signal);
     if (!isKnown) recorder.record(pod, { type: "Warning", reason: "FailedScheduling", message });
     return done;
   }
@@ -301,7 +301,7 @@ function pinnedBoard(pod: Pod): string | undefined {
 }
 
 /** Indexes bound pods by the `<namespace>/<claim>` of each claim that they use. */
-function byClaim(pod: Pod): readonly string[] {
+function indexByClaim(pod: Pod): readonly string[] {
   if (pod.spec.nodeName === undefined) return [];
   return claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace ?? ""}/${name}`);
 }

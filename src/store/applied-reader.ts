@@ -27,7 +27,7 @@ export class AppliedReader implements StoreReader {
   }
 
   async get(key: StoreKey): Promise<KeyValue | undefined> {
-    const version = this.#state.index.visible(key);
+    const version = this.#state.index.versionAt(key);
     if (version === undefined) return undefined;
     const value = this.#state.valueInMemory(version) ?? (await this.#state.values([version], true))[0];
     return keyValue(version, value);

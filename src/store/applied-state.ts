@@ -3,7 +3,7 @@
  * it.
  */
 import { crc32 } from "node:zlib";
-import { damagedState, valueKey } from "./layout.ts";
+import { damagedStateError, valueKey } from "./layout.ts";
 import type { StateBackend } from "./state-backend.ts";
 import type { Version } from "./version.ts";
 import type { VersionIndex } from "./version-index.ts";
@@ -77,7 +77,7 @@ export class AppliedState {
 
 function verifyChecksum(version: Version, value: string | undefined): string {
   if (value !== undefined && crc32(value) === version.checksum) return value;
-  throw damagedState(`${version.key} at revision ${version.modRevision}`);
+  throw damagedStateError(`${version.key} at revision ${version.modRevision}`);
 }
 
 interface Cached {

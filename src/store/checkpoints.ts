@@ -1,6 +1,6 @@
 /** Writes applied changes to the backend. Each checkpoint is one durable batch and builds on the previous one. */
 import type { AppliedState } from "./applied-state.ts";
-import { changeInventory, takeInventory } from "./inventory.ts";
+import { changeInventory, computeInventory } from "./inventory.ts";
 import { headerKey, headerText, type StateRecord, stateOperation, valueKey } from "./layout.ts";
 import type { BackendOperation, StateBackend } from "./state-backend.ts";
 import type { Version } from "./version.ts";
@@ -51,7 +51,7 @@ export class Checkpoints {
   }
 
   /** Suspends deletions from the backend until the returned function is called. */
-  hold(): () => void {
+  suspendDeletions(): () => void {
     this.#holds += 1;
     return () => {
       this.#holds -= 1;
@@ -67,7 +67,7 @@ export class Checkpoints {
     const added = Array.from(this.#added);
     this.#added.clear();
     const removed = this.#takeRemoved();
-    const inventory = changeInventory(before.inventory, takeInventory(added), takeInventory(removed));
+    const inventory = changeInventory(before.inventory, computeInventory(added), computeInventory(removed));
     const position = { appliedIndex, revision, compacted, inventory };
     const record = { ...before, ...position, ...(meta !== undefined && { meta }) };
     const operations = [
@@ -86,7 +86,7 @@ export class Checkpoints {
   }
 
   /** Resolves when no write is in progress. */
-  settled(): Promise<void> {
+  whenIdle(): Promise<void> {
     return this.#tail;
   }
 

@@ -41,6 +41,6 @@ describe("a damaged backend", () => {
     expect(await machine.reader.get("/b")).toMatchObject({ value: "/b" });
     await expect(machine.reader.get("/a")).rejects.toThrow(TerminalError);
     await expect(machine.reader.range({ prefix: "/" })).rejects.toThrow(TerminalError);
-    await expect(machine.hash()).rejects.toThrow(TerminalError);
+    await expect(machine.computeHash()).rejects.toThrow(TerminalError);
   });
 });

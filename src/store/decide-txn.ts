@@ -13,7 +13,7 @@ export interface TxnDecision {
 export function decideTxn(index: VersionIndex, term: number, txn: Txn): TxnDecision {
   if (txn.fence !== undefined && txn.fence !== term) return { result: { kind: "fenced", term }, versions: [] };
   for (const { key, modRevision: expected } of txn.compares) {
-    const modRevision = index.visible(key)?.modRevision ?? revision(0);
+    const modRevision = index.versionAt(key)?.modRevision ?? revision(0);
     if (modRevision === expected) continue;
     return { result: { kind: "conflict", key, modRevision, revision: index.revision }, versions: [] };
   }
@@ -28,7 +28,7 @@ export function decideTxn(index: VersionIndex, term: number, txn: Txn): TxnDecis
 
 /** Returns the version that a mutation creates; undefined for the deletion of a missing key. */
 function nextVersion(index: VersionIndex, mutation: Mutation, ordinal: number): Version | undefined {
-  const existing = index.visible(mutation.key);
+  const existing = index.versionAt(mutation.key);
   if (mutation.type === "delete" && existing === undefined) return undefined;
   const modRevision = revision(index.revision + 1);
   const createRevision = existing?.createRevision ?? modRevision;

@@ -12,7 +12,7 @@ export interface Inventory {
   readonly checksum: number;
 }
 
-export function takeInventory(versions: Iterable<Version>): Inventory {
+export function computeInventory(versions: Iterable<Version>): Inventory {
   let count = 0;
   let checksum = 0;
   for (const version of versions) {

@@ -9,7 +9,7 @@
  */
 import { z } from "zod";
 import { TerminalError } from "../lib/errors.ts";
-import { jsonOf } from "../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../lib/json-of.ts";
 import type { BackendEntry, BackendOperation, BackendRange } from "./state-backend.ts";
 import { type Revision, revision } from "./types.ts";
 import type { Version } from "./version.ts";
@@ -40,7 +40,11 @@ export function stateOperation(record: StateRecord): BackendOperation {
 export function parseState(text: string | undefined): StateRecord {
   const inventory = { versions: 0, checksum: 0 };
   const nothing = { format: 1, generation: 0, appliedIndex: 0, revision: 0, compacted: 0, inventory };
-  return parseOrThrowDamaged(stateRecordSchema, text === undefined ? nothing : jsonOf(text), "the state record");
+  return parseOrThrowDamaged(
+    stateRecordSchema,
+    text === undefined ? nothing : parseJsonOrUndefined(text),
+    "the state record",
+  );
 }
 
 export function headerKey(generation: number, version: Version): string {
@@ -58,7 +62,11 @@ export function headerText(version: Version): string {
 /** Parses the stored header of a version. Throws `TerminalError` if it is damaged. */
 export function parseHeader(entry: BackendEntry): Version {
   const position = /\/h\/(\d+)\.(\d+)$/.exec(entry.key);
-  const [key, type, createRevision, size, checksum] = parseOrThrowDamaged(headerSchema, jsonOf(entry.value), entry.key);
+  const [key, type, createRevision, size, checksum] = parseOrThrowDamaged(
+    headerSchema,
+    parseJsonOrUndefined(entry.value),
+    entry.key,
+  );
   return {
     key,
     type,
@@ -99,7 +107,7 @@ export function formatPosition(version: Version): string {
 function parseOrThrowDamaged<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
-  throw damagedState(what);
+  throw damagedStateError(what);
 }
 
 /**
@@ -114,6 +122,6 @@ export class DamagedStateError extends TerminalError {
   }
 }
 
-export function damagedState(what: string): DamagedStateError {
+export function damagedStateError(what: string): DamagedStateError {
   return new DamagedStateError(`this voter's state is damaged (${what})`);
 }

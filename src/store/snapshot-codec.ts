@@ -37,14 +37,14 @@ export class SnapshotRefusedError extends Error {
 }
 
 export function encodeContents(contents: SnapshotContents): Uint8Array {
-  return frame(JSON.stringify(contents));
+  return encodeFrame(JSON.stringify(contents));
 }
 
 /** Encodes one version for a snapshot. `value` is undefined for a delete. */
 export function encodeVersion(version: Version, value: string | undefined): Uint8Array {
   const { key, type, modRevision, ordinal, createRevision } = version;
-  const header = frame(JSON.stringify([key, type, modRevision, ordinal, createRevision]));
-  return value === undefined ? header : Buffer.concat([header, frame(value)]);
+  const header = encodeFrame(JSON.stringify([key, type, modRevision, ordinal, createRevision]));
+  return value === undefined ? header : Buffer.concat([header, encodeFrame(value)]);
 }
 
 /** Computes the digest that ends a snapshot. */
@@ -93,7 +93,7 @@ export function raiseRevision(bytes: Uint8Array, by: number): Uint8Array {
   return Buffer.concat([...frames, hash.digest()]);
 }
 
-function frame(text: string): Buffer {
+function encodeFrame(text: string): Buffer {
   const length = Buffer.byteLength(text);
   const bytes = Buffer.allocUnsafe(4 + length);
   bytes.writeUInt32BE(length);

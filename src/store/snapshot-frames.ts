@@ -14,7 +14,7 @@ const pieceVersionsMax = 500;
 export async function* snapshotFrames(state: AppliedState, appliedIndex: number): AsyncGenerator<Uint8Array> {
   const { index, generation } = state;
   const { revision, compacted } = index;
-  const versions = index.retained();
+  const versions = index.allVersions();
   yield encodeContents({ format: 1, appliedIndex, revision, compacted, versions: versions.length });
   for (const piece of splitIntoPieces(versions)) {
     if (state.generation !== generation) throw new Error("a snapshot replaced the state while it was read");

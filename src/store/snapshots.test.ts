@@ -23,7 +23,7 @@ describe("restoring a snapshot", () => {
       const follower = await DrivenMachine.open(disk);
       follower.put(["/old", "/7"]);
       await follower.machine.checkpoint("old");
-      const old = await follower.machine.hash();
+      const old = await follower.machine.computeHash();
 
       const stopped = Promise.withResolvers<"stopped">();
       const crashing = await DrivenMachine.open(disk, async () => {
@@ -36,7 +36,7 @@ describe("restoring a snapshot", () => {
       crashing.backend.losePower();
 
       const { machine } = await DrivenMachine.open(disk);
-      expect(machine.meta === "new" ? await leader.machine.hash() : old).toBe(await machine.hash());
+      expect(machine.meta === "new" ? await leader.machine.computeHash() : old).toBe(await machine.computeHash());
       expect(Array.from(disk.entries.keys()).some((key) => key.startsWith("000000"))).toBe(machine.meta === "old");
       expect(machine.appliedIndex).toBe(machine.meta === "new" ? 3002 : 2);
       outcomes.push(outcome === "done" ? outcome : (machine.meta ?? ""));
@@ -61,13 +61,13 @@ describe("restoring a snapshot", () => {
     gate.resolve();
     await Promise.all([checkpoint, restore]);
     const { machine } = await DrivenMachine.open(disk);
-    expect([machine.meta, await machine.hash()]).toEqual(["new", await leader.machine.hash()]);
+    expect([machine.meta, await machine.computeHash()]).toEqual(["new", await leader.machine.computeHash()]);
   });
 
   it("takes the state as of the call, though it goes on changing, being compacted and written", async () => {
     const leader = await openLeader();
     await leader.machine.checkpoint();
-    const hash = await leader.machine.hash();
+    const hash = await leader.machine.computeHash();
     const dumping = leader.machine.dump();
     leader.put(keys, "later");
     leader.compact(leader.machine.revision);
@@ -75,7 +75,7 @@ describe("restoring a snapshot", () => {
     const kept = leader.disk.entries.size;
     const follower = await DrivenMachine.open();
     await follower.machine.restore((await dumping).bytes);
-    expect(await follower.machine.hash()).toBe(hash);
+    expect(await follower.machine.computeHash()).toBe(hash);
     // The next checkpoint deletes the versions that were kept for the dump, even if another process makes it.
     const { machine: again } = await DrivenMachine.open(leader.disk);
     expect(leader.disk.entries.size).toBe(kept);

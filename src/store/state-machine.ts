@@ -10,9 +10,9 @@ import { AppliedState } from "./applied-state.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { decideTxn } from "./decide-txn.ts";
 import { removeOtherGenerations, writeGeneration } from "./generations.ts";
-import { sameInventory, takeInventory } from "./inventory.ts";
+import { computeInventory, sameInventory } from "./inventory.ts";
 import {
-  damagedState,
+  damagedStateError,
   headerRange,
   parseHeader,
   parseState,
@@ -52,7 +52,7 @@ export class StateMachine {
     await removeOtherGenerations(backend, record.generation);
     const versions: Version[] = [];
     for await (const entry of backend.scan(headerRange(record.generation))) versions.push(parseHeader(entry));
-    if (!sameInventory(takeInventory(versions), record.inventory)) throw damagedState("entries are missing");
+    if (!sameInventory(computeInventory(versions), record.inventory)) throw damagedStateError("entries are missing");
     const { index, dropped } = VersionIndex.load(versions, record.revision, record.compacted);
     const machine = new StateMachine(backend, record, index);
     machine.#checkpoints.drop(dropped);
@@ -62,7 +62,7 @@ export class StateMachine {
   /**
    * A state machine without checkpoints, for data that may be lost with the process. Its history begins after `first`.
    */
-  static volatile(first: Revision): StateMachine {
+  static createInMemory(first: Revision): StateMachine {
     const { index } = VersionIndex.load([], first, first);
     return new StateMachine(volatileBackend, { ...parseState(undefined), revision: first, compacted: first }, index);
   }
@@ -140,7 +140,7 @@ export class StateMachine {
   }
 
   /** SHA-256 in hex over the state as of this call; equal on replicas that have applied the same entries. */
-  async hash(): Promise<string> {
+  async computeHash(): Promise<string> {
     return (await this.#streamSnapshot(() => {})).toString("hex");
   }
 
@@ -161,12 +161,12 @@ export class StateMachine {
     }
     const { index } = VersionIndex.load(versions, revision, compacted);
     this.#restoring = true;
-    await this.#checkpoints.settled();
+    await this.#checkpoints.whenIdle();
     const { durable } = this.#checkpoints;
     await removeOtherGenerations(this.#backend, durable.generation);
     const generation = durable.generation + 1;
     await writeGeneration(this.#backend, generation, versions);
-    const position = { generation, appliedIndex, revision, compacted, inventory: takeInventory(versions) };
+    const position = { generation, appliedIndex, revision, compacted, inventory: computeInventory(versions) };
     const record = { ...durable, ...position, ...(meta !== undefined && { meta }) };
     await this.#backend.write([stateOperation(record)]);
     this.#appliedIndex = appliedIndex;
@@ -181,7 +181,7 @@ export class StateMachine {
   async close(): Promise<void> {
     this.#watches.close();
     try {
-      await this.#checkpoints.settled();
+      await this.#checkpoints.whenIdle();
     } finally {
       await this.#backend.close();
     }
@@ -191,13 +191,13 @@ export class StateMachine {
     const { result, versions } = decideTxn(this.#state.index, term, txn);
     for (const version of versions) this.#state.index.add(version);
     this.#checkpoints.add(versions);
-    if (versions.length > 0) this.#watches.announce(versions);
+    if (versions.length > 0) this.#watches.notifyChanges(versions);
     return result;
   }
 
   /** Passes the frames of a snapshot as of this call to `take`, and resolves with their digest. */
   async #streamSnapshot(take: (frames: Uint8Array) => void): Promise<Buffer> {
-    const release = this.#checkpoints.hold();
+    const release = this.#checkpoints.suspendDeletions();
     try {
       const hash = new SnapshotHash();
       for await (const frames of snapshotFrames(this.#state, this.#appliedIndex)) {

@@ -1,6 +1,6 @@
 /** The index of all versions of all keys, without their values. The state machine keeps it in memory. */
 import { assert } from "../lib/assert.ts";
-import { addToInventory, changeInventory, type Inventory, takeInventory } from "./inventory.ts";
+import { addToInventory, changeInventory, computeInventory, type Inventory } from "./inventory.ts";
 import { binarySearch, SortedKeys } from "./sorted-keys.ts";
 import { type Revision, RevisionUnavailableError, revision, type StoreKey } from "./types.ts";
 import { compareVersions, type Version } from "./version.ts";
@@ -17,7 +17,7 @@ export class VersionIndex {
   readonly #deleted = new SortedKeys();
   readonly #histories = new Map<StoreKey, Version[]>();
   #log: Version[] = [];
-  #inventory: Inventory = takeInventory([]);
+  #inventory: Inventory = computeInventory([]);
 
   /**
    * Rebuilds the index from `versions`, given in order. Also returns stored versions that the compaction has made
@@ -79,24 +79,24 @@ export class VersionIndex {
     this.#log = this.#log.slice(end);
     const dropped: Version[] = [];
     for (const key of changed) for (const version of this.#compactKey(key, reached)) dropped.push(version);
-    this.#inventory = changeInventory(this.#inventory, takeInventory([]), takeInventory(dropped));
+    this.#inventory = changeInventory(this.#inventory, computeInventory([]), computeInventory(dropped));
     return dropped;
   }
 
   /** Returns the version of `key` that was current at revision `at`; undefined if the key did not exist then. */
-  visible(key: StoreKey, at: Revision = this.#revision): Version | undefined {
+  versionAt(key: StoreKey, at: Revision = this.#revision): Version | undefined {
     return versionAtRevision(this.#histories.get(key), at);
   }
 
   /** The put that `version` replaced or deleted. */
-  before(version: Version): Version | undefined {
-    return this.visible(version.key, revision(version.modRevision - 1));
+  previousPut(version: Version): Version | undefined {
+    return this.versionAt(version.key, revision(version.modRevision - 1));
   }
 
   /** The current puts under `prefix` at revision `at`, in key order. Do not change the index during the iteration. */
   *range(prefix: string, after: StoreKey | undefined, at: Revision): Generator<Version> {
     for (const key of this.#keys.withPrefix(prefix, after)) {
-      const version = this.visible(key, at);
+      const version = this.versionAt(key, at);
       if (version !== undefined) yield version;
     }
   }
@@ -121,7 +121,7 @@ export class VersionIndex {
   }
 
   /** All versions, in order. */
-  retained(): Version[] {
+  allVersions(): Version[] {
     return Array.from(this.#histories.values()).flat().sort(compareVersions);
   }
 

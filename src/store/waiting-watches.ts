@@ -41,7 +41,7 @@ export class WaitingWatches {
   #reportedMin = Number.POSITIVE_INFINITY;
 
   /** Wakes the watches that the newest revision concerns. `versions` are all changes of that revision. */
-  announce(versions: readonly Version[], index: VersionIndex): void {
+  notifyChanges(versions: readonly Version[], index: VersionIndex): void {
     for (const { key } of versions) this.#wakeAffected(key);
     this.#announced = index.revision;
     for (const waiter of this.#recent) {

@@ -51,8 +51,8 @@ export class WatchHub {
   }
 
   /** Call this when `versions`, all of the newest revision, have been added to the index. */
-  announce(versions: readonly Version[]): void {
-    this.#waiting.announce(versions, this.#state.index);
+  notifyChanges(versions: readonly Version[]): void {
+    this.#waiting.notifyChanges(versions, this.#state.index);
   }
 
   /** Wakes every watch; call this when a snapshot has replaced the state. */
@@ -148,7 +148,7 @@ function nextChanges(index: VersionIndex, prefix: string, after: Revision) {
     const full = changes.length >= batchEventsMax || size >= batchSizeMax;
     if (full && last !== undefined && version.modRevision > last) return { changes, reached: last, size };
     if (!version.key.startsWith(prefix)) continue;
-    const before = index.before(version);
+    const before = index.previousPut(version);
     changes.push({ version, before });
     size += version.size + (before?.size ?? 0);
   }

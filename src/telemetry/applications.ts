@@ -89,7 +89,7 @@ export class Applications {
     this.#ingressesIn = this.informers.ingresses.cache.indexBy(byNamespace);
   }
 
-  *places(): Iterable<Pick<Application, "resource" | "namespace" | "name">> {
+  *workloadRefs(): Iterable<Pick<Application, "resource" | "namespace" | "name">> {
     for (const resource of workloadResources) {
       const { cache }: Informer<ApiObject> = this.informers[resource];
       for (const { metadata } of cache.values())
@@ -98,7 +98,7 @@ export class Applications {
   }
 
   all(view: FleetView): Application[] {
-    return Array.from(this.places()).flatMap((place) => this.find(place, view) ?? []);
+    return Array.from(this.workloadRefs()).flatMap((place) => this.find(place, view) ?? []);
   }
 
   find(place: Pick<Application, "resource" | "namespace" | "name">, view: FleetView): Application | undefined {
@@ -124,10 +124,10 @@ export class Applications {
     };
   }
 
-  telemetry(application: Application, view: FleetView): WorkloadTelemetry {
+  buildTelemetry(application: Application, view: FleetView): WorkloadTelemetry {
     const { resource, namespace, name, rollout, verdict, running } = application;
     const [autoscaler] = this.#autoscalersOf.get(`${resource} ${namespace}/${name}`);
-    const addresses = this.addresses(application, view);
+    const addresses = this.addressesOf(application, view);
     const isBatch = resource === "jobs" || resource === "cronjobs";
     return {
       ...rollout,
@@ -138,7 +138,7 @@ export class Applications {
     };
   }
 
-  addresses({ namespace, podLabels, pods }: Application, view: FleetView): string[] {
+  addressesOf({ namespace, podLabels, pods }: Application, view: FleetView): string[] {
     const isOffline = isOfflineIn(view);
     const services = this.#servicesIn.get(namespace).filter((service) => serviceSelectsLabels(service, podLabels));
     return applicationAddresses({

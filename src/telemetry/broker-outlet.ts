@@ -27,7 +27,7 @@ export class BrokerOutlet implements TelemetryOutlet {
   }
 
   /** Turns publishing on or off. A voter publishes only while it is the leader and is connected. */
-  setSpeaking(isSpeaking: boolean): void {
+  setPublishing(isSpeaking: boolean): void {
     if (isSpeaking === this.#hasReaders) return;
     this.#hasReaders = isSpeaking;
     // Clears the cache, because every topic is sent again whenever a voter starts publishing.

@@ -73,25 +73,25 @@ export class FleetTopics {
     };
   }
 
-  view(): FleetView {
+  buildView(): FleetView {
     return {
       name: this.#options.fleet,
       version: this.#options.version,
       ...this.#options.facts(),
       nodes: Array.from(this.informers.nodes.cache.values()),
-      presence: (node) => this.#boards.presence(node),
+      presence: (node) => this.#boards.presenceOf(node),
       nowMs: this.#options.clock.nowMs(),
     };
   }
 
   troubleView(): TroubleView {
     const { pods, services, volumes, claims } = this.informers;
-    const view = this.view();
+    const view = this.buildView();
     const uses = this.#volumeUses();
     return {
       ...view,
       metrics: (node) => {
-        const { metrics, heardMs = 0 } = this.#boards.telemetry(node) ?? {};
+        const { metrics, heardMs = 0 } = this.#boards.telemetryOf(node) ?? {};
         return metrics && { metrics, heardMs };
       },
       isVoter: (node) => view.voters.some((voter) => voter.node === node),
@@ -116,17 +116,17 @@ export class FleetTopics {
     for (const { metadata } of this.informers.nodes.cache.values()) yield* nodeTopics(metadata.name);
     for (const { metadata } of this.informers.pods.cache.values()) yield podTopic(metadata);
     for (const { metadata } of this.informers.claims.cache.values()) yield claimTopic(metadata);
-    for (const workload of this.applications.places()) yield { about: "workload", ...workload };
+    for (const workload of this.applications.workloadRefs()) yield { about: "workload", ...workload };
   }
 
-  name(topic: TelemetryTopic): string {
+  topicName(topic: TelemetryTopic): string {
     return telemetryTopic(this.#options.fleet, topic);
   }
 
   /** Returns a function that gives a topic's payload at this moment; undefined if it has none. */
-  payloads(attentions: Attentions): (topic: TelemetryTopic) => string | undefined {
+  createPayloadLookup(attentions: Attentions): (topic: TelemetryTopic) => string | undefined {
     const { informers, applications, additions } = this;
-    const view = this.view();
+    const view = this.buildView();
     let uses: ReadonlyMap<string, VolumeUse> | undefined;
     const json = (value: object | undefined) => value && JSON.stringify(value);
     return (topic) => {
@@ -157,7 +157,7 @@ export class FleetTopics {
         }
         case "workload": {
           const application = applications.find(topic, view);
-          return json(application && applications.telemetry(application, view));
+          return json(application && applications.buildTelemetry(application, view));
         }
         case "attention":
           return json(publicAttention(attentions.get(topic.id)));
@@ -185,7 +185,7 @@ export class FleetTopics {
   }
 
   #buildPodTelemetry(pod: Pod): PodTelemetry {
-    const downloads = this.#boards.telemetry(pod.spec.nodeName ?? "")?.downloads;
+    const downloads = this.#boards.telemetryOf(pod.spec.nodeName ?? "")?.downloads;
     return { ...podTelemetry(pod, downloads), ...addedFields(this.additions, (each) => each.podFields?.(pod)) };
   }
 
@@ -193,7 +193,7 @@ export class FleetTopics {
   #volumeUses(): ReadonlyMap<string, VolumeUse> {
     const uses = new Map<string, VolumeUse>();
     for (const { metadata } of this.informers.nodes.cache.values()) {
-      for (const use of this.#boards.telemetry(metadata.name)?.volumes ?? []) {
+      for (const use of this.#boards.telemetryOf(metadata.name)?.volumes ?? []) {
         const board = this.informers.volumes.cache.get(use.volume)?.metadata.labels?.[boardLabel];
         if (board === undefined || board === metadata.name) uses.set(use.volume, use);
       }
@@ -206,7 +206,7 @@ export class FleetTopics {
     if (node === undefined) return undefined;
     if (what === "availability") return view.presence(name).state;
     if (what === "status") return JSON.stringify(nodeStatus(node, view));
-    const measured = this.#boards.telemetry(name)?.[what];
+    const measured = this.#boards.telemetryOf(name)?.[what];
     return measured && JSON.stringify(measured);
   }
 }

@@ -21,14 +21,14 @@ it("tells each place that is heard, each state once, and all of it again to one 
   });
   for (const outlet of [one, other]) all.add(outlet, { homeAssistant: false, hasWill: false });
   all.retain("fleet", "nobody hears");
-  one.setSpeaking(true);
+  one.setPublishing(true);
   all.retain("fleet", "well");
   all.publish("events", "news");
-  other.setSpeaking(true);
+  other.setPublishing(true);
   all.retain("fleet", undefined);
-  one.setSpeaking(false);
+  one.setPublishing(false);
   all.retain("fleet", "ill");
-  other.setSpeaking(false);
+  other.setPublishing(false);
   expect(first.said).toEqual(["fleet well", "events news", "fleet"]);
   expect(second.said).toEqual(["fleet well", "fleet", "fleet ill"]);
   expect(heard).toEqual([true, true, true, false]);

@@ -36,7 +36,7 @@ export class Outlets {
   }
 
   /** Publishes a discovery message, only on outlets that want one. */
-  announce(topic: string, message: (traits: OutletTraits) => object): void {
+  publishDiscovery(topic: string, message: (traits: OutletTraits) => object): void {
     for (const [outlet, traits] of this.#all)
       if (outlet.hasReaders) outlet.retain(topic, traits.homeAssistant ? JSON.stringify(message(traits)) : "");
   }

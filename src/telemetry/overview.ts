@@ -16,7 +16,7 @@ import { isOwnApplication } from "./verdicts/application.ts";
 
 /** Builds the overview. `known` has the dates of lasting problems. A non-voter `board` sees only its own entries. */
 export function buildOverview(topics: FleetTopics, known: Attentions, board: string | undefined): Overview {
-  const view = topics.view();
+  const view = topics.buildView();
   const troubles = topics.troubleView();
   const seesAll = board === undefined || troubles.isVoter(board);
   const applications = troubles.applications
@@ -28,7 +28,7 @@ export function buildOverview(topics: FleetTopics, known: Attentions, board: str
     )
     .map((application) => {
       const { namespace, resource, name } = application;
-      const { verdict, ready, desired, addresses = [] } = topics.applications.telemetry(application, view);
+      const { verdict, ready, desired, addresses = [] } = topics.applications.buildTelemetry(application, view);
       return { namespace, resource, name, verdict, ready, desired, addresses };
     });
   const attention = Array.from(planAttention(troubles, topics.additions, known).attentions, ([id, entry]) => ({

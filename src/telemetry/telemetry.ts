@@ -83,7 +83,7 @@ export class Telemetry {
   /** Calls `listener` at once and after every change, even without readers. Returns a function that unsubscribes. */
   watchAttention(listener: AttentionListener): () => void {
     this.#listeners.add(listener);
-    this.#attention.look();
+    this.#attention.check();
     return () => {
       this.#listeners.delete(listener);
       this.#readersChanged(false);
@@ -96,7 +96,7 @@ export class Telemetry {
   }
 
   /** Starts the work of the extensions that only the leader does. The signal must abort when the term ends. */
-  lead(leader: Pick<LeaderContext, "clientAs" | "fail">, signal: AbortSignal): void {
+  startLeaderWork(leader: Pick<LeaderContext, "clientAs" | "fail">, signal: AbortSignal): void {
     const { clock, random, log, fleet } = this.#options;
     const context = { ...leader, clock, random, log, fleet, telemetry: this };
     for (const each of this.#topics.additions) each.lead?.(context, signal);
@@ -138,12 +138,12 @@ export class Telemetry {
     this.#schedulePublish([...nodeTopics(node), { about: "fleet" }]);
     // Counts and addresses depend on which boards are online.
     this.#schedulePublish(
-      Iterator.from(this.#topics.applications.places()).map((each) => ({ about: "workload", ...each })),
+      Iterator.from(this.#topics.applications.workloadRefs()).map((each) => ({ about: "workload", ...each })),
     );
   }
 
   #onMeasurement(node: string): void {
-    const { history, volumes = [] } = this.#boards.telemetry(node) ?? {};
+    const { history, volumes = [] } = this.#boards.telemetryOf(node) ?? {};
     this.#schedulePublish([
       { about: "node", node, what: "metrics" },
       { about: "node", node, what: "mesh" },
@@ -181,7 +181,7 @@ export class Telemetry {
   #startPublishing(): void {
     const { client, clock, random, log } = this.#options;
     this.#markDue(this.#topics.all());
-    this.#attention.look();
+    this.#attention.check();
     this.#publishDue();
     this.#endEvents();
     const ending = new AbortController();
@@ -190,7 +190,7 @@ export class Telemetry {
       client,
       { clock, random, log },
       (event) => {
-        const topic = this.#topics.name({ about: "event", namespace: event.metadata.namespace ?? "" });
+        const topic = this.#topics.topicName({ about: "event", namespace: event.metadata.namespace ?? "" });
         this.outlets.publish(topic, JSON.stringify(eventNews(event)));
       },
       ending.signal,
@@ -207,7 +207,7 @@ export class Telemetry {
     const judged = new Map<string, string>();
     for (const { resource, namespace, name, verdict, running } of view.applications) {
       const topic = { about: "workload", resource, namespace, name } as const;
-      const key = this.#topics.name(topic);
+      const key = this.#topics.topicName(topic);
       const text = `${running} ${verdictText(verdict)}`;
       if (this.#judged.get(key) !== text) this.#markDue([topic]);
       judged.set(key, text);
@@ -218,20 +218,20 @@ export class Telemetry {
 
   #schedulePublish(touched: Iterable<TelemetryTopic>): void {
     if (this.#signal.aborted) return;
-    if (this.#listeners.size > 0 || this.#hasReaders) this.#attention.touch();
+    if (this.#listeners.size > 0 || this.#hasReaders) this.#attention.scheduleCheck();
     if (!this.#hasReaders) return;
     this.#markDue(touched);
     this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => this.#publishDue());
   }
 
   #markDue(topics: Iterable<TelemetryTopic>): void {
-    for (const topic of topics) this.#due.set(this.#topics.name(topic), topic);
+    for (const topic of topics) this.#due.set(this.#topics.topicName(topic), topic);
   }
 
   #publishDue(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
-    const payloadOf = this.#topics.payloads(this.#attention.attentions);
+    const payloadOf = this.#topics.createPayloadLookup(this.#attention.attentions);
     for (const [name, topic] of this.#due) {
       const payload = payloadOf(topic);
       this.outlets.retain(name, payload);
@@ -245,17 +245,20 @@ export class Telemetry {
     const { fleet, version } = this.#options;
     const { nodes } = this.#topics.informers;
     if (topic.about === "fleetAvailability") {
-      this.outlets.announce(discoveryTopic(fleet), () => fleetDiscovery(fleet, version));
+      this.outlets.publishDiscovery(discoveryTopic(fleet), () => fleetDiscovery(fleet, version));
     } else if (topic.about === "node" && topic.what === "metrics") {
       const name = discoveryTopic(fleet, topic.node);
       const node = nodes.cache.get(topic.node);
-      const metrics = this.#boards.telemetry(topic.node)?.metrics;
+      const metrics = this.#boards.telemetryOf(topic.node)?.metrics;
       if (node === undefined) this.outlets.retain(name, "");
-      else this.outlets.announce(name, ({ hasWill }) => boardDiscovery(fleet, version, node, { metrics, hasWill }));
+      else
+        this.outlets.publishDiscovery(name, ({ hasWill }) =>
+          boardDiscovery(fleet, version, node, { metrics, hasWill }),
+        );
     } else if (topic.about === "workload" && topic.resource !== "jobs") {
       // Jobs are not announced: they are short-lived, and Home Assistant would keep a history of each.
       if (exists)
-        this.outlets.announce(discoveryTopic(fleet, topic), () => applicationDiscovery(fleet, version, topic));
+        this.outlets.publishDiscovery(discoveryTopic(fleet, topic), () => applicationDiscovery(fleet, version, topic));
       else this.outlets.retain(discoveryTopic(fleet, topic), undefined);
     }
   }

@@ -32,7 +32,7 @@ export function createFollow(informers: SharedInformers, touch: Touch): Follow {
 export function followObjects({ informers, applications }: FleetTopics, touch: Touch): void {
   const follow = <T>(informer: Informer<T>, topicsOf: TopicsOf<T>) => touchOnChange(informer, topicsOf, touch);
   const workloadsBeside = ({ metadata }: ApiObject) =>
-    Iterator.from(applications.places())
+    Iterator.from(applications.workloadRefs())
       .filter(({ namespace }) => namespace === metadata.namespace)
       .map((workload) => ({ about: "workload", ...workload }) as const);
 

@@ -43,7 +43,7 @@ async function writeLog({ rests, rounds = 1 }: { readonly rests: boolean; readon
       await log.append({ hardState: { term: 1, vote: "b1.0000000a" }, change: { type: "entries", previous, entries } });
     }
   }
-  if (rests) await log.mark();
+  if (rests) await log.writeDurableMark();
   await log.close();
   const names = await readdir(directory);
   images = new Map(

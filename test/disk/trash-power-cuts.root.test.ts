@@ -33,7 +33,7 @@ interface Places {
 }
 
 const changes: Readonly<Record<string, (directories: VolumeDirectories, places: Places) => Promise<void>>> = {
-  deleted: (directories, { volume }) => directories.giveUp(volume, "deleted"),
+  deleted: (directories, { volume }) => directories.moveToTrash(volume, "deleted"),
   replaced: (directories, { volume, incoming }) => directories.replace(volume, incoming),
 };
 
@@ -67,7 +67,7 @@ it.each([
     const volumes = join(disk.directory, `${name}-${flushes}`);
     hasEnded = await changeWithCut(name, volumes, flushes);
     const directories = testDirectories(volumes);
-    await directories.stateOf(volumeOnBoard(1), join(volumes, volumeName(1)));
+    await directories.readState(volumeOnBoard(1), join(volumes, volumeName(1)));
     await directories.trash.read(volumes);
     const notesIn = (pattern: string) => globSync(join(pattern, "note")).map((path) => readFileSync(path, "utf8"));
     const found = {

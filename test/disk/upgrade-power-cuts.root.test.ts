@@ -40,7 +40,7 @@ function stepsTo(next: string, isBroken: boolean) {
   return [
     ...first,
     { name: "first start", may: [next], act: boot },
-    { name: "confirm", may: [next], act: () => board.slots.confirm() },
+    { name: "confirm", may: [next], act: () => board.slots.confirmTrial() },
     { name: "afterwards", may: [next], act: async () => {} },
   ];
 }
@@ -76,7 +76,7 @@ it("the old or the new program starts every time, and the next upgrade works", {
     if (name === "afterwards") expect(trial).toBeUndefined();
     // Half of the trials that go on fail: the old program must have survived, too.
     const fails = trial !== undefined && Math.random() < 0.5;
-    await (fails ? board.slots.giveUp("a fault") : board.slots.confirm());
+    await (fails ? board.slots.abortTrial("a fault") : board.slots.confirmTrial());
     expect(await boot()).toBe(fails ? steps[0]?.may[0] : started);
     const outcome = `${name}: ${started === next ? "new" : "old"}${trial === undefined ? "" : ", on trial"}`;
     outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
@@ -90,7 +90,7 @@ it("a full disk refuses the new program, and still lets a failed trial end", asy
   await board.slots.start("2.0.0", "");
   expect(await boot()).toBe("2.0.0");
   expect(() => writeFileSync(join(programs, "filler"), Buffer.alloc(32 * 2 ** 20))).toThrow("ENOSPC");
-  await board.slots.giveUp("a fault");
+  await board.slots.abortTrial("a fault");
   expect(await crash()).toBe(old);
   expect((await board.slots.read()).returned?.from).toBe("2.0.0");
   await expect(board.stage("2.0.1", programText("2.0.1", ":", 4_000_000))).rejects.toThrow("ENOSPC");

@@ -57,7 +57,7 @@ beforeAll(async () => {
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
       timeZones: runtimeTimeZone,
-      extensions: [() => ({ findInFleet: (found) => found.note("version.default.deployments.web", problem) })],
+      extensions: [() => ({ findInFleet: (found) => found.add("version.default.deployments.web", problem) })],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => ignore,
     },

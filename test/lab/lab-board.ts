@@ -4,7 +4,12 @@ import { chownSync, closeSync, existsSync, mkdirSync, openSync, renameSync, rmSy
 import { join } from "node:path";
 import { engines } from "../../src/lib/engines.ts";
 import { UsageError } from "../../src/lib/errors.ts";
-import { type RunCommand, runCommand, runCommandBehind, runLongCommand } from "../../src/platform/host/run-command.ts";
+import {
+  type RunCommand,
+  runCommand,
+  runCommandWithPrefix,
+  runLongCommand,
+} from "../../src/platform/host/run-command.ts";
 import { ping } from "../support/private-docker.ts";
 import { serviceUnit, testTimeZone } from "../support/service-settings.ts";
 import { removeCgroups } from "./cgroups.ts";
@@ -88,7 +93,7 @@ export function enterBoard(lab: LabRecord, board: LabBoard, path = searchPath())
 
 /** Runs commands on a board. */
 export function runOn(lab: LabRecord, board: LabBoard): RunCommand {
-  return (command, input) => runCommandBehind(...enterBoard(lab, board))(command, input);
+  return (command, input) => runCommandWithPrefix(...enterBoard(lab, board))(command, input);
 }
 
 /** The board runs this build from the next start of its bramble on. */

@@ -1,5 +1,5 @@
 /** A machine at the far end of a lab's uplink, whose bytes are counted, and whose link can be slowed and cut. */
-import { runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
 import { boardAddress, boardNamespace, namespacePath } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
 import { layCable, setPort } from "./lan.ts";
@@ -34,7 +34,7 @@ export async function layUplink(lab: LabRecord): Promise<LabUplink> {
   await layCable(lab, far);
   await setPort(lab, far, "up");
   const prefix = ["nsenter", `--net=${namespacePath(boardNamespace(lab.name, far.name))}`];
-  const run = runCommandBehind(...prefix);
+  const run = runCommandWithPrefix(...prefix);
   await run(["ip", "link", "set", "lo", "up"]);
   const drop = (hook: string) => `chain ${hook} { type filter hook ${hook} priority 0; policy drop; }\n`;
   return {

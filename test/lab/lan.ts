@@ -1,5 +1,5 @@
 /** The LAN of a lab: a bridge in a namespace of its own, a port a board, and an uplink to the machine. */
-import { CommandError, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { CommandError, runCommand, runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
 import {
   boardAddress,
   boardNamespace,
@@ -21,7 +21,7 @@ export async function layLan(lab: string): Promise<number> {
   await runCommand(["ip", "netns", "add", lan]);
   // The LAN is a wire: it must not speak by itself, nor filter what it carries (`-e`: where the kernel can do that).
   const quiet = ["net.ipv6.conf.default.disable_ipv6=1", "net.bridge.bridge-nf-call-iptables=0"];
-  await runCommandBehind("nsenter", `--net=${namespacePath(lan)}`)(["sysctl", "-qew", ...quiet]);
+  await runCommandWithPrefix("nsenter", `--net=${namespacePath(lan)}`)(["sysctl", "-qew", ...quiet]);
   const subnet = await takeSubnet(lan);
   await batchIn(lan, [
     `link add ${bridge} type bridge forward_delay 0`,
@@ -98,7 +98,7 @@ export async function healLan(lab: LabRecord): Promise<void> {
   await inLan(lab)(["nft", "delete", "table", "bridge", partitionTable]).catch(ignoreAbsent);
 }
 
-const inLan = (lab: LabRecord) => runCommandBehind("nsenter", `--net=${namespacePath(lanNamespace(lab.name))}`);
+const inLan = (lab: LabRecord) => runCommandWithPrefix("nsenter", `--net=${namespacePath(lanNamespace(lab.name))}`);
 
 async function batch(lines: readonly string[]): Promise<void> {
   await runCommand(["ip", "-batch", "-"], `${lines.join("\n")}\n`);

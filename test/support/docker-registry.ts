@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MadeImage } from "../../src/capabilities/images/board/testing/made-image.ts";
-import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand, runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
 import { freePort } from "./free-ports.ts";
 
 const startMsMax = 30_000;
@@ -64,7 +64,7 @@ export async function startDockerRegistry(given?: RegistryPlace): Promise<Docker
   const [program = "", ...args] = [...prefix, "docker-registry", "serve", place("config.yml")];
   const child = spawn(program, args, { stdio: "ignore" });
   const ended = once(child, "exit").catch(() => {});
-  await answers(origin, runCommandBehind(...prefix), () => child.exitCode !== null);
+  await answers(origin, runCommandWithPrefix(...prefix), () => child.exitCode !== null);
 
   mkdirSync(place("client"));
   const auth = Buffer.from(`${username}:${registryPassword}`).toString("base64");

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { brambleCommand } from "../../src/cli/testing/bramble-command.ts";
-import { keepAdministrator } from "../../src/daemon/board/renew-certificate.ts";
+import { refreshAdminKubeconfig } from "../../src/daemon/board/renew-certificate.ts";
 import { initFleet } from "../../src/daemon/commands/init.ts";
 import { openStoredAuthority } from "../../src/daemon/voter/fleet-key.ts";
 import { startVoter } from "../../src/daemon/voter/start-voter.ts";
@@ -37,13 +37,18 @@ export async function runVoter() {
   await waitUntil("the voter leads", 60_000, async () => (await voter.client.transport.request(rootCa)).status === 200);
   const { caPem } = credentials.current;
   const authority = () => openStoredAuthority(voter.store, caPem, systemClock);
-  const membership = { identity, authority, members: voter.store.members, certificates: voter.certificates };
+  const membership = {
+    identity,
+    openAuthority: authority,
+    members: voter.store.members,
+    certificates: voter.certificates,
+  };
   return {
     ...voter,
     authority,
     place: { fleet: "home", server: `https://${address}:${identity.ports.api}`, caPem },
     /** One round of the board's upkeep of `admin.kubeconfig`. */
-    keepAdministrator: () => keepAdministrator({ board, membership, voters: () => [] }, () => false),
+    keepAdministrator: () => refreshAdminKubeconfig({ board, membership, voters: () => [] }, () => false),
     /** Runs the command as root on the voter, unless the line names a kubeconfig. */
     bramble: (line: string) =>
       brambleCommand(`${line} --data-dir ${directory.path}`, {

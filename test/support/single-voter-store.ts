@@ -64,7 +64,7 @@ export class SingleVoterStore implements ReplicatedStore {
     return this.#reachLeader();
   }
 
-  missingMajority(): NoMajorityError | undefined {
+  findMajorityError(): NoMajorityError | undefined {
     return this.noMajority;
   }
 

@@ -85,7 +85,7 @@ export async function openSourceFleet(parse: SourceParser = parseSource) {
     /** Returns the reason and the message of the source's condition afterwards. */
     async round(name = "fleet"): Promise<string> {
       const source = await client.get(manifestSourceResource, { namespace: "default", name });
-      await sources.caughtUp(source.metadata.resourceVersion, signal);
+      await sources.whenCaughtUp(source.metadata.resourceVersion, signal);
       const context = { ...environment, client, informers };
       const sync = syncs.get(name) ?? (await SourceSync.open(context, ports, source, signal));
       syncs.set(name, sync);

@@ -25,7 +25,7 @@ export class PodAdmission {
   readonly #unfitSinceMs = new Map<string, number>();
   #cancelSecondCheck = () => {};
 
-  /** `onSecondCheck` must call `consider`. */
+  /** `onSecondCheck` must call `admitNewPods`. */
   constructor(
     context: Pick<AgentContext, "clock" | "events" | "report">,
     board: BoardAbilities,
@@ -37,7 +37,7 @@ export class PodAdmission {
   }
 
   /** Whether the pod was admitted, so that the board runs or terminates it. */
-  isTaken(uid: string): boolean {
+  isAdmitted(uid: string): boolean {
     return this.#taken.has(uid);
   }
 
@@ -45,7 +45,7 @@ export class PodAdmission {
    * Admits or refuses the new ones among `pods`, which are all pods bound to the board, by uid. While `node` is
    * unknown, every pod is admitted. `isOnBoard` tests whether containers or files of a pod exist.
    */
-  consider(pods: ReadonlyMap<string, Pod>, node: Node | undefined, isOnBoard: (uid: string) => boolean): void {
+  admitNewPods(pods: ReadonlyMap<string, Pod>, node: Node | undefined, isOnBoard: (uid: string) => boolean): void {
     for (const known of [this.#taken, this.#refused, this.#unfitSinceMs])
       for (const uid of known.keys()) if (!pods.has(uid)) known.delete(uid);
     const arrived: Pod[] = [];

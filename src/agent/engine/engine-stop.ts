@@ -4,7 +4,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
-import { settledWithin } from "../pod/leave-services.ts";
+import { waitAtMost } from "../pod/leave-services.ts";
 import type { Runtime } from "../ports/runtime.ts";
 
 /**
@@ -50,7 +50,7 @@ export class EngineStop {
     const asking = runtime.keepsContainers().then((keeps) => {
       canEndPods = !keeps;
     });
-    await settledWithin(answerMsMax, asking, clock);
+    await waitAtMost(answerMsMax, asking, clock);
     if (!canEndPods) return;
     log.info("the container engine is about to stop, stopping its pods first");
     // A second caller waits for the same termination.
@@ -72,7 +72,7 @@ export class EngineStop {
   async #terminatePods(): Promise<void> {
     const { clock, graceMsMax, endPods } = this.#options;
     this.#cancelReturn();
-    await settledWithin(graceMsMax() + slackMs, endPods(), clock);
+    await waitAtMost(graceMsMax() + slackMs, endPods(), clock);
     this.#ending = undefined;
     this.#isAwaited = true;
     this.#cancelReturn = clock.after(stopMsMax, () => this.engineIsBack());

@@ -32,7 +32,7 @@ describe("EventRecorder", () => {
 
   it("names no namespace for an object without one, so that `kubectl describe node` shows the event", () => {
     const { items, recorder } = make();
-    recorder.recordOf({ kind: "Node", name: "b1", uid: "b1" }, "Warning", "InvalidStaticPod", "a mistake");
+    recorder.recordForSubject({ kind: "Node", name: "b1", uid: "b1" }, "Warning", "InvalidStaticPod", "a mistake");
     const [item] = items;
     const involvedObject = { apiVersion: "v1", kind: "Node", name: "b1", uid: "b1" };
     expect(item?.type === "event" && item.event).toMatchObject({ metadata: { namespace: "default" } });

@@ -49,10 +49,10 @@ export class EventRecorder {
   /** `container` is the container's name; empty if the event concerns the whole pod. */
   record(pod: Pod, type: EventType, reason: string, message: string, container = ""): void {
     const { uid = "", name, namespace = "default" } = pod.metadata;
-    this.recordOf({ kind: "Pod", namespace, name, uid }, type, reason, message, container);
+    this.recordForSubject({ kind: "Pod", namespace, name, uid }, type, reason, message, container);
   }
 
-  recordOf(subject: EventSubject, type: EventType, reason: string, message: string, container = ""): void {
+  recordForSubject(subject: EventSubject, type: EventType, reason: string, message: string, container = ""): void {
     const { apiVersion = "v1", kind, namespace, name, uid } = subject;
     const nowMs = this.#clock.nowMs();
     const key = [uid, container, reason, message].join("\0");

@@ -33,7 +33,7 @@ const helloAgain = { delayMsMin: 1_000, delayMsMax: 60_000 };
 
 export interface SessionOptions {
   readonly link: AgentLink;
-  readonly slice: Pick<SliceHolder, "digest" | "take">;
+  readonly slice: Pick<SliceHolder, "digest" | "applyMessage">;
   readonly version: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -155,7 +155,7 @@ export class AgentSession {
 
   /** Adds one part of a split message. Returns the full text after the last part, otherwise undefined. */
   #receivePart(payload: Uint8Array): string | undefined {
-    const collected = this.#parts.take(payload, this.#session);
+    const collected = this.#parts.addPart(payload, this.#session);
     if (collected.type === "outOfTurn") return undefined;
     this.#cancelPartTimer();
     if (collected.type === "whole") return collected.text;
@@ -182,7 +182,7 @@ export class AgentSession {
     }
     this.#sliceNext = message.sequence + 1;
     if (message.type !== "change" && message.timeMs !== undefined) this.#options.onTime?.(message.timeMs);
-    const { changed, inStep } = await this.#options.slice.take(message);
+    const { changed, inStep } = await this.#options.slice.applyMessage(message);
     if (changed) this.#options.onSlice();
     if (!inStep) {
       this.#restartSessionLater("the slice differs from the voter's");

@@ -58,7 +58,7 @@ export class FleetHolder {
   }
 
   /** Applies a message from the voter, and returns the resulting changes. */
-  take(message: FleetMessage): FleetChange {
+  applyMessage(message: FleetMessage): FleetChange {
     switch (message.type) {
       case "current":
         this.#position = { epoch: message.epoch, sequence: message.sequence };
@@ -157,10 +157,10 @@ export class FleetHolder {
   #setVersion(key: string, version: string | undefined): boolean {
     const before = this.#versions.get(key);
     if (before === version) return false;
-    if (before !== undefined) this.#digest.toggle(key, before);
+    if (before !== undefined) this.#digest.toggleEntry(key, before);
     if (version === undefined) this.#versions.delete(key);
     else {
-      this.#digest.toggle(key, version);
+      this.#digest.toggleEntry(key, version);
       this.#versions.set(key, version);
     }
     return true;

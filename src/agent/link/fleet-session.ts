@@ -57,7 +57,7 @@ export class FleetSession {
   async #handleMessage(payload: Uint8Array): Promise<void> {
     const { holder, log, onChange, onInStep } = this.#options;
     try {
-      const change = holder.take(fleetMessageSchema.parse(JSON.parse(new TextDecoder().decode(payload))));
+      const change = holder.applyMessage(fleetMessageSchema.parse(JSON.parse(new TextDecoder().decode(payload))));
       if (holder.question !== this.#asked) this.#sendRequest(0);
       const isNew = change.upserts.length + change.removes.length > 0;
       // Notifies before the disk write, which may be slow and only matters for the next start.

@@ -14,7 +14,7 @@ export class PartCollector {
   #text = "";
 
   /** Adds one part of a split message, ignoring parts of other sessions. Throws if `payload` cannot be decoded. */
-  take(payload: Uint8Array, session: string): Collected {
+  addPart(payload: Uint8Array, session: string): Collected {
     const { head, bytes } = decodePart(payload);
     const { sequence, index, count } = head;
     const isAsked = index === 0 || (this.#next?.sequence === sequence && this.#next.index === index);

@@ -40,7 +40,7 @@ export class SliceHolder {
    * Applies the next message, and writes only changes to disk. `inStep` tells whether the board now has the same slice
    * as the voter. If not, it must request the whole slice.
    */
-  async take(message: SliceMessage): Promise<{ readonly changed: boolean; readonly inStep: boolean }> {
+  async applyMessage(message: SliceMessage): Promise<{ readonly changed: boolean; readonly inStep: boolean }> {
     if (message.type === "current") return { changed: false, inStep: message.digest === this.#digest };
     if (message.digest === this.#digest) return { changed: false, inStep: true };
     if (message.type === "whole") {

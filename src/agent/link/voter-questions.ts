@@ -34,7 +34,7 @@ export class VoterQuestions<Question extends { readonly id: string }, Answer ext
   }
 
   /** Rejects if no answer arrives, and at once if no voter is connected. */
-  async ask(question: Omit<Question, "id">): Promise<Answer> {
+  async sendQuestion(question: Omit<Question, "id">): Promise<Answer> {
     const { link, clock, random, kind, answerMsMax } = this.#options;
     if (!this.#isConnected) throw new Error("no voter is connected");
     const id = `${random.below(2 ** 32).toString(16)}${random.below(2 ** 32).toString(16)}`;

@@ -24,14 +24,14 @@ interface Line {
 
 /** Reads one log from its files. `paths` lists the oldest file first. */
 export function readLogFiles(paths: readonly string[], options: Options): AsyncGenerator<Uint8Array> {
-  async function* written(): Chunks {
+  async function* readWrittenChunks(): Chunks {
     for (const path of paths) {
       yield* createReadStream(path);
       // Add a line break, because the file may end in the middle of an entry.
       yield Buffer.from("\n");
     }
   }
-  return readLog(written, options, written());
+  return readLog(readWrittenChunks, options, readWrittenChunks());
 }
 
 /**

@@ -49,7 +49,7 @@ export function startIdentityPart(
     tokens = verdict.tokens;
     if (verdict.finding === "refused") return onRefused(describeOtherAddress(endpoint));
     reporter.node.annotate({ [identityTokenAnnotation]: formatTokens(tokens) });
-    if (verdict.finding !== "none") reporter.node.repeat();
+    if (verdict.finding !== "none") reporter.node.reportAgain();
     if (verdict.finding !== "copyFound") return;
     clone = { address: describeOtherAddress(endpoint, ownAddress), seenMs: clock.monotonicMs() };
     loop.wake();

@@ -39,7 +39,7 @@ it("asks the engine when it is connected, and again only when a pod's image is n
     clock.advance(2_000);
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve();
   };
-  list.changed();
+  list.invalidate();
   list.containerChanged();
   await settle();
   list.containerChanged();

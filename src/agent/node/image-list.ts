@@ -33,7 +33,7 @@ export class ImageList {
   }
 
   /** Call it after the engine was connected or images were removed. */
-  changed(): void {
+  invalidate(): void {
     this.#known = undefined;
     this.#readSoon();
   }

@@ -77,7 +77,7 @@ export class NodeReporter {
   }
 
   /** Reports the Node although it has not changed, because another machine has overwritten it. */
-  repeat(): void {
+  reportAgain(): void {
     const { firstLabels, report } = this.#options;
     if (this.#reported === undefined) return;
     report({ type: "node", node: { ...this.#reported }, ...(firstLabels !== undefined && { firstLabels }) });
@@ -105,7 +105,7 @@ export class NodeReporter {
     const next = buildNode(state, this.#conditions, clock.nowMs());
     if (sameJson(next, this.#reported)) return;
     this.#reported = next;
-    this.repeat();
+    this.reportAgain();
   }
 
   get #conditions(): readonly NodeCondition[] {

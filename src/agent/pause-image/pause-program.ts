@@ -38,7 +38,7 @@ function amd64Text(): Uint8Array {
     ...[0x0f, 0x05], // syscall
     ...[0xeb, 0xf7], // jmp -9
   ];
-  return Uint8Array.from([...code, ...padding(code.length, 36), ...ignoreSigaction(32)]);
+  return Uint8Array.from([...code, ...nopPadding(code.length, 36), ...ignoreSigaction(32)]);
 }
 
 function arm64Text(): Uint8Array {
@@ -92,6 +92,6 @@ function encodeInstructions(instructions: readonly number[], data: readonly numb
   return text;
 }
 
-function padding(length: number, until: number): number[] {
+function nopPadding(length: number, until: number): number[] {
   return Array<number>(until - length).fill(0x90);
 }

@@ -11,7 +11,7 @@ export class AddressBook {
    * Records the address in a sandbox's label, even if the sandbox does not run: a pod keeps its address over a power
    * loss.
    */
-  note(observed: ObservedPod): void {
+  recordPodAddress(observed: ObservedPod): void {
     const address = observed.sandboxes.find((sandbox) => sandbox.address !== undefined)?.address;
     if (address === undefined || this.#byPod.get(observed.uid) === address) return;
     this.#byPod.set(observed.uid, address);

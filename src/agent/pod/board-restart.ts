@@ -9,10 +9,10 @@ const exitCodes: ReadonlySet<number> = new Set([255, 137, 143]);
 
 /** Whether a restart of the board ended the container. `bootId` is the current boot id. */
 function endedWithBoard(container: PodContainer, bootId: string): boolean {
-  return isOfEarlierBoot(container, bootId) && exitCodes.has(container.exitCode) && !container.outOfMemory;
+  return isFromEarlierBoot(container, bootId) && exitCodes.has(container.exitCode) && !container.outOfMemory;
 }
 
-function isOfEarlierBoot(container: PodContainer, bootId: string): boolean {
+function isFromEarlierBoot(container: PodContainer, bootId: string): boolean {
   return container.bootId !== "" && container.bootId !== bootId && container.state === "exited";
 }
 
@@ -22,7 +22,7 @@ function isOfEarlierBoot(container: PodContainer, bootId: string): boolean {
  */
 export function boardRestartsAfter({ spec }: Pod, ended: PodContainer | undefined, bootId: string): number {
   if (ended === undefined) return 0;
-  const hasEndedWell = spec.restartPolicy === "Always" && ended.exitCode === 0 && isOfEarlierBoot(ended, bootId);
+  const hasEndedWell = spec.restartPolicy === "Always" && ended.exitCode === 0 && isFromEarlierBoot(ended, bootId);
   return ended.boardRestarts + (hasEndedWell || endedWithBoard(ended, bootId) ? 1 : 0);
 }
 

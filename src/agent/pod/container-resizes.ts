@@ -19,7 +19,7 @@ export class ContainerResizes {
   /** The most recently applied CPU and memory settings of running containers, by container id. */
   readonly #limits = new Map<string, string>();
 
-  pending(pod: Pod, observed: ObservedPod): readonly Resize[] {
+  pendingResizes(pod: Pod, observed: ObservedPod): readonly Resize[] {
     const running = new Set(observed.containers.filter(({ state }) => state === "running").map(({ id }) => id));
     for (const id of this.#limits.keys()) if (!running.has(id)) this.#limits.delete(id);
     const specs = [
@@ -38,7 +38,7 @@ export class ContainerResizes {
     });
   }
 
-  resized(pod: Pod, target: PodContainer, container: Container): void {
+  recordResize(pod: Pod, target: PodContainer, container: Container): void {
     this.#limits.set(target.id, limitsText(pod, container));
   }
 }

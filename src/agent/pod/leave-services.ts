@@ -26,11 +26,11 @@ export async function drainClients(
     const tookMs = clock.monotonicMs() - beganMs;
     return delay(clock, Math.max(otherBoardsMs, 2 * tookMs));
   });
-  await settledWithin(Math.min(waitMsMax, graceMs / 2), othersHaveHeard, clock);
+  await waitAtMost(Math.min(waitMsMax, graceMs / 2), othersHaveHeard, clock);
 }
 
 /** Waits for `turn`, but no longer than `timeoutMs`. */
-export async function settledWithin(timeoutMs: number, turn: Promise<unknown>, clock: Clock): Promise<void> {
+export async function waitAtMost(timeoutMs: number, turn: Promise<unknown>, clock: Clock): Promise<void> {
   const { promise: isOver, resolve } = Promise.withResolvers<void>();
   const cancel = clock.after(Math.max(0, timeoutMs), resolve);
   await Promise.race([turn, isOver]);

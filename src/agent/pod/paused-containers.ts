@@ -6,7 +6,7 @@ export class PausedContainers {
   readonly #watches = new Set<{ readonly id: string; wasPaused: boolean }>();
 
   /** Marks a container as paused; call it before pausing. Returns a function to call after resuming. */
-  begin(id: string): () => void {
+  markPaused(id: string): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#resumptions.set(id, promise);
     for (const watch of this.#watches) watch.wasPaused ||= watch.id === id;
@@ -17,7 +17,7 @@ export class PausedContainers {
   }
 
   /** Resolves when the container is resumed. Undefined if it is not paused. */
-  resumption(id: string): Promise<void> | undefined {
+  whenResumed(id: string): Promise<void> | undefined {
     return this.#resumptions.get(id);
   }
 

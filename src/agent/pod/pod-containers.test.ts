@@ -23,7 +23,7 @@ beforeEach(() => {
       return engine.inspect(id);
     },
   });
-  const note = (change: ContainerChange) => void containers.note(change);
+  const note = (change: ContainerChange) => void containers.recordEvent(change);
   engine.events(label.uid, () => {}, note, new AbortController().signal).catch(() => {});
 });
 
@@ -39,7 +39,7 @@ const states = async () => (await containers.read()).map(({ id, state }) => [id,
 it("lists a pod's containers once, and then inspects those that have changed", async () => {
   const first = await start("first");
   expect(await states()).toEqual([[first, "running"]]);
-  containers.forget();
+  containers.invalidateCache();
   const second = await start("second");
   expect(await states()).toHaveLength(2);
   questions = [];
@@ -60,15 +60,15 @@ it("does not report the start of a container that runs already as a change", asy
   const id = await start("web");
   await containers.read();
   const change = { id, labels: {}, hasStarted: true };
-  expect(containers.note(change)).toBe(false);
-  expect(containers.note({ ...change, hasStarted: false })).toBe(true);
-  expect(containers.note(change)).toBe(true);
+  expect(containers.recordEvent(change)).toBe(false);
+  expect(containers.recordEvent({ ...change, hasStarted: false })).toBe(true);
+  expect(containers.recordEvent(change)).toBe(true);
 });
 
 it.each(["inspects", "lists"])("reads a container again that was restarted by hand while it %s", async (way) => {
   const id = await start("web");
   await containers.read();
-  if (way === "lists") containers.forget();
+  if (way === "lists") containers.invalidateCache();
   engine.exit(id, 1);
   // The engine has answered, and the answer is on its way.
   const reading = containers.read();

@@ -19,17 +19,17 @@ export class PodContainers {
   }
 
   /** Invalidates the cache, so that the next `read` lists all containers. */
-  forget(): void {
+  invalidateCache(): void {
     this.#isOutdated = true;
   }
 
   /** Marks containers that the agent has started, stopped or removed, so that they are inspected again. */
-  changed(...ids: readonly string[]): void {
+  markChanged(...ids: readonly string[]): void {
     for (const id of ids) this.#changed.add(id);
   }
 
   /** Records an engine event. Returns false for the start of a container that is already known to be running. */
-  note({ id, hasStarted }: ContainerChange): boolean {
+  recordEvent({ id, hasStarted }: ContainerChange): boolean {
     // Do not trust the cache during a read, whose result may be older than the start event.
     const isCurrent = !this.#isReading && !this.#changed.has(id);
     if (hasStarted && isCurrent && this.#known.get(id)?.state === "running") return false;

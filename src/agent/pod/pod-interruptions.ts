@@ -32,7 +32,7 @@ export class PodInterruptions {
   }
 
   /** Marks containers that stopped with the engine as if the board had restarted, so that Jobs count no failure. */
-  mark(observed: ObservedPod): ObservedPod {
+  markInterrupted(observed: ObservedPod): ObservedPod {
     if (this.#interrupted.size === 0) return observed;
     const containers = observed.containers.map((container) =>
       this.#interrupted.has(container.id) ? { ...container, bootId: beforeEngineStop } : container,

@@ -34,7 +34,7 @@ export class PodReporter {
   }
 
   /** Reports the last status once more. */
-  repeat(pod: Pod): void {
+  reportAgain(pod: Pod): void {
     const { namespace = "default", name, uid = "" } = pod.metadata;
     this.#context.report({ type: "podStatus", namespace, name, uid, status: this.#last ?? pod.status });
   }

@@ -145,12 +145,12 @@ export class PodWorker {
   /** Reattaches the pod to the bridge, using its current sandbox. */
   attachAgain(): void {
     this.#steps.forgetAttachment();
-    this.compare();
+    this.resync();
   }
 
   /** Reports the status again, because another machine has overwritten it. */
   reportAgain(): void {
-    if (this.pod !== undefined) this.#reporter.repeat(this.pod);
+    if (this.pod !== undefined) this.#reporter.reportAgain(this.pod);
   }
 
   /** The slice has changed. Wakes the worker only if this concerns the pod. */
@@ -193,12 +193,12 @@ export class PodWorker {
   }
 
   containerChanged(change: ContainerChange): void {
-    if (this.#containers.note(change)) this.wake();
+    if (this.#containers.recordEvent(change)) this.wake();
   }
 
   /** Reads all of the pod's containers from the engine again and reconciles, because events may have been missed. */
-  compare(): void {
-    this.#containers.forget();
+  resync(): void {
+    this.#containers.invalidateCache();
     this.wake();
   }
 
@@ -232,11 +232,11 @@ export class PodWorker {
   }
 
   /** Stops the pod's containers in order before the engine stops. While `isEngineStopping`, the worker only reports. */
-  async endBeforeEngine(): Promise<void> {
+  async stopPodBeforeEngine(): Promise<void> {
     this.#pull.abort(new Error("the container engine is about to stop"));
     await this.#running;
     this.#pull = new AbortController();
-    if (await this.#interruptions.stopForEngine(this.knownPod)) this.#containers.forget();
+    if (await this.#interruptions.stopForEngine(this.knownPod)) this.#containers.invalidateCache();
     this.wake();
   }
 
@@ -259,13 +259,13 @@ export class PodWorker {
   /** Compares the pod with its containers and runs one step. Returns false if nothing more can be done for now. */
   async #runNextStep(): Promise<boolean> {
     const { clock, addresses, hooks } = this.#context;
-    const observed = this.#interruptions.mark(observePod(this.uid, await this.#containers.read()));
-    addresses.note(observed);
+    const observed = this.#interruptions.markInterrupted(observePod(this.uid, await this.#containers.read()));
+    addresses.recordPodAddress(observed);
     this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
     if (pod !== undefined) this.#lastPod = pod;
     this.#probes.update(pod, observed);
-    const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pending(pod, observed);
+    const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pendingResizes(pod, observed);
     this.#resizeRefusal = pod === undefined || resizes.length === 0 ? undefined : this.#context.resizeRefusal(pod);
     const plan = planPod(this.#buildPodView(pod, observed, resizes));
     if (pod !== undefined) {
@@ -348,10 +348,10 @@ export class PodWorker {
       if (pod !== undefined) this.#reportStatus(pod, undefined, observed, []);
     };
     try {
-      await this.#steps.take(step, { pod, lastPod: this.#lastPod, observed, signal: this.#pull.signal, onResumed });
+      await this.#steps.runStep(step, { pod, lastPod: this.#lastPod, observed, signal: this.#pull.signal, onResumed });
       return true;
     } catch (thrown) {
-      this.#containers.forget();
+      this.#containers.invalidateCache();
       if (thrown instanceof RuntimeUnavailableError) throw thrown;
       // The agent or the engine is stopping. The work continues from the engine's state after the restart.
       const isHeldBack = this.#isEnded || this.#context.isEngineStopping();
@@ -361,7 +361,7 @@ export class PodWorker {
         this.#pull = new AbortController();
         return true;
       }
-      this.#steps.failed(step, thrown, this.#lastPod);
+      this.#steps.recordFailure(step, thrown, this.#lastPod);
       if (!isTeardown(step)) return true;
       this.#wakeAfter(retryMs);
       return false;

@@ -40,7 +40,7 @@ export class StepRetries {
   }
 
   /** Records a failure and schedules the retry. Returns the maximum delay, in seconds. */
-  failed(name: string, problem: Problem, nowMs: number): number {
+  recordFailure(name: string, problem: Problem, nowMs: number): number {
     const attempt = this.#attempts.get(name) ?? 0;
     this.#attempts.set(name, attempt + 1);
     const isPull = problem.reason === "ErrImagePull";
@@ -53,11 +53,11 @@ export class StepRetries {
   }
 
   /** Records that the retried step makes progress. Returns whether it had a problem until now. */
-  resumed(name: string): boolean {
+  recordProgress(name: string): boolean {
     return this.#problems.delete(name);
   }
 
-  succeeded(name: string): void {
+  recordSuccess(name: string): void {
     this.#attempts.delete(name);
     this.#problems.delete(name);
     this.#retryAtMs.delete(name);

@@ -66,19 +66,19 @@ export class StepRunner {
     this.#attachedSandbox = undefined;
   }
 
-  /** Runs one step. Rejects if it fails or is interrupted; after a failure, call `failed`. */
-  async take(step: PodStep, occasion: StepContext): Promise<void> {
+  /** Runs one step. Rejects if it fails or is interrupted; after a failure, call `recordFailure`. */
+  async runStep(step: PodStep, occasion: StepContext): Promise<void> {
     await this.#executeStep(step, occasion);
-    this.retries.succeeded(containerNameOf(step));
+    this.retries.recordSuccess(containerNameOf(step));
   }
 
   /** Records a failed step: schedules the retry, and adds events to `pod`. */
-  failed(step: PodStep, thrown: unknown, pod: Pod | undefined): void {
+  recordFailure(step: PodStep, thrown: unknown, pod: Pod | undefined): void {
     const { clock, events } = this.#context;
     const name = containerNameOf(step);
     const problem = stepProblem(step, thrown);
     const isPassing = thrown instanceof StepError && thrown.isPassing && !this.retries.problems.has(name);
-    const withinSeconds = this.retries.failed(name, problem, clock.nowMs());
+    const withinSeconds = this.retries.recordFailure(name, problem, clock.nowMs());
     if (pod === undefined) return;
     if (!isPassing) events.record(pod, "Warning", eventReason(problem), problem.message, name);
     if (step.type !== "startContainer" || problem.reason !== "ErrImagePull") return;
@@ -97,14 +97,14 @@ export class StepRunner {
     switch (step.type) {
       case "stop":
         await stopContainers(pod ?? lastPod, step, context);
-        return this.#containers.changed(...step.containers.map(({ id }) => id));
+        return this.#containers.markChanged(...step.containers.map(({ id }) => id));
       case "resize": {
         const { target, container } = step;
         await context.runtime.resize(
           target.id,
           containerLimits(requirePodInSlice(pod), container, context.board().memoryBytes),
         );
-        this.resizes.resized(requirePodInSlice(pod), target, container);
+        this.resizes.recordResize(requirePodInSlice(pod), target, container);
         context.events.record(
           requirePodInSlice(pod),
           "Normal",
@@ -116,24 +116,24 @@ export class StepRunner {
       }
       case "remove":
         await removeContainers(step.containers, context);
-        return this.#containers.changed(...step.containers.map(({ id }) => id));
+        return this.#containers.markChanged(...step.containers.map(({ id }) => id));
       case "removeSandbox": {
         const isLast = step.sandboxes.length === observed.sandboxes.length;
         if (isLast) this.#attachedSandbox = undefined;
         await removeSandboxes(this.#uid, step.sandboxes, isLast, context);
-        return this.#containers.changed(...step.sandboxes.map(({ id }) => id));
+        return this.#containers.markChanged(...step.sandboxes.map(({ id }) => id));
       }
       case "removeFiles":
         await removeFiles(this.#uid, context);
         this.#filesGone = true;
         // List all containers again: the engine sends no event for one that a killed agent created but never started.
-        return this.#containers.forget();
+        return this.#containers.invalidateCache();
       case "prepareFiles":
         await prepareFiles(requirePodInSlice(pod), context, signal);
         this.#filesReady = true;
         return;
       case "createSandbox":
-        this.#containers.changed(await createSandbox(requirePodInSlice(pod), this.#sandboxes, context));
+        this.#containers.markChanged(await createSandbox(requirePodInSlice(pod), this.#sandboxes, context));
         this.#sandboxes += 1;
         return;
       case "attachNetwork":
@@ -143,9 +143,11 @@ export class StepRunner {
       case "startContainer": {
         // Clear the container's pull failure as soon as the download makes progress again.
         const onBytes = () => {
-          if (this.retries.resumed(step.container.name)) onResumed();
+          if (this.retries.recordProgress(step.container.name)) onResumed();
         };
-        return this.#containers.changed(await startContainer(requirePodInSlice(pod), step, context, signal, onBytes));
+        return this.#containers.markChanged(
+          await startContainer(requirePodInSlice(pod), step, context, signal, onBytes),
+        );
       }
     }
   }

@@ -6,7 +6,7 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
-import { drainClients, settledWithin } from "./leave-services.ts";
+import { drainClients, waitAtMost } from "./leave-services.ts";
 import type { PodContainer } from "./observed-pod.ts";
 import type { PodStep, StopReason } from "./plan.ts";
 import { runHook } from "./run-hook.ts";
@@ -21,7 +21,7 @@ const secondsMin = 2;
  * the grace period nothing waits any longer.
  */
 export async function stopContainers(pod: Pod | undefined, step: StopStep, context: AgentContext): Promise<void> {
-  for (const { id } of step.containers) await context.paused.resumption(id);
+  for (const { id } of step.containers) await context.paused.whenResumed(id);
   const deadlineMs = context.clock.monotonicMs() + step.graceSeconds * 1000;
   const sidecars = pod === undefined ? [] : sidecarsOf(pod).map(({ name }) => name);
   const orderOf = ({ role, name }: PodContainer) => (role === "init" ? sidecars.indexOf(name) : -1);
@@ -57,7 +57,7 @@ async function stopContainer(
   if (pod !== undefined && spec !== undefined && step.graceSeconds > 0) {
     await runPreStop(pod, spec, container.id, step.graceSeconds * 1_000, context);
   }
-  await settledWithin(deadlineMs - clock.monotonicMs(), turn, clock);
+  await waitAtMost(deadlineMs - clock.monotonicMs(), turn, clock);
   const leftSeconds = (deadlineMs - clock.monotonicMs()) / 1000;
   // A grace period of 0 means an immediate SIGKILL.
   await runtime.stop(container.id, step.graceSeconds === 0 ? 0 : Math.max(secondsMin, leftSeconds));

@@ -4,7 +4,7 @@
  */
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { EvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { untilNext } from "../../lib/clock.ts";
+import { msUntilNextInterval } from "../../lib/clock.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { Part, PartContext } from "../../lib/parts/part-loop.ts";
 import type { SpareSpace } from "../disk/spare-space.ts";
@@ -76,7 +76,7 @@ export function pressurePart(options: PressureOptions): Part {
       // Report the pressure first, so that no new pods arrive. The eviction may be slow: it counts all pods' files.
       health.set(name, faults);
       await evictOnePod(short, options, vain);
-      return { faults, againMs: untilNext(clock, checkMs) };
+      return { faults, againMs: msUntilNextInterval(clock, checkMs) };
     },
   };
 }

@@ -42,12 +42,12 @@ export class ServicePublisher {
     const services = parsed(serviceResource);
     const slices = parsed(endpointSliceResource);
     this.#publishWhenReady(this.#book.setFleet({ services, slices, removes }));
-    for (const [uid, left] of this.#leaving) if (this.#book.standingOf(uid) !== "offered") left();
+    for (const [uid, left] of this.#leaving) if (this.#book.podStateInServices(uid) !== "offered") left();
   }
 
   /** Resolves once other boards send no new connections to this pod; undefined if it is no endpoint. */
   leavesServices(uid: string): Promise<void> | undefined {
-    const standing = this.#book.standingOf(uid);
+    const standing = this.#book.podStateInServices(uid);
     if (standing === undefined) return undefined;
     const { promise, resolve } = Promise.withResolvers<void>();
     if (standing === "leaving") resolve();
@@ -63,11 +63,11 @@ export class ServicePublisher {
 
   /** Records a pod's status from its worker. The status is undefined if no container of the pod runs. */
   podSeen(uid: string, status: PodStatus | undefined): void {
-    if (this.#ownPods.seen(uid, status)) this.#podsChanged();
+    if (this.#ownPods.recordStatus(uid, status)) this.#podsChanged();
   }
 
   podGone(uid: string): void {
-    this.#ownPods.gone(uid);
+    this.#ownPods.removePod(uid);
     this.#leaving.delete(uid);
   }
 
@@ -91,7 +91,7 @@ export class ServicePublisher {
   }
 
   #podsChanged(): void {
-    this.#publishWhenReady(this.#book.setOwnPods(this.#ownPods.of(this.#wanted)));
+    this.#publishWhenReady(this.#book.setOwnPods(this.#ownPods.runningPods(this.#wanted)));
   }
 
   /**
@@ -101,7 +101,7 @@ export class ServicePublisher {
   #publishWhenReady(change: BoardServiceChange): void {
     if (this.#hasBegun) {
       if (change.upserts.length + change.removes.length > 0) this.#publish(change);
-    } else if (this.#engineWasRead && !this.#isFleetDue && this.#ownPods.knowsAll(this.#wanted.keys())) {
+    } else if (this.#engineWasRead && !this.#isFleetDue && this.#ownPods.hasCheckedAll(this.#wanted.keys())) {
       this.#hasBegun = true;
       this.#publish({ upserts: Array.from(this.#book.services), removes: [] });
     }
@@ -115,23 +115,23 @@ class OwnPods {
   #joined = new Map<string, Pod>();
 
   /** Stores a pod's status. Returns false if it has not changed. */
-  seen(uid: string, status: PodStatus | undefined): boolean {
+  recordStatus(uid: string, status: PodStatus | undefined): boolean {
     if (this.#statuses.has(uid) && this.#statuses.get(uid) === status) return false;
     this.#statuses.set(uid, status);
     return true;
   }
 
-  gone(uid: string): void {
+  removePod(uid: string): void {
     this.#statuses.delete(uid);
   }
 
   /** Whether each of these pods has been checked against the engine at least once. */
-  knowsAll(uids: Iterable<string>): boolean {
+  hasCheckedAll(uids: Iterable<string>): boolean {
     return Array.from(uids).every((uid) => this.#statuses.has(uid));
   }
 
   /** The running pods among `wanted`, the slice's pods by uid. An unchanged pod is the same object as before. */
-  of(wanted: ReadonlyMap<string, Pod>): readonly Pod[] {
+  runningPods(wanted: ReadonlyMap<string, Pod>): readonly Pod[] {
     const joined = new Map<string, Pod>();
     for (const [uid, pod] of wanted) {
       const status = this.#statuses.get(uid);

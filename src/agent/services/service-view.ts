@@ -111,7 +111,7 @@ export class ServiceView {
    * The state of one of the board's own pods in its Services: `offered` if other boards send new connections to it,
    * `leaving` if they have been told that it ends, undefined if it is no endpoint.
    */
-  standingOf(podUid: string): "offered" | "leaving" | undefined {
+  podStateInServices(podUid: string): "offered" | "leaving" | undefined {
     const pod = this.#ownPods.find(({ metadata }) => metadata.uid === podUid);
     const address = pod === undefined ? undefined : endpointAddress(pod);
     if (pod === undefined || address === undefined) return undefined;

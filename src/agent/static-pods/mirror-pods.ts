@@ -49,7 +49,7 @@ export class MirrorPods {
    * Recreates missing mirror pods, and removes those that a user deleted or whose static pod is gone. `isOnBoard` tests
    * whether containers or files of a pod still exist.
    */
-  compare(mirrors: readonly Pod[], isOnBoard: (uid: string) => boolean): void {
+  syncMirrors(mirrors: readonly Pod[], isOnBoard: (uid: string) => boolean): void {
     const { clock, report, staticPods } = this.#options;
     const pods = staticPods();
     for (const mirror of mirrors) {

@@ -3,7 +3,7 @@
  * does not affect others, and its last good version stays in force.
  */
 import type { Pod } from "../../api/kinds/pod.ts";
-import { type Clock, untilNext } from "../../lib/clock.ts";
+import { type Clock, msUntilNextInterval } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
@@ -84,7 +84,7 @@ export class StaticPods {
         reconcile: async (_, signal) => {
           if (isDue && (await this.#readSource(source, signal))) onChange();
           isDue = true;
-          return { againMs: untilNext(clock, source.intervalMs) };
+          return { againMs: msUntilNextInterval(clock, source.intervalMs) };
         },
       };
     });

@@ -20,7 +20,7 @@ export async function serveSession(
   const { runtime, log } = context;
   const pod = findPod(context, request);
   const container = findRunningContainer(pod, await observePodInEngine(context, pod), request.container);
-  await context.paused?.resumption(container.id);
+  await context.paused?.whenResumed(container.id);
   const session = await (request.type === "exec"
     ? runtime.openExec(container.id, request.command, request)
     : runtime.attach(container.id, request));

@@ -45,7 +45,7 @@ export class MeasurementSender {
   }
 
   /** Schedules a measurement after the board connects to a voter. The short delay lets the mesh find its peers. */
-  homeFound(): void {
+  onHomeFound(): void {
     this.#round = 0;
     if (!this.#signal.aborted) this.#scheduleMeasurement(homeMsMin + this.#options.random.next() * homeMsSpread);
   }

@@ -28,7 +28,7 @@ interface Held {
 }
 
 export interface PodTokensOptions {
-  readonly questions: Pick<TokenRequester, "ask">;
+  readonly questions: Pick<TokenRequester, "requestToken">;
   /** After a rekey, the id of the new signing key. Tokens of other keys are replaced at once. */
   readonly keyId?: string | undefined;
   readonly clock: Clock;
@@ -48,7 +48,7 @@ export class PodTokens {
    * Returns the token for `source.path`. `published` is the current one, which stays if no newer one is available.
    * Never throws: a disconnected board runs its pods with old tokens, or without any.
    */
-  async current(
+  async tokenFor(
     pod: Pod,
     volume: string,
     source: TokenSource,
@@ -65,7 +65,7 @@ export class PodTokens {
     const serviceAccount = pod.spec.serviceAccountName ?? "default";
     const { audience = "", expirationSeconds } = source;
     try {
-      const token = await questions.ask({ namespace, name, uid, serviceAccount, audience, expirationSeconds });
+      const token = await questions.requestToken({ namespace, name, uid, serviceAccount, audience, expirationSeconds });
       const renewAtMs = clock.monotonicMs() + Math.max(retryMs, newTokenFreshMs(token));
       this.#storeToken(uid, key, { token, renewAtMs });
       return token;

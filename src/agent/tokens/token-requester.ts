@@ -19,8 +19,8 @@ export class TokenRequester {
   }
 
   /** Returns the token. Rejects if it is refused or no answer arrives, and at once if no voter is connected. */
-  async ask(request: Omit<TokenRequest, "id">): Promise<string> {
-    const answer = await this.#slots.run(() => this.#questions.ask(request));
+  async requestToken(request: Omit<TokenRequest, "id">): Promise<string> {
+    const answer = await this.#slots.run(() => this.#questions.sendQuestion(request));
     if (answer.type === "refused") throw new Error(answer.why);
     return answer.token;
   }

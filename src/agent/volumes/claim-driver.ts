@@ -26,7 +26,7 @@ export interface ClaimDriver {
   /** The agent is stopping. Resolves when the driver has resumed the containers that it has paused. */
   releasePods(): Promise<void>;
   /** Resolves when the driver's work on the disk has ended. */
-  settled(): Promise<void>;
+  whenIdle(): Promise<void>;
 }
 
 /** The agent's interface for the driver. */

@@ -4,9 +4,9 @@ import { basename, dirname, join } from "node:path";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CloneRepository } from "../ports/files.ts";
-import { isThere } from "./is-there.ts";
+import { pathExists } from "./is-there.ts";
 import { makeDirectory } from "./make-path.ts";
-import { failedMount } from "./volume-files.ts";
+import { failedMountError } from "./volume-files.ts";
 
 interface Cloning {
   readonly cloneRepository?: CloneRepository | undefined;
@@ -19,8 +19,8 @@ export async function prepareGitVolume(
   { repository, revision, directory: name = "" }: NonNullable<Volume["gitRepo"]>,
   { cloneRepository: clone, signal }: Cloning,
 ): Promise<string> {
-  if (await isThere(directory)) return directory;
-  if (clone === undefined) throw failedMount("this board cannot clone Git repositories");
+  if (await pathExists(directory)) return directory;
+  if (clone === undefined) throw failedMountError("this board cannot clone Git repositories");
   const aside = join(dirname(directory), `.cloning-${basename(directory)}`);
   await rm(aside, { recursive: true, force: true });
   await makeDirectory(aside, 0o755);
@@ -30,7 +30,7 @@ export async function prepareGitVolume(
     await clone({ repository, revision }, place, signal);
   } catch (thrown) {
     await rm(aside, { recursive: true, force: true });
-    throw failedMount(`cannot clone ${withoutPassword(repository)}: ${messageOf(thrown)}`, thrown);
+    throw failedMountError(`cannot clone ${withoutPassword(repository)}: ${messageOf(thrown)}`, thrown);
   }
   await rename(aside, directory);
   return directory;

@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { messageOf } from "../../lib/errors.ts";
 import type { Mounts } from "../ports/files.ts";
 import { makeDirectory, makeFile } from "./make-path.ts";
-import { failedMount } from "./volume-files.ts";
+import { failedMountError } from "./volume-files.ts";
 
 /**
  * Throws `StepError` (`FailedMount`) if the path has another type than `type`, if it does not exist and may not be
@@ -18,20 +18,20 @@ export async function prepareHostPath(
   source: "hostPath" | "local volume" = "hostPath",
 ): Promise<void> {
   if (!path.startsWith("/") || path.split("/").includes("..")) {
-    throw failedMount(`${source} ${path} is not allowed: it must be absolute and without ".."`);
+    throw failedMountError(`${source} ${path} is not allowed: it must be absolute and without ".."`);
   }
-  await requireAnswer(path, mounts);
+  await requireResponsive(path, mounts);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return createHostPath(path, type, source);
   const isRight = checks[type];
-  if (isRight === undefined) throw failedMount(`hostPath ${path}: there is no type ${type}`);
-  if (!isRight(found)) throw failedMount(`${source} type check failed: ${path} is not a ${typeNames[type]}`);
+  if (isRight === undefined) throw failedMountError(`hostPath ${path}: there is no type ${type}`);
+  if (!isRight(found)) throw failedMountError(`${source} type check failed: ${path} is not a ${typeNames[type]}`);
 }
 
 /** Throws `StepError` (`FailedMount`) if `path` is on a network file system whose server does not answer. */
-export async function requireAnswer(path: string, mounts: Mounts): Promise<void> {
+export async function requireResponsive(path: string, mounts: Mounts): Promise<void> {
   await mounts.requireAnswer(path).catch((thrown: unknown) => {
-    throw failedMount(messageOf(thrown), thrown);
+    throw failedMountError(messageOf(thrown), thrown);
   });
 }
 
@@ -59,14 +59,14 @@ const typeNames: Readonly<Record<string, string>> = {
 
 async function createHostPath(path: string, type: string, source: string): Promise<void> {
   const failed = (thrown: unknown) => {
-    throw failedMount(
+    throw failedMountError(
       `${source} ${path} cannot be created on this board: ${stripErrorCode(messageOf(thrown))}`,
       thrown,
     );
   };
   if (type === "" || type === "DirectoryOrCreate") await makeDirectory(path, 0o755).catch(failed);
   else if (type === "FileOrCreate") await makeFile(path, 0o644).catch(failed);
-  else throw failedMount(`${source} ${path} does not exist on this board, and type ${type} does not create it`);
+  else throw failedMountError(`${source} ${path} does not exist on this board, and type ${type} does not create it`);
 }
 
 /** Reduces `ENOTDIR: not a directory, mkdir '/etc/hostname/data'` to `not a directory`. */

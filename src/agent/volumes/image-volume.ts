@@ -8,10 +8,10 @@ import type { Volume } from "../../api/kinds/volume.ts";
 import { configError } from "../pod/step-error.ts";
 import type { Archiver } from "../ports/files.ts";
 import type { RuntimeMount } from "../ports/runtime.ts";
-import { isThere } from "./is-there.ts";
+import { pathExists } from "./is-there.ts";
 import { makeDirectory } from "./make-path.ts";
 import { subPathNames } from "./open-sub-path.ts";
-import { failedMount } from "./volume-files.ts";
+import { failedMountError } from "./volume-files.ts";
 
 /** Gives one pod access to the board's images. */
 export interface ImageSource {
@@ -44,7 +44,7 @@ export async function prepareImageVolume(
   // Flush the file. Otherwise it might exist without its content after a power cut.
   if (await images.canMount()) await writeFile(aside, imageId, { flush: true });
   else {
-    if (images.archiver === undefined) throw failedMount("this board cannot copy the files of images");
+    if (images.archiver === undefined) throw failedMountError("this board cannot copy the files of images");
     await makeDirectory(aside, 0o755);
     try {
       await images.archiver.unpack(images.files(imageId, basename(directory)), aside, signal);
@@ -60,14 +60,14 @@ export async function prepareImageVolume(
 }
 
 async function isPrepared(directory: string, images: ImageSource): Promise<boolean> {
-  if (!(await isThere(directory))) return false;
+  if (!(await pathExists(directory))) return false;
   if ((await lstat(directory)).isDirectory()) return true;
   return (await images.canMount()) && (await recordedImage(directory, images)) !== undefined;
 }
 
 /** Reads the image id from the volume's file. Undefined if the file or the image no longer exists. */
 async function recordedImage(file: string, images: ImageSource): Promise<string | undefined> {
-  if (!(await isThere(file))) return undefined;
+  if (!(await pathExists(file))) return undefined;
   const imageId = await readFile(file, "utf8");
   return (await images.has(imageId)) ? imageId : undefined;
 }
@@ -83,7 +83,7 @@ export async function imageMount(
   const below = subPathNames(subPath ?? "").join("/");
   if (!(await lstat(directory)).isDirectory())
     return { source: await readFile(directory, "utf8"), image: { subPath: below } };
-  if (await isThere(join(directory, below))) return undefined;
+  if (await pathExists(join(directory, below))) return undefined;
   throw configError(`the image of the volume has no ${subPath}`);
 }
 

@@ -2,7 +2,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { ignoreMissingPath } from "../../lib/errors.ts";
 
-export async function isThere(path: string): Promise<boolean> {
+export async function pathExists(path: string): Promise<boolean> {
   return (await stat(path).catch(ignoreMissingPath)) !== undefined;
 }
 

@@ -1,7 +1,7 @@
 import type { Volume } from "../../api/kinds/volume.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Mounts } from "../ports/files.ts";
-import { failedMount } from "./volume-files.ts";
+import { failedMountError } from "./volume-files.ts";
 
 /** Mounts a directory of an NFS server at `place`, and returns `place`. */
 export async function mountNfsVolume(
@@ -13,7 +13,7 @@ export async function mountNfsVolume(
   try {
     await mounts.mountNfs(place, { server, path, options: [...(readOnly === true ? ["ro"] : []), ...options] });
   } catch (thrown) {
-    throw failedMount(messageOf(thrown), thrown);
+    throw failedMountError(messageOf(thrown), thrown);
   }
   return place;
 }

@@ -15,14 +15,14 @@ import { type ImageSource, prepareImageVolume } from "./image-volume.ts";
 import { makeDirectory } from "./make-path.ts";
 import { mountNfsVolume } from "./nfs-volume.ts";
 import { publishFiles, readPublished } from "./publish-files.ts";
-import { failedMount, volumeFiles } from "./volume-files.ts";
+import { failedMountError, volumeFiles } from "./volume-files.ts";
 
 export interface VolumeContext {
   readonly claims?: Pick<ClaimDriver, "volumeOf"> | undefined;
   readonly mounts: Mounts;
   /** Aborts a running file copy or download. */
   readonly signal?: AbortSignal | undefined;
-  readonly tokens: Pick<PodTokens, "current">;
+  readonly tokens: Pick<PodTokens, "tokenFor">;
   /** Clones Git repositories. If undefined, `gitRepo` volumes are refused. */
   readonly cloneRepository?: CloneRepository | undefined;
   /** Provides images. If undefined, `image` volumes are refused. */
@@ -68,7 +68,7 @@ export async function prepareVolume(
   if (volume.image !== undefined && images !== undefined)
     return prepareImageVolume(directory, volume.image, { ...context, images });
   if (volume.gitRepo !== undefined) return prepareGitVolume(directory, volume.gitRepo, context);
-  throw failedMount("volumes of this type are not supported: boards have no driver for them");
+  throw failedMountError("volumes of this type are not supported: boards have no driver for them");
 }
 
 /** Whether the volume's data must not be written to disk. */
@@ -89,7 +89,7 @@ async function currentTokens(
   for (const { serviceAccountToken: source } of volume.projected?.sources ?? []) {
     if (source === undefined) continue;
     const held = await readPublished(directory, source.path);
-    const token = await tokens.current(pod, volume.name, source, held);
+    const token = await tokens.tokenFor(pod, volume.name, source, held);
     if (token !== undefined) found.set(source.path, token);
   }
   return found;

@@ -71,7 +71,7 @@ function addProjection(
       addFile(files, item.path, new TextEncoder().encode(downwardText(item, pod, place)), item.mode ?? mode);
     }
   } else if (source.clusterTrustBundle !== undefined) {
-    throw failedMount("clusterTrustBundle sources are not supported: remove them from the volume");
+    throw failedMountError("clusterTrustBundle sources are not supported: remove them from the volume");
   }
 }
 
@@ -117,7 +117,7 @@ function addKeys(
 ): void {
   if (values === undefined) {
     if (optional) return;
-    throw failedMount(`${what} not found`);
+    throw failedMountError(`${what} not found`);
   }
   if (items === undefined || items.length === 0) {
     for (const [key, bytes] of values) addFile(files, key, bytes, mode);
@@ -127,7 +127,7 @@ function addKeys(
   for (const item of items) {
     const bytes = byKey.get(item.key);
     if (bytes !== undefined) addFile(files, item.path, bytes, item.mode ?? mode);
-    else if (!optional) throw failedMount(`${what} has no key ${item.key}`);
+    else if (!optional) throw failedMountError(`${what} has no key ${item.key}`);
   }
 }
 
@@ -135,7 +135,7 @@ function addFile(files: Map<string, VolumeFile>, path: string, bytes: Uint8Array
   const parts = path.split("/");
   // `..data` and similar names are used to replace the files, so no file may have such a name.
   if (parts.some((part) => part === "" || part === "." || part.startsWith("..") || part.includes("\0"))) {
-    throw failedMount(
+    throw failedMountError(
       `the path ${JSON.stringify(path)} is not allowed: it must be relative and stay within the volume`,
     );
   }
@@ -146,14 +146,14 @@ function downwardText(item: DownwardApiFile, pod: Pod, place: PodPlace): string 
   const { fieldRef, resourceFieldRef } = item;
   if (fieldRef !== undefined) {
     const value = resolveFieldRef(pod, place, fieldRef.fieldPath);
-    if (value === undefined) throw failedMount(`a pod has no field ${fieldRef.fieldPath}`);
+    if (value === undefined) throw failedMountError(`a pod has no field ${fieldRef.fieldPath}`);
     return value;
   }
   const { containerName, resource = "", divisor = "0" } = resourceFieldRef ?? {};
   const container = pod.spec.containers.find(({ name }) => name === containerName);
   const value = container && resourceValue(container, place, resource, divisor);
   if (value === undefined)
-    throw failedMount(`file ${item.path}: no resource ${resource} of container ${containerName}`);
+    throw failedMountError(`file ${item.path}: no resource ${resource} of container ${containerName}`);
   return value;
 }
 
@@ -165,6 +165,6 @@ function base64Entries(data: Readonly<Record<string, string>> | undefined): [str
   return Object.keys(data ?? {}).map((key) => [key, Buffer.from(ownValue(data, key) ?? "", "base64")]);
 }
 
-export function failedMount(message: string, cause?: unknown): StepError {
+export function failedMountError(message: string, cause?: unknown): StepError {
   return new StepError("FailedMount", message, { cause });
 }

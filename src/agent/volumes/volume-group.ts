@@ -36,7 +36,7 @@ export async function applyFsGroup(
     const path = await pathForGroup(pod, volume, slice, context);
     if (path === undefined) continue;
     const giving = new Giving(group, claimOfVolume(pod, volume)?.readOnly === true ? bitsToRead : bitsToWrite);
-    await giving.giveVolume(path, fsGroupChangePolicy === "OnRootMismatch");
+    await giving.setVolumeGroup(path, fsGroupChangePolicy === "OnRootMismatch");
     if (giving.failure !== undefined) onFailure(volume.name, giving.failure);
   }
 }
@@ -66,7 +66,7 @@ class Giving {
   }
 
   /** Sets the group of all files in a volume. With `skipIfRootDone`, does nothing if the root directory has the group. */
-  async giveVolume(path: string, skipIfRootDone: boolean): Promise<void> {
+  async setVolumeGroup(path: string, skipIfRootDone: boolean): Promise<void> {
     const root = await open(path, pathOnly | constants.O_DIRECTORY);
     try {
       if (skipIfRootDone && this.#hasGroup(await root.stat())) return;

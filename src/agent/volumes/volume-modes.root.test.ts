@@ -47,7 +47,7 @@ async function make(volume: object, objects: readonly SliceObject[] = [], securi
   const mounts = new TestMounts();
   const room = {
     mounts,
-    tokens: { current: async () => "a.b.c" },
+    tokens: { tokenFor: async () => "a.b.c" },
     podVolumes: join(root, "pod"),
     claims: testClaims({ mounts, directories: testDirectories(join(root, "volumes")) }),
   };

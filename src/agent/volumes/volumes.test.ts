@@ -56,7 +56,7 @@ describe("a pod's volumes", () => {
     if (parsed === undefined) throw new Error("the pod has no volume");
     const slice = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), "b1", () => {});
     const claims = testClaims({ mounts, directories: testDirectories(join(directory, "volumes")) });
-    const tokens = { current: async () => granted };
+    const tokens = { tokenFor: async () => granted };
     const room = { mounts, tokens, podVolumes: join(directory, "pod"), cloneRepository, images, claims };
     return prepareVolume(pod, parsed, slice, place, room);
   };

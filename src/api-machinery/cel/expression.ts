@@ -3,7 +3,7 @@
 import { type ASTNode, type Environment, Optional, type ParsedExpression } from "@marcbachmann/cel-js";
 import { messageOf } from "../../lib/errors.ts";
 import { tooDeepMessage } from "../../lib/nesting.ts";
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
 import { type Budget, CostError, runWithBudget } from "./metered.ts";
@@ -65,7 +65,7 @@ export function compileExpression(text: string, variables: Variables, result: Re
   };
 }
 
-const expressionOf = remembered((_key, compile: () => Expression) => compile(), { keptMax: 1000 });
+const expressionOf = memoizeByText((_key, compile: () => Expression) => compile(), { keptMax: 1000 });
 
 /** Like `compileExpression`, but caches the result. Throws `CompileError`. */
 export function compileCached(text: string, variables: Variables, result: ResultType): Expression {

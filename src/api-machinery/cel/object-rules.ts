@@ -27,7 +27,7 @@ export interface RuleFindings {
 /** Checks an object against its schema's CEL rules. In an update, `before` is the old object. */
 export function checkRules(schema: StructuralSchema, object: ApiObject, before: ApiObject | undefined): RuleFindings {
   const check = new Check();
-  check.value({ schema, value: object, before, path: "" });
+  check.checkValue({ schema, value: object, before, path: "" });
   return check;
 }
 
@@ -44,7 +44,7 @@ class Check implements RuleFindings {
   readonly warnings: string[] = [];
   readonly #budget: Budget = { left: costMax };
 
-  value(place: Place): void {
+  checkValue(place: Place): void {
     const { schema, value, before, path } = place;
     if (value === undefined || value === null || this.#budget.left < 0) return;
     const rules = schema["x-kubernetes-validations"] ?? [];
@@ -54,7 +54,7 @@ class Check implements RuleFindings {
       if (items === undefined) return;
       const sameElement = oldElementFinder(schema, before);
       for (const [index, element] of value.entries())
-        this.value({ schema: items, value: element, before: sameElement(element), path: `${path}[${index}]` });
+        this.checkValue({ schema: items, value: element, before: sameElement(element), path: `${path}[${index}]` });
       return;
     }
     if (!isPlainObject(value)) return;
@@ -65,7 +65,7 @@ class Check implements RuleFindings {
       const known = own ?? others;
       if (known === undefined) continue;
       const within = own === undefined ? `${path}[${name}]` : path === "" ? name : `${path}.${name}`;
-      this.value({
+      this.checkValue({
         schema: known,
         value: member,
         before: isPlainObject(before) ? ownValue(before, name) : undefined,

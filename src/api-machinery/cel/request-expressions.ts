@@ -61,7 +61,7 @@ export class RequestExpressions {
       } catch (error) {
         outcome = { error };
       }
-      if (await this.#authorizer.answer(this.#findRight)) continue;
+      if (await this.#authorizer.lookUpPending(this.#findRight)) continue;
       if ("error" in outcome) throw outcome.error;
       return outcome.value;
     }

@@ -24,14 +24,14 @@ export function joinTexts(nodes: readonly string[]): string {
   let text = "";
   let before = "";
   for (const node of nodes) {
-    text += separator(before) + node;
+    text += separatorAfter(before) + node;
     before = node;
   }
   return text;
 }
 
 /** No comma is needed after a code or a closing bracket. */
-function separator(before: string): string {
+function separatorAfter(before: string): string {
   return before === "" || before.endsWith(")") || before.at(-codeLength) === "~" ? "" : ",";
 }
 

@@ -1,7 +1,7 @@
 /** The elements of field paths, in the notation of FieldsV1 and as messages show them. */
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
-import { jsonOf } from "../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../lib/json-of.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { KeyField } from "./field-type.ts";
 
@@ -68,11 +68,11 @@ export function readElement(text: string): string | undefined {
     case "i:":
       return /^-?\d{1,10}$/.test(rest) ? text : undefined;
     case "k:": {
-      const keys = jsonOf(rest);
+      const keys = parseJsonOrUndefined(rest);
       return isPlainObject(keys) ? `k:${canonicalJson(keys)}` : undefined;
     }
     case "v:": {
-      const value = jsonOf(rest);
+      const value = parseJsonOrUndefined(rest);
       return value === undefined ? undefined : pathElementForValue(value);
     }
     default:

@@ -7,9 +7,9 @@ import type { AnyResource } from "../../api/resource.ts";
 import {
   addDefinition,
   type Definitions,
+  definitionRef,
   type GroupVersionKind,
   type OpenApiSchema,
-  reference,
 } from "./definitions.ts";
 import type { ResourceDefinitions } from "./operation.ts";
 import { buildResourcePaths, type OpenApiPath } from "./paths.ts";
@@ -78,9 +78,9 @@ function addListDefinition(definitions: Definitions, object: string, kind: Group
     required: ["items"],
     properties: {
       apiVersion: { description: "The version of the API that the list is written for.", type: "string" },
-      items: { description: "The objects.", type: "array", items: reference(object) },
+      items: { description: "The objects.", type: "array", items: definitionRef(object) },
       kind: { description: "What the list is.", type: "string" },
-      metadata: reference(addDefinition(definitions, listMetaSchema)),
+      metadata: definitionRef(addDefinition(definitions, listMetaSchema)),
     },
     "x-kubernetes-group-version-kind": [{ ...kind, kind: `${kind.kind}List` }],
   });

@@ -74,7 +74,7 @@ function toV3Operation(
       ),
     }),
     ...(body?.schema !== undefined && {
-      requestBody: shared.refer("requestBodies", nameOf(body.schema), {
+      requestBody: shared.storeAndRef("requestBodies", nameOf(body.schema), {
         content: contentOf(consumes, body.schema),
         required: body.required ?? false,
       }),
@@ -82,7 +82,7 @@ function toV3Operation(
     responses: Object.fromEntries(
       Object.entries(responses).map(([code, { description, schema }]) => [
         code,
-        shared.refer("responses", `${description}${schema === undefined ? "" : `.${nameOf(schema)}`}`, {
+        shared.storeAndRef("responses", `${description}${schema === undefined ? "" : `.${nameOf(schema)}`}`, {
           description,
           ...(schema !== undefined && { content: contentOf(produces, schema) }),
         }),
@@ -97,7 +97,7 @@ function nameOf({ $ref, type }: OpenApiSchema): string {
 }
 
 function sharedParameter(parameter: OpenApiParameter, shared: SharedOptions): object {
-  return shared.refer("parameters", parameter.name, toV3Parameter(parameter));
+  return shared.storeAndRef("parameters", parameter.name, toV3Parameter(parameter));
 }
 
 function toV3Parameter({ type, uniqueItems, ...same }: OpenApiParameter): object {

@@ -32,7 +32,7 @@ export interface GroupVersionKind {
 /** OpenAPI definitions by name. Not changed after the document is built. */
 export type Definitions = Map<string, OpenApiSchema>;
 
-export function reference(definition: string): OpenApiSchema {
+export function definitionRef(definition: string): OpenApiSchema {
   return { $ref: `#/definitions/${definition}` };
 }
 
@@ -91,7 +91,7 @@ function buildSchema(definitions: Definitions, schema: z.core.$ZodType): OpenApi
   if (meta.definition !== undefined) {
     // The map type belongs on the definition, not on the reference.
     const { "x-kubernetes-map-type": _, ...extensions } = mergeRuleExtensions(unwrapped);
-    return { ...reference(addDefinition(definitions, schema)), ...extensions };
+    return { ...definitionRef(addDefinition(definitions, schema)), ...extensions };
   }
   if (meta.openapi !== undefined) return meta.openapi;
   if (meta.values !== undefined) {

@@ -1,6 +1,6 @@
 /** One request that a resource answers, as an OpenAPI v2 operation. */
 import type { AnyResource } from "../../api/resource.ts";
-import { type GroupVersionKind, type OpenApiSchema, reference } from "./definitions.ts";
+import { definitionRef, type GroupVersionKind, type OpenApiSchema } from "./definitions.ts";
 import { type Action, bodyParameter, type OpenApiParameter, patchParameter, queryParameters } from "./parameters.ts";
 
 export interface OpenApiOperation {
@@ -139,7 +139,7 @@ function buildResponses(
 ): OpenApiOperation["responses"] {
   const unauthorized = { "401": { description: "Unauthorized" } };
   const definition = action === "list" ? list : action.startsWith("delete") ? status : object;
-  const schema = definition === undefined ? { type: "string" } : reference(definition);
+  const schema = definition === undefined ? { type: "string" } : definitionRef(definition);
   const answer = { description: "OK", schema };
   if (action === "post" || action === "put" || action === "patch")
     return { "200": answer, "201": { ...answer, description: "Created" }, ...unauthorized };

@@ -1,5 +1,5 @@
 /** The query parameters of requests, as OpenAPI v2 parameters. */
-import { type OpenApiSchema, reference } from "./definitions.ts";
+import { definitionRef, type OpenApiSchema } from "./definitions.ts";
 
 export interface OpenApiParameter {
   readonly name: string;
@@ -25,7 +25,7 @@ export function pathParameter(name: string, description: string): OpenApiParamet
 }
 
 export function bodyParameter(definition: string, description: string, required = true): OpenApiParameter {
-  return { name: "body", in: "body", description, required, schema: reference(definition) };
+  return { name: "body", in: "body", description, required, schema: definitionRef(definition) };
 }
 
 export const patchParameter: OpenApiParameter = {
@@ -45,18 +45,18 @@ const writeParameters = [
 const listParameters = [
   queryParameter("labelSelector", "string", "Selects by labels."),
   queryParameter("fieldSelector", "string", "Selects by fields."),
-  queryParameter("limit", "integer", "How many objects to answer at most."),
+  queryParameter("limit", "integer", "The maximum number of objects to return."),
   queryParameter("continue", "string", "Continues a list where its last part ended."),
   queryParameter("resourceVersion", "string", "How new the answer must be."),
   queryParameter("resourceVersionMatch", "string", "How the answer's version may differ: NotOlderThan or Exact."),
-  queryParameter("sendInitialEvents", "boolean", "Whether a watch begins with what there is."),
-  queryParameter("allowWatchBookmarks", "boolean", "Whether a watch tells how far it has come."),
+  queryParameter("sendInitialEvents", "boolean", "Whether a watch begins with the existing objects."),
+  queryParameter("allowWatchBookmarks", "boolean", "Whether a watch sends bookmark events."),
   queryParameter("timeoutSeconds", "integer", "How long the request may take."),
-  queryParameter("watch", "boolean", "Answers every change as it happens."),
+  queryParameter("watch", "boolean", "Streams every change as it happens."),
 ];
 const deleteParameters = [
   dryRun,
-  queryParameter("gracePeriodSeconds", "integer", "How long the object may take to end."),
+  queryParameter("gracePeriodSeconds", "integer", "The time that the object has to terminate."),
   queryParameter("propagationPolicy", "string", "Orphan, Background or Foreground."),
 ];
 

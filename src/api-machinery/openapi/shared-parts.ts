@@ -15,7 +15,7 @@ export class SharedOptions {
    * Stores `part` under `name` and returns a `$ref` to it. A name that is taken gets a number. Characters that OpenAPI
    * forbids in names are replaced, because aggregated APIs may use any text.
    */
-  refer(section: Section, name: string, part: object): { readonly $ref: string } {
+  storeAndRef(section: Section, name: string, part: object): { readonly $ref: string } {
     const content = `${section} ${JSON.stringify(part)}`;
     const known = this.#known.get(content);
     if (known !== undefined) return known;

@@ -37,7 +37,7 @@ class Cursor {
     return byte;
   }
 
-  varint(): number {
+  readVarint(): number {
     let value = 0;
     for (let place = 0; place < plainBytesMax; place += 1) {
       const byte = this.#readByte();
@@ -57,7 +57,7 @@ class Cursor {
     throw new MalformedProtobufError("a number has more than 64 bits");
   }
 
-  bytes(length: number): Uint8Array {
+  readBytes(length: number): Uint8Array {
     const end = this.#at + length;
     if (length < 0 || end > this.#message.length) throw new MalformedProtobufError("the message ends within a field");
     const bytes = this.#message.subarray(this.#at, end);
@@ -70,20 +70,20 @@ class Cursor {
 export function* wireFields(message: Uint8Array): Generator<WireField, void, undefined> {
   const cursor = new Cursor(message);
   while (!cursor.isAtEnd) {
-    const tag = cursor.varint();
+    const tag = cursor.readVarint();
     const number = Math.floor(tag / 8);
     switch (tag % 8) {
       case 0:
-        yield { number, type: "varint", value: cursor.varint() };
+        yield { number, type: "varint", value: cursor.readVarint() };
         break;
       case 1:
-        yield { number, type: "fixed", bytes: cursor.bytes(8) };
+        yield { number, type: "fixed", bytes: cursor.readBytes(8) };
         break;
       case 2:
-        yield { number, type: "bytes", bytes: cursor.bytes(cursor.varint()) };
+        yield { number, type: "bytes", bytes: cursor.readBytes(cursor.readVarint()) };
         break;
       case 5:
-        yield { number, type: "fixed", bytes: cursor.bytes(4) };
+        yield { number, type: "fixed", bytes: cursor.readBytes(4) };
         break;
       default:
         throw new MalformedProtobufError(`field ${number} has an unknown wire type`);

@@ -48,7 +48,7 @@ function* limitedTokens(text: string, lines: LineCounter, tokensMax: number): It
   for (const lexeme of new Lexer().lex(text)) {
     if (++count > tokensMax)
       throw new UnreadableTextError(
-        `this document has more than ${tokensMax} words and signs: split it, or apply it with kubectl`,
+        `this document has more than ${tokensMax} tokens: split it, or apply it with kubectl`,
         line,
       );
     for (const token of parser.next(lexeme)) {
@@ -135,12 +135,12 @@ function resolveAliases(document: Document.Parsed): Map<Alias, Node> {
   return targets;
 }
 
-const noBreakSpace = "a no-break space, as web pages have them, stands for a space: type it anew";
+const noBreakSpace = "there is a no-break space, often copied from a web page: replace it with a normal space";
 
 function explainSyntaxError(message: string, line: string): string {
   if (line.includes("\u00A0")) return noBreakSpace;
   if (line.startsWith("```")) return "``` belongs to the page that this was copied from: delete the line";
   if (/^\s*[-\u2013\u2014]{2,}\s*$|^\s*[\u2013\u2014]\s*$/.test(line) && line.trimEnd() !== "---")
-    return "objects are separated by exactly `---` at the beginning of a line: type it anew";
+    return "objects are separated by exactly `---` at the beginning of a line: retype it";
   return /^Implicit (map )?keys need/.test(message) ? "this line holds no `key: value`" : message;
 }

@@ -30,7 +30,7 @@ export function settingsValue(document: YamlDocument, schema: z.core.$ZodType): 
 }
 
 function read(document: YamlDocument, expected: Unwrapped | undefined): unknown {
-  return new Reading(document).value(document.parsed.contents, expected);
+  return new Reading(document).readValue(document.parsed.contents, expected);
 }
 
 type MaybeNode = Node | null | undefined;
@@ -45,7 +45,7 @@ class Reading {
     this.#document = document;
   }
 
-  value(node: MaybeNode, expected: Unwrapped | undefined): unknown {
+  readValue(node: MaybeNode, expected: Unwrapped | undefined): unknown {
     return this.#withinLimits(node, () => this.#readValue(node, expected));
   }
 
@@ -62,12 +62,12 @@ class Reading {
   }
 
   #readValue(node: MaybeNode, expected: Unwrapped | undefined): unknown {
-    if (isAlias(node)) return this.#followAlias(node, (target) => this.value(target, expected));
+    if (isAlias(node)) return this.#followAlias(node, (target) => this.readValue(target, expected));
     const element = elementSchema(expected);
     if (isSeq<Node>(node))
-      return node.items.map((item) => this.value(item, element)).filter((item) => item !== undefined);
+      return node.items.map((item) => this.readValue(item, element)).filter((item) => item !== undefined);
     if (element !== undefined) {
-      const only = this.value(node, element);
+      const only = this.readValue(node, element);
       return only === undefined ? undefined : [only];
     }
     if (isMap<Node, Node | null>(node)) return Object.fromEntries(this.#readEntries(node, expected));
@@ -84,7 +84,7 @@ class Reading {
         continue;
       }
       const name = this.#withinLimits(key, () => this.#readKey(key, expected));
-      const item = this.value(value, fieldOf(expected, name));
+      const item = this.readValue(value, fieldOf(expected, name));
       if (item !== undefined) entries.set(name, item);
     }
     return entries;

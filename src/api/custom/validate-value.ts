@@ -1,7 +1,7 @@
 /** Validates a value against the JSON Schema of its custom kind, with Kubernetes' messages. */
 
 import { RE2JS } from "re2js";
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import {
@@ -92,7 +92,7 @@ function validateString(schema: StructuralSchema, value: string, path: string): 
 /** Limit on a text's length times its pattern's size. It allows 1 MB of base64 with the usual pattern for it. */
 const matchStepsMax = 50_000_000;
 
-const compiled = remembered(
+const compiled = memoizeByText(
   (pattern) => ({ expression: RE2JS.compile(pattern), size: Math.min(patternSize(pattern), patternSizeMax) }),
   { keptMax: 1000 },
 );

@@ -72,7 +72,7 @@ const envFromSourceSchema = define(
     configMapRef: define(`${prefix}.ConfigMapEnvSource`, "A ConfigMap.", optionalReference).optional(),
     secretRef: define(`${prefix}.SecretEnvSource`, "A Secret.", optionalReference).optional(),
   },
-  { prefix: "Put before every variable's name." },
+  { prefix: "A prefix for the name of every variable." },
 );
 export type EnvFromSource = z.infer<typeof envFromSourceSchema>;
 
@@ -118,7 +118,7 @@ const volumeDeviceSchema = define(`${prefix}.VolumeDevice`, "A block volume with
   devicePath: requiredText,
 });
 
-const restartRuleSchema = define(`${prefix}.ContainerRestartRule`, "What is done when a container ends in one way.", {
+const restartRuleSchema = define(`${prefix}.ContainerRestartRule`, "A rule for one kind of container exit.", {
   action: requiredText,
   exitCodes: define(`${prefix}.ContainerRestartRuleOnExitCodes`, "Exit codes that the rule is for.", {
     operator: requiredText,
@@ -177,7 +177,7 @@ const fields = {
   ports: "Ports that the container listens on.",
   envFrom: "ConfigMaps and Secrets whose keys become variables.",
   env: "Environment variables.",
-  resources: "What the container is promised and what it may use at most.",
+  resources: "The container's resource requests and limits.",
   restartPolicy: "Always, for an init container that is to keep running beside the pod's containers.",
   volumeMounts: "Where the pod's volumes appear in the container.",
   livenessProbe: "Whether the container is alive; it is restarted when it is not.",

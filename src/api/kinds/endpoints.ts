@@ -50,7 +50,7 @@ const endpointsSchema = define(
   `${prefix}.Endpoints`,
   "The addresses behind a service.",
   { ...typeMeta("v1", "Endpoints"), metadata: objectMetaSchema, subsets: z.array(endpointSubsetSchema).optional() },
-  { subsets: "The addresses, by the ports that they have." },
+  { subsets: "The addresses, grouped by their ports." },
 );
 export type Endpoints = z.infer<typeof endpointsSchema>;
 

@@ -13,7 +13,7 @@ import { dnsLabel, labelKey } from "../validation/names.ts";
 const prefix = definitionPrefix.core;
 const nameLabel = "kubernetes.io/metadata.name";
 
-const namespaceConditionSchema = define(`${prefix}.NamespaceCondition`, "A fact about a namespace.", {
+const namespaceConditionSchema = define(`${prefix}.NamespaceCondition`, "A condition of a namespace.", {
   type: requiredText,
   status: conditionStatusSchema,
   lastTransitionTime: time,

@@ -26,7 +26,7 @@ export const nodeSelectorTermSchema = atomic(
 export type NodeSelectorTerm = z.infer<typeof nodeSelectorTermSchema>;
 
 export const nodeSelectorSchema = atomic(
-  define(`${prefix}.NodeSelector`, "Terms of which one must hold.", {
+  define(`${prefix}.NodeSelector`, "At least one of these terms must match.", {
     nodeSelectorTerms: z.array(nodeSelectorTermSchema),
   }),
 );

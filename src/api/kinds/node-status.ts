@@ -17,7 +17,7 @@ import { resourceList } from "./resource-requirements.ts";
 
 const prefix = definitionPrefix.core;
 
-const nodeConditionSchema = define(`${prefix}.NodeCondition`, "A fact about a node.", {
+const nodeConditionSchema = define(`${prefix}.NodeCondition`, "A condition of a node.", {
   type: requiredText,
   status: conditionStatusSchema,
   lastHeartbeatTime: time,
@@ -92,8 +92,8 @@ export const nodeStatusSchema = define(
   },
   {
     capacity: "What the board has.",
-    allocatable: "What of it pods may use.",
-    conditions: "Facts about the board; Ready is the one that counts.",
+    allocatable: "The part of the capacity that pods may use.",
+    conditions: "The board's conditions; Ready is the main one.",
     addresses: "The board's addresses and names.",
     nodeInfo: "The board's software and identity.",
   },

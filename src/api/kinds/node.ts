@@ -50,7 +50,7 @@ export const nodeSchema = define(
       {
         podCIDR: "The addresses of the board's pods.",
         unschedulable: "Keeps new pods away; set by `kubectl cordon`.",
-        taints: "Keep pods away that do not tolerate them.",
+        taints: "Taints keep away pods that do not tolerate them.",
       },
     )
       .overwrite(withSyncedPodCidrs)

@@ -22,7 +22,7 @@ import { resourceList } from "./resource-requirements.ts";
 
 const prefix = definitionPrefix.core;
 
-const claimConditionSchema = define(`${prefix}.PersistentVolumeClaimCondition`, "A fact about a claim.", {
+const claimConditionSchema = define(`${prefix}.PersistentVolumeClaimCondition`, "A condition of a claim.", {
   type: requiredText,
   status: conditionStatusSchema,
   lastProbeTime: time,
@@ -42,14 +42,10 @@ export const claimStatusSchema = define(
     allocatedResources: resourceList,
     allocatedResourceStatuses: stringMap,
     currentVolumeAttributesClassName: pointerText,
-    modifyVolumeStatus: define(
-      `${prefix}.ModifyVolumeStatus`,
-      "How far a change of the volume's attributes has come.",
-      {
-        targetVolumeAttributesClassName: text,
-        status: z.enum(["InProgress", "Infeasible", "Pending"]),
-      },
-    ).optional(),
+    modifyVolumeStatus: define(`${prefix}.ModifyVolumeStatus`, "The progress of a change of the volume's attributes.", {
+      targetVolumeAttributesClassName: text,
+      status: z.enum(["InProgress", "Infeasible", "Pending"]),
+    }).optional(),
   },
 );
 

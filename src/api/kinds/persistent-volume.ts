@@ -11,7 +11,7 @@ import type { Resource } from "../resource.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
 import { validateText } from "../validation/checks.ts";
 import { dnsSubdomain } from "../validation/names.ts";
-import { immutable } from "../validation/object-meta.ts";
+import { validateUnchanged } from "../validation/object-meta.ts";
 import { boardLabel } from "../volume-names.ts";
 import { attributesClassColumn } from "./claim-spec.ts";
 import { persistentVolumeSourceNames, persistentVolumeSpecSchema } from "./persistent-volume-spec.ts";
@@ -82,10 +82,10 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
   validateUpdate: (next, current) => [
     ...(mayChangeNodeAffinity(current, next)
       ? []
-      : immutable("spec.nodeAffinity", next.spec.nodeAffinity, current.spec.nodeAffinity)),
-    ...immutable("spec.volumeMode", next.spec.volumeMode, current.spec.volumeMode),
+      : validateUnchanged("spec.nodeAffinity", next.spec.nodeAffinity, current.spec.nodeAffinity)),
+    ...validateUnchanged("spec.volumeMode", next.spec.volumeMode, current.spec.volumeMode),
     ...persistentVolumeSourceNames.flatMap((name) =>
-      immutable(`spec.${name}`, sourceOf(next, name), sourceOf(current, name)).map(({ field }) =>
+      validateUnchanged(`spec.${name}`, sourceOf(next, name), sourceOf(current, name)).map(({ field }) =>
         forbidden(field, "spec.persistentvolumesource is immutable after creation"),
       ),
     ),

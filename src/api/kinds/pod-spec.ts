@@ -35,7 +35,7 @@ function withServiceAccount<S extends { serviceAccountName?: string | undefined;
 
 export const podSpecSchema = define(
   `${prefix}.PodSpec`,
-  "What a pod shall be.",
+  "The desired state of a pod.",
   {
     volumes: mergeList(volumeSchema, "name", { retainKeys: true }).optional(),
     initContainers: mergeList(containerSchema, "name").optional(),
@@ -123,7 +123,7 @@ export const podSpecSchema = define(
     hostNetwork: "Uses the board's network in place of one of the pod's own.",
     hostname: "The pod's host name; its name where absent.",
     affinity: "Where the pod wants to run.",
-    tolerations: "Taints of nodes that the pod bears.",
+    tolerations: "The node taints that the pod tolerates.",
     imagePullSecrets: "Secrets to fetch the pod's images with.",
     securityContext: "Privileges and identity that all containers of the pod share.",
     priority: "The higher, the sooner the pod is scheduled.",

@@ -23,7 +23,7 @@ const prefix = definitionPrefix.core;
 const podPhaseSchema = z.enum(["Pending", "Running", "Succeeded", "Failed", "Unknown"]);
 export type PodPhase = z.infer<typeof podPhaseSchema>;
 
-const podConditionSchema = define(`${prefix}.PodCondition`, "A fact about a pod.", {
+const podConditionSchema = define(`${prefix}.PodCondition`, "A condition of a pod.", {
   type: requiredText,
   observedGeneration: int64,
   status: conditionStatusSchema,
@@ -55,7 +55,7 @@ const containerStateSchema = define(`${prefix}.ContainerState`, "Waiting, runnin
 });
 export type ContainerState = z.infer<typeof containerStateSchema>;
 
-const containerStatusSchema = define(`${prefix}.ContainerStatus`, "What became of one container.", {
+const containerStatusSchema = define(`${prefix}.ContainerStatus`, "The current state of one container.", {
   name: requiredText,
   state: containerStateSchema.default({}),
   lastState: containerStateSchema.default({}),
@@ -68,7 +68,7 @@ const containerStatusSchema = define(`${prefix}.ContainerStatus`, "What became o
   allocatedResources: resourceList,
   resources: resourceRequirementsSchema.optional(),
   volumeMounts: mergeList(
-    define(`${prefix}.VolumeMountStatus`, "A mount as it is.", {
+    define(`${prefix}.VolumeMountStatus`, "The current state of a mount.", {
       name: requiredText,
       mountPath: requiredText,
       readOnly: flag,
@@ -76,7 +76,7 @@ const containerStatusSchema = define(`${prefix}.ContainerStatus`, "What became o
     }),
     "mountPath",
   ).optional(),
-  user: define(`${prefix}.ContainerUser`, "Whom the container's first process runs as.", {
+  user: define(`${prefix}.ContainerUser`, "The user of the container's first process.", {
     linux: define(`${prefix}.LinuxContainerUser`, "User and groups.", {
       uid: int64Value,
       gid: int64Value,
@@ -100,7 +100,7 @@ const containerStatuses = z.array(containerStatusSchema).optional();
 
 export const podStatusSchema = define(
   `${prefix}.PodStatus`,
-  "What became of a pod.",
+  "The current state of a pod.",
   {
     observedGeneration: int64,
     phase: podPhaseSchema.optional(),
@@ -121,7 +121,7 @@ export const podStatusSchema = define(
     ephemeralContainerStatuses: containerStatuses,
     resize: text,
     resourceClaimStatuses: mergeList(
-      define(`${prefix}.PodResourceClaimStatus`, "What became of a claim of a device.", {
+      define(`${prefix}.PodResourceClaimStatus`, "The current state of a device claim.", {
         name: requiredText,
         resourceClaimName: text,
       }),

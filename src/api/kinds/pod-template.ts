@@ -8,6 +8,6 @@ export const podTemplateSpecSchema = define(
   `${definitionPrefix.core}.PodTemplateSpec`,
   "What pods are made from.",
   { metadata: templateMetaSchema.default({}), spec: podSpecSchema.prefault({ containers: [] }) },
-  { metadata: "Labels and annotations of the pods.", spec: "What the pods shall be." },
+  { metadata: "Labels and annotations of the pods.", spec: "The desired state of the pods." },
 );
 export type PodTemplateSpec = z.infer<typeof podTemplateSpecSchema>;

@@ -10,7 +10,7 @@ import type { Resource } from "../resource.ts";
 import type { Cause } from "../validation/cause.ts";
 import { validateEach } from "../validation/checks.ts";
 import { validateIpAddress } from "../validation/network.ts";
-import { immutable } from "../validation/object-meta.ts";
+import { validateUnchanged } from "../validation/object-meta.ts";
 import { withObservedGeneration } from "./pod-conditions.ts";
 import { withFilledDefaults, withPodDefaults } from "./pod-defaults.ts";
 import { podSpecSchema } from "./pod-spec.ts";
@@ -177,5 +177,5 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
 
 /** Refuses a change of `status.qosClass`, which is derived from the spec. Older clients may omit the field. */
 function validateQosClass({ status: { qosClass } }: Pod, { status: { qosClass: before } }: Pod): Cause[] {
-  return qosClass === undefined || before === undefined ? [] : immutable("status.qosClass", qosClass, before);
+  return qosClass === undefined || before === undefined ? [] : validateUnchanged("status.qosClass", qosClass, before);
 }

@@ -41,7 +41,7 @@ const httpGetActionSchema = define(
       )
       .optional(),
   },
-  { host: "The address to ask; the pod's own where absent.", port: "The port's number or name." },
+  { host: "The address to connect to; by default the pod's own.", port: "The port's number or name." },
 );
 
 const tcpSocketActionSchema = define(`${prefix}.TCPSocketAction`, "Opens a TCP connection to the container.", {
@@ -57,7 +57,7 @@ const handlers = {
 
 export const probeSchema = define(
   `${prefix}.Probe`,
-  "A question that a container is asked again and again.",
+  "A health check that runs on a container at intervals.",
   {
     ...handlers,
     grpc: define(`${prefix}.GRPCAction`, "Asks the container's gRPC health service.", {
@@ -72,19 +72,23 @@ export const probeSchema = define(
     terminationGracePeriodSeconds: int64,
   },
   {
-    initialDelaySeconds: "How long after the container's start the first question waits.",
-    timeoutSeconds: "How long an answer may take.",
-    periodSeconds: "How long it is from one question to the next.",
-    successThreshold: "How many answers in a row make a failed container well again.",
+    initialDelaySeconds: "The time from the container's start to the first check.",
+    timeoutSeconds: "How long a check may take.",
+    periodSeconds: "The time between two checks.",
+    successThreshold: "How many successful checks in a row make a failed probe pass again.",
     failureThreshold: "How many failures in a row count as failed.",
   },
 );
 export type Probe = z.infer<typeof probeSchema>;
 
-const lifecycleHandlerSchema = define(`${prefix}.LifecycleHandler`, "What is done at a turn of a container's life.", {
-  ...handlers,
-  sleep: define(`${prefix}.SleepAction`, "Waits.", { seconds: int64Value.default(0) }).optional(),
-});
+const lifecycleHandlerSchema = define(
+  `${prefix}.LifecycleHandler`,
+  "An action that runs when a container starts or stops.",
+  {
+    ...handlers,
+    sleep: define(`${prefix}.SleepAction`, "Waits.", { seconds: int64Value.default(0) }).optional(),
+  },
+);
 export type LifecycleHandler = z.infer<typeof lifecycleHandlerSchema>;
 
 export const lifecycleSchema = define(
@@ -92,7 +96,7 @@ export const lifecycleSchema = define(
   "What is done right after a container's start and right before its end.",
   { postStart: lifecycleHandlerSchema.optional(), preStop: lifecycleHandlerSchema.optional(), stopSignal: text },
   {
-    postStart: "Done right after the start; the container is ended where it fails.",
-    preStop: "Done before the container is asked to end, within the pod's grace period.",
+    postStart: "Runs right after the start; if it fails, the container is stopped.",
+    preStop: "Runs before the container is asked to stop, within the pod's grace period.",
   },
 );

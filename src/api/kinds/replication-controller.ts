@@ -18,7 +18,7 @@ const prefix = definitionPrefix.core;
 
 const replicationControllerSchema = define(
   `${prefix}.ReplicationController`,
-  "Keeps a number of like pods running; a ReplicaSet does the same and more.",
+  "Keeps a number of identical pods running; a ReplicaSet does the same and more.",
   {
     ...typeMeta("v1", "ReplicationController"),
     metadata: objectMetaSchema,
@@ -32,12 +32,12 @@ const replicationControllerSchema = define(
         template: podTemplateSpecSchema.optional(),
       },
       {
-        replicas: "How many pods there shall be.",
+        replicas: "The desired number of pods.",
         selector: "Labels of the pods; the template's where absent.",
         template: "What the pods are made from.",
       },
     ).prefault({}),
-    status: define(`${prefix}.ReplicationControllerStatus`, "How far the pods have come.", {
+    status: define(`${prefix}.ReplicationControllerStatus`, "The current state of the pods.", {
       replicas: count,
       fullyLabeledReplicas: int32,
       readyReplicas: int32,

@@ -9,7 +9,7 @@ import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, forbidden, invalid, markAsWarnings, notSupported, required } from "../validation/cause.ts";
 import { labelKey } from "../validation/names.ts";
-import { immutable } from "../validation/object-meta.ts";
+import { validateUnchanged } from "../validation/object-meta.ts";
 import { resourceList } from "./resource-requirements.ts";
 
 const prefix = definitionPrefix.core;
@@ -60,7 +60,7 @@ const resourceQuotaSchema = define(
         scopes: z.array(choice(scopeNames)).optional(),
         scopeSelector: scopeSelectorSchema.optional(),
       },
-      { hard: "The most of each resource.", scopes: "Which objects count; all of them where absent." },
+      { hard: "The maximum amount of each resource.", scopes: "Which objects count; all of them where absent." },
     ).default({}),
     status: define(
       `${prefix}.ResourceQuotaStatus`,
@@ -85,12 +85,12 @@ export const resourceQuotaResource: Resource<ResourceQuota> = defineResource<Res
     nameColumn,
     {
       name: "Request",
-      description: "What is used of what may be requested.",
+      description: "The used and allowed totals of resource requests.",
       cell: (quota) => formatUsage(quota, false),
     },
     {
       name: "Limit",
-      description: "What is used of what may be limited to.",
+      description: "The used and allowed totals of resource limits.",
       cell: (quota) => formatUsage(quota, true),
     },
     ageColumn,
@@ -215,5 +215,5 @@ function validateExpression({ scopeName, operator, values = [] }: Expression, pa
 }
 
 function validateResourceQuotaUpdate(next: ResourceQuota, current: ResourceQuota): Cause[] {
-  return immutable("spec.scopes", (next.spec.scopes ?? []).toSorted(), (current.spec.scopes ?? []).toSorted());
+  return validateUnchanged("spec.scopes", (next.spec.scopes ?? []).toSorted(), (current.spec.scopes ?? []).toSorted());
 }

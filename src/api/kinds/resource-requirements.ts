@@ -11,7 +11,7 @@ export type ResourceList = z.infer<typeof resourceListSchema>;
 
 export const resourceRequirementsSchema = define(
   `${prefix}.ResourceRequirements`,
-  "What a container is promised and what it may use at most.",
+  "A container's resource requests and limits.",
   {
     limits: resourceList,
     requests: resourceList,
@@ -22,7 +22,8 @@ export const resourceRequirementsSchema = define(
   },
   {
     limits: "The most that the container may use.",
-    requests: "What the container is promised; counts against its board's capacity. A pod's limits where absent.",
+    requests:
+      "The container's reserved resources; they count against its board's capacity. In a pod they default to the limits.",
   },
 );
 export type ResourceRequirements = z.infer<typeof resourceRequirementsSchema>;

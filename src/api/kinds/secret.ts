@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { jsonOf } from "../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../lib/json-of.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
 import { base64OfText, textOfBase64 } from "../meta/base64.ts";
@@ -10,7 +10,7 @@ import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
 import { keyCount, validateBase64, validateImmutable, validateSize } from "../validation/keyed-data.ts";
-import { immutable } from "../validation/object-meta.ts";
+import { validateUnchanged } from "../validation/object-meta.ts";
 
 export const secretSchema = define(
   `${definitionPrefix.core}.Secret`,
@@ -25,7 +25,7 @@ export const secretSchema = define(
   },
   {
     data: "Bytes in base64 by key.",
-    stringData: "Text by key, for writing alone: it becomes data.",
+    stringData: "Text by key. Write-only: the server moves it into data.",
     type: "What the secret is for; Opaque says nothing about it.",
     immutable: "Keeps the content from ever being changed.",
   },
@@ -52,7 +52,7 @@ export const secretResource: Resource<Secret> = defineResource<Secret>({
   validateSubmitted: validateContent,
   warnings: pemWarnings,
   validateUpdate: (next, current) => [
-    ...immutable("type", next.type, current.type),
+    ...validateUnchanged("type", next.type, current.type),
     ...validateImmutable(next, current, ["data"]),
   ],
 });
@@ -102,7 +102,7 @@ function validateContent({ data, type }: Secret): Cause[] {
 
 /** Whether the text is a JSON object. Like boards, it accepts a byte order mark and UTF-16. */
 function isJsonObject(text: string): boolean {
-  return isPlainObject(jsonOf(text.replace(/^[^{]{0,4}|\0/g, "")));
+  return isPlainObject(parseJsonOrUndefined(text.replace(/^[^{]{0,4}|\0/g, "")));
 }
 
 function pemWarnings(secret: Secret): string[] {

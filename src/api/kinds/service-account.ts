@@ -9,7 +9,7 @@ import { localObjectReferenceSchema, objectReferenceSchema } from "./references.
 
 const serviceAccountSchema = define(
   `${definitionPrefix.core}.ServiceAccount`,
-  "Whom the processes of a pod act as towards the API.",
+  "The identity that a pod's processes use with the API.",
   {
     ...typeMeta("v1", "ServiceAccount"),
     metadata: objectMetaSchema,

@@ -101,16 +101,16 @@ function withDefaults(spec: Spec): Spec {
   };
 }
 
-export const serviceSpecSchema = define(`${prefix}.ServiceSpec`, "What a service shall be.", fields, {
+export const serviceSpecSchema = define(`${prefix}.ServiceSpec`, "The desired state of a service.", fields, {
   ports: "The ports of the service.",
   selector: "Labels of the pods that the service routes to; without any, you write its endpoints yourself.",
   clusterIP: "The service's address; `None` for a service whose name resolves to its pods' own addresses.",
   type: "ClusterIP, NodePort, LoadBalancer or ExternalName.",
   externalIPs: "Further addresses that boards answer for the service.",
   sessionAffinity: "ClientIP keeps a client with one pod.",
-  externalName: "The name that the service is another word for.",
-  externalTrafficPolicy: "Local keeps what comes from outside on the board that it came to.",
-  internalTrafficPolicy: "Local keeps what pods send on their own board.",
+  externalName: "The external DNS name for which the service is an alias.",
+  externalTrafficPolicy: "Local sends external traffic only to endpoints on the board that received it.",
+  internalTrafficPolicy: "Local sends a pod's traffic only to endpoints on its own board.",
   publishNotReadyAddresses: "Routes to pods that are not ready, too.",
 }).overwrite(withDefaults);
 export type ServiceSpec = z.infer<typeof serviceSpecSchema>;

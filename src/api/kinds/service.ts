@@ -16,7 +16,7 @@ const prefix = definitionPrefix.core;
 
 const serviceSchema = define(
   `${prefix}.Service`,
-  "One lasting address and name for pods that come and go.",
+  "A stable address and name for a changing set of pods.",
   {
     ...typeMeta("v1", "Service"),
     metadata: objectMetaSchema,

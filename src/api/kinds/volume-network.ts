@@ -105,7 +105,7 @@ function sourcesWithSecretRef<Secret extends z.ZodType>(
       secretRef,
       readOnly: flag,
     }).optional(),
-    flexVolume: define(`${prefix}.Flex${suffix}`, "A volume of a driver of one's own.", {
+    flexVolume: define(`${prefix}.Flex${suffix}`, "A volume of a custom driver.", {
       driver: requiredText,
       fsType: text,
       secretRef,

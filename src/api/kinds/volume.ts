@@ -129,7 +129,7 @@ const sources = {
     sources: z.array(projectionSchema).optional(),
     defaultMode,
   }).optional(),
-  ephemeral: define(`${prefix}.EphemeralVolumeSource`, "A claim that is made for the pod and vanishes with it.", {
+  ephemeral: define(`${prefix}.EphemeralVolumeSource`, "A claim that is created for the pod and deleted with it.", {
     volumeClaimTemplate: claimTemplateSchema.optional(),
   }).optional(),
   image: define(`${prefix}.ImageVolumeSource`, "The files of an image.", {

@@ -10,7 +10,7 @@ export type ConditionStatus = z.infer<typeof conditionStatusSchema>;
 /** The schema of Kubernetes' standard condition (`metav1.Condition`), which newer kinds share. */
 export const conditionSchema = define(
   `${definitionPrefix.machinery}.Condition`,
-  "A fact about an object.",
+  "A condition of an object.",
   {
     type: requiredText,
     status: conditionStatusSchema,
@@ -19,7 +19,7 @@ export const conditionSchema = define(
     reason: text,
     message: text,
   },
-  { lastTransitionTime: "Since when the fact holds.", reason: "Why, in one word for programs." },
+  { lastTransitionTime: "When the condition last changed.", reason: "Why, in one word for programs." },
 );
 
 export interface Condition {

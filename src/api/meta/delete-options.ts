@@ -21,7 +21,7 @@ export const deleteOptionsSchema = define(
     ignoreStoreReadErrorWithClusterBreakingPotential: flag,
   },
   {
-    gracePeriodSeconds: "How long the object may take to end; 0 ends it at once.",
+    gracePeriodSeconds: "The time that the object has to terminate; 0 deletes it at once.",
     propagationPolicy: "What becomes of the object's dependents: Orphan, Background or Foreground.",
   },
 );

@@ -8,7 +8,7 @@ export const listMetaSchema = define(
   { selfLink: text, resourceVersion: text, continue: text, remainingItemCount: int64 },
   {
     resourceVersion: "The version of the state that the list shows; a watch continues from it.",
-    continue: "Given back as `continue`, asks for the rest of the list.",
+    continue: "Send this token as `continue` to get the rest of the list.",
   },
 );
 export type ListMeta = z.infer<typeof listMetaSchema>;

@@ -20,7 +20,7 @@ const prefix = definitionPrefix.machinery;
 const ownerReferenceSchema = atomic(
   define(
     `${prefix}.OwnerReference`,
-    "The object that an object belongs to and vanishes with.",
+    "The owner of an object; the object is deleted with it.",
     {
       apiVersion: requiredText,
       kind: requiredText,
@@ -71,9 +71,9 @@ const fields = {
   // Kubernetes' conformance tests look for these words.
   creationTimestamp: "CreationTimestamp is a timestamp: the server's time when it created the object.",
   deletionTimestamp: "When the object is to be gone; set by the server on deletion.",
-  deletionGracePeriodSeconds: "How long the object may take to end once it is being deleted.",
+  deletionGracePeriodSeconds: "The time that the object has to terminate after its deletion begins.",
   labels: "Keys and values that selectors choose objects by.",
-  annotations: "Keys and values for tools and people; never selected by.",
+  annotations: "Keys and values for tools and people; selectors do not use them.",
   ownerReferences: "The objects that this one belongs to; when all of them are gone, so is this one.",
   finalizers: "What must still happen before a deleted object is removed.",
   managedFields: "Which tool set which fields, kept by server-side apply.",

@@ -1,6 +1,6 @@
 /** Amounts of a resource as Kubernetes writes them: `100m`, `1Gi`, `2.5`, `1e3`. */
 import { z } from "zod";
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 import { annotate } from "./schema.ts";
 
 /** A parsed resource quantity, in billionths of a unit. As in Kubernetes, anything finer is rounded up. */
@@ -17,7 +17,7 @@ const decimalSuffixes = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const binarySuffixes = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 
 /** Parses a quantity in linear time. Returns undefined for invalid text. */
-export const parseQuantity = remembered((text): Quantity | undefined => {
+export const parseQuantity = memoizeByText((text): Quantity | undefined => {
   const match = text.length <= lengthMax ? shape.exec(text) : null;
   if (match === null) return undefined;
   const [, sign = "", whole = "", fraction = "", suffix = ""] = match;

@@ -3,7 +3,7 @@ import { utf8Length } from "../../lib/utf8-length.ts";
 import { base64ByteLength, isBase64 } from "../meta/base64.ts";
 import { type Cause, forbidden, invalid, tooLong } from "./cause.ts";
 import { configKey } from "./names.ts";
-import { immutable } from "./object-meta.ts";
+import { validateUnchanged } from "./object-meta.ts";
 
 type Content = Readonly<Record<string, string>> | undefined;
 
@@ -47,7 +47,7 @@ export function validateImmutable<Field extends string>(
   const causes: Cause[] = [];
   if (next.immutable !== true) causes.push(forbidden("immutable", "field is immutable when `immutable` is set"));
   for (const field of fields)
-    if (immutable(field, next[field], current[field]).length > 0)
+    if (validateUnchanged(field, next[field], current[field]).length > 0)
       causes.push(forbidden(field, "field is immutable when `immutable` is set"));
   return causes;
 }

@@ -110,6 +110,6 @@ export function validateObjectMetaUpdate(next: ObjectMeta, current: ObjectMeta):
 }
 
 /** Returns an error if the value of an immutable field has changed. */
-export function immutable(field: string, next: unknown, current: unknown): Cause[] {
+export function validateUnchanged(field: string, next: unknown, current: unknown): Cause[] {
   return sameJson(next, current) ? [] : [invalid(field, next, "field is immutable")];
 }

@@ -50,7 +50,7 @@ export interface Webhooks {
   /** Asks the validating webhooks. */
   validate(request: Submitted): Promise<void>;
   /** Calls all webhooks for a request that has no object to mutate, such as a deletion. */
-  judge(request: Submitted): Promise<void>;
+  callAllWebhooks(request: Submitted): Promise<void>;
 }
 
 export interface AdmissionRequest {

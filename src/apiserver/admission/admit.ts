@@ -115,7 +115,7 @@ async function runMutatingSteps(context: AdmissionContext, request: ObjectAdmiss
 /** Runs the validating steps, then all webhooks, for a deletion. Throws `ApiError`. */
 export async function admitDeletion(context: AdmissionContext, request: AdmissionRequest): Promise<SideWrites> {
   const writes = await runValidatingSteps(context, request);
-  await context.webhooks.judge(request);
+  await context.webhooks.callAllWebhooks(request);
   return writes;
 }
 

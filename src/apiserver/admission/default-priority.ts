@@ -22,8 +22,8 @@ export class DefaultPriority {
   }
 
   /** Reads the default class from this voter's store. */
-  async fresh(): Promise<PriorityClass | undefined> {
-    return (await this.#index.fresh()).lowest;
+  async readFromStore(): Promise<PriorityClass | undefined> {
+    return (await this.#index.readFromStore()).lowest;
   }
 }
 

@@ -13,7 +13,7 @@ export const setPriority: MutatingStep = forNewPods(async ({ defaultPriority, fl
   const { priorityClassName: asked = "", priority, preemptionPolicy } = object.spec;
   // If the pod sets its own priority, read the default class afresh: a mismatch with it refuses the pod.
   const hasOwn = priority !== undefined || preemptionPolicy !== undefined;
-  const byDefault = () => (hasOwn ? defaultPriority.fresh() : defaultPriority.current());
+  const byDefault = () => (hasOwn ? defaultPriority.readFromStore() : defaultPriority.current());
   const found = await (asked === "" ? byDefault() : readPriorityClass(fleet, asked));
   if (asked !== "" && found === undefined) {
     throw ApiError.forbidden(resource, name, `no PriorityClass with name ${asked} was found`);
@@ -41,7 +41,7 @@ export const setPriority: MutatingStep = forNewPods(async ({ defaultPriority, fl
 
 export const checkOneDefault = forKind(isPriorityClass, async ({ defaultPriority }, { resource, name }, object) => {
   if (object.globalDefault !== true) return undefined;
-  const current = await defaultPriority.fresh();
+  const current = await defaultPriority.readFromStore();
   if (current === undefined || current.metadata.name === name) return undefined;
   const why = `PriorityClass ${current.metadata.name} is already marked as default. Only one default can exist`;
   throw ApiError.forbidden(resource, name, why);

@@ -47,7 +47,7 @@ export async function allocateToService(
       const { spec } = service;
       return { compares, mutations, complete: (admitted) => ({ ...admitted, spec }) as ApiObject };
     }
-    held = await context.holdings.fresh();
+    held = await context.holdings.readFromStore();
   }
   const why = "other Services keep taking the addresses and ports that were chosen for it; try again";
   throw ApiError.conflict(resource, next.metadata.name, why);
@@ -66,7 +66,7 @@ async function planOnLatest(
     if (!(thrown instanceof ApiError)) throw thrown;
   }
   await fleet.barrier(undefined);
-  return planAllocation(next, current, await holdings.fresh(), random, serviceCidr);
+  return planAllocation(next, current, await holdings.readFromStore(), random, serviceCidr);
 }
 
 /** Builds the conditions that the chosen addresses and ports are still free; undefined if `held` may be stale. */

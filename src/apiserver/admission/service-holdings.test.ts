@@ -67,7 +67,7 @@ it("what is held now is read from all of them, also where following lags", async
   await holdings.current();
   const committed = put("web", 30_001);
   const { kind } = await committed;
-  expect([kind, (await holdings.fresh()).hasPort(30_001), ranges()]).toEqual(["committed", true, 2]);
+  expect([kind, (await holdings.readFromStore()).hasPort(30_001), ranges()]).toEqual(["committed", true, 2]);
 });
 
 it("Services are read anew where following has ended", async () => {

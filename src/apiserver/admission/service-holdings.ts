@@ -29,8 +29,8 @@ export class ServiceHoldings {
   }
 
   /** Reads the numbers in use from all Services in the store. */
-  fresh(): Promise<ServiceHoldingsAtRevision> {
-    return this.#index.fresh();
+  readFromStore(): Promise<ServiceHoldingsAtRevision> {
+    return this.#index.readFromStore();
   }
 }
 

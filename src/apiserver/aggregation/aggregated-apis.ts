@@ -37,7 +37,7 @@ export class AggregatedApis {
   }
 
   /** Finds the aggregated API for a path. An APIService cannot override an API that this server serves itself. */
-  async at(path: string): Promise<AggregatedApi | undefined> {
+  async findByPath(path: string): Promise<AggregatedApi | undefined> {
     const name = apiNameOf(path);
     if (name === undefined || this.#own.has(name)) return undefined;
     const found = await this.#objects.get(objectKey(apiServiceResource, { name }));
@@ -50,7 +50,7 @@ export class AggregatedApis {
     const prefix = collectionPrefix(apiServiceResource, undefined);
     const { items } = await reader.range({ prefix, limit: pageItems });
     return items
-      .flatMap(({ key, modRevision, value }) => toAggregatedApi(shared.at(key, modRevision, value)) ?? [])
+      .flatMap(({ key, modRevision, value }) => toAggregatedApi(shared.objectAt(key, modRevision, value)) ?? [])
       .filter(({ name }) => !this.#own.has(name))
       .sort(
         (a, b) =>

@@ -45,7 +45,7 @@ export class DiscoveredApis {
   /** Lists the aggregated APIs with their kinds. Returns the same array until something changes. */
   async current(): Promise<readonly DiscoveredApi[]> {
     const apis = await this.#aggregator.apis.all();
-    const kinds = await this.#kinds.of(apis);
+    const kinds = await this.#kinds.answersFor(apis);
     const all = apis.map(({ group, version }, index) => kinds[index] ?? { group, version, resources: undefined });
     if (!sameJson(all, this.#all)) this.#all = all;
     return this.#all;
@@ -55,10 +55,10 @@ export class DiscoveredApis {
    * The OpenAPI documents (v2) of the extensions, each once; those that have none are left out. The same list as before
    * unless something has changed.
    */
-  async openApi(): Promise<readonly KeptDocument[]> {
+  async readOpenApi(): Promise<readonly KeptDocument[]> {
     const apis = await this.#aggregator.apis.all();
     const byService = new Map(apis.map((api) => [`${api.spec.service.namespace}/${api.spec.service.name}`, api]));
-    const documents = await this.#documents.of([...byService.values()]);
+    const documents = await this.#documents.answersFor([...byService.values()]);
     const found = documents.filter((document) => document !== undefined);
     const isSame =
       found.length === this.#openApi.length && found.every(({ hash }, index) => hash === this.#openApi[index]?.hash);

@@ -35,7 +35,7 @@ export class KeptAnswers<Answer> {
   }
 
   /** Returns the responses in the order of `apis`, and drops all other APIs from the cache. */
-  async of(apis: readonly AggregatedApi[]): Promise<readonly (Answer | undefined)[]> {
+  async answersFor(apis: readonly AggregatedApi[]): Promise<readonly (Answer | undefined)[]> {
     const names = new Set(apis.map(({ name }) => name));
     for (const name of this.#known.keys()) if (!names.has(name)) this.#known.delete(name);
     return Promise.all(apis.map((api) => this.#getAnswer(api)));

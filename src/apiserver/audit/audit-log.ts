@@ -58,32 +58,32 @@ export class AuditTrail {
     };
   }
 
-  asked(attributes: RequestAttributes): void {
+  recordAttributes(attributes: RequestAttributes): void {
     this.#facts = { ...this.#facts, attributes };
   }
 
   /** Records the user. `target` is the impersonated user, or the same as `asker`. */
-  identified(asker: Identity, target: Identity): void {
+  recordUser(asker: Identity, target: Identity): void {
     this.#facts = { ...this.#facts, asker, ...(target !== asker && { target }) };
   }
 
   /** Records the authorization decision. An allowed long-running request is also logged at once. */
-  decided(decision: Decision, isLong: boolean): void {
+  recordDecision(decision: Decision, isLong: boolean): void {
     this.#facts = { ...this.#facts, decision };
     if (isLong && decision.type === "allowed") this.#write("RequestReceived");
   }
 
-  submitted(body: unknown): void {
+  recordBody(body: unknown): void {
     this.#facts = { ...this.#facts, submitted: body };
   }
 
   /** Records the audit annotations from admission. */
-  noted(notes: Readonly<Record<string, string>>): void {
+  recordAnnotations(notes: Readonly<Record<string, string>>): void {
     this.#facts = { ...this.#facts, notes };
   }
 
   /** Logs the request's end, only once. `code` is absent if the client disconnected before the response. */
-  complete(code: number | undefined): void {
+  logCompletion(code: number | undefined): void {
     if (this.#isComplete) return;
     this.#isComplete = true;
     const [path = ""] = this.#facts.requestUri.split("?");

@@ -5,7 +5,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { publicKeySha256 } from "../joining/board-record.ts";
-import { isOfBoard, type RemovedBoards, readPeerCertificate } from "../joining/removed-boards.ts";
+import { isBoardSocket, type RemovedBoards, readPeerCertificate } from "../joining/removed-boards.ts";
 import { followPrefix } from "../storage/follow-prefix.ts";
 import {
   certificatesPrefix,
@@ -38,13 +38,13 @@ export class ClientCertificates {
   }
 
   /** Whether the connection is accepted. Refuses revoked certificates, removed boards and revoked users. */
-  admits(socket: TLSSocket, onRevoked: () => void): boolean {
+  admitConnection(socket: TLSSocket, onRevoked: () => void): boolean {
     const certificate = readPeerCertificate(socket);
     if (certificate === undefined) return true;
     const key = publicKeySha256(certificate);
     if (!this.#removed.admitsKey(key, socket, onRevoked)) return false;
     if (this.#recordedKeys.has(key) || key === this.#newOwnKey) return true;
-    if (!socket.authorized || isOfBoard(socket)) return true;
+    if (!socket.authorized || isBoardSocket(socket)) return true;
     if (this.#isOfRevokedUser(certificate)) return false;
     this.#unrecorded.set(key, certificate);
     void this.#record(key, certificate);

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
-import { forbidden } from "../authorization/forbidden.ts";
+import { forbiddenError } from "../authorization/forbidden.ts";
 import type { ResourceAttributes } from "../authorization/request-attributes.ts";
 import {
   anonymous,
@@ -49,7 +49,7 @@ export async function requireImpersonation(
   // Groups that are added automatically need no permission.
   for (const asked of neededRights(target, headers["impersonate-group"] ?? [])) {
     const decision = await authorizer.authorize(identity, asked);
-    if (decision.type !== "allowed") throw forbidden(identity, asked, decision.reason);
+    if (decision.type !== "allowed") throw forbiddenError(identity, asked, decision.reason);
   }
 }
 

@@ -70,7 +70,7 @@ export class ServiceAccountTokens {
       throw thrown;
     }
     const found = await resolveTokenUser(claims, this.#objects, this.#clock.nowMs());
-    if (found === undefined) this.#verified.end(token);
+    if (found === undefined) this.#verified.invalidate(token);
     return found;
   }
 }

@@ -34,7 +34,7 @@ export class VerifiedTokens {
   }
 
   /** Marks the token as invalid on this voter, so that later requests need no read barrier. */
-  end(token: string): void {
+  invalidate(token: string): void {
     this.#cacheToken(hashOf(token), ended);
   }
 

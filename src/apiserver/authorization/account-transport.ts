@@ -7,7 +7,7 @@ import {
   serviceAccountGroups,
   serviceAccountUser,
 } from "../authentication/well-known-groups.ts";
-import { forbidden } from "./forbidden.ts";
+import { forbiddenError } from "./forbidden.ts";
 import { attributesOf } from "./request-attributes.ts";
 
 /** Creates a client that acts as the account. Paths are percent-encoded; `fence` is the Raft term of its writes. */
@@ -23,7 +23,7 @@ export function accountTransport(server: ApiServer, account: ServiceAccountRef, 
       const attributes = attributesOf(request);
       const { type, reason } = await server.access.authorizer.authorize(identity, attributes);
       if (type === "allowed") return transport.request(request, signal);
-      return { status: 403, body: forbidden(identity, attributes, reason).toStatus() };
+      return { status: 403, body: forbiddenError(identity, attributes, reason).toStatus() };
     },
     watch() {
       throw new Error("a client with an account's rights cannot watch");

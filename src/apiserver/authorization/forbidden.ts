@@ -4,7 +4,7 @@ import type { Identity } from "../../api/exchange.ts";
 import type { RequestAttributes } from "./request-attributes.ts";
 
 /** Builds a 403 error such as `pods is forbidden: User "jane" cannot list resource "pods" in API group ""…`. */
-export function forbidden({ user }: Identity, attributes: RequestAttributes, reason: string): ApiError {
+export function forbiddenError({ user }: Identity, attributes: RequestAttributes, reason: string): ApiError {
   const why = `User ${JSON.stringify(user)} cannot ${describeAction(attributes)}${reason === "" ? "" : `: ${reason}`}`;
   if (attributes.type === "path") return ApiError.forbidden({ group: "", plural: "" }, "", why);
   const { group, resource, name } = attributes;

@@ -83,7 +83,7 @@ export class ServedKinds {
   #resourcesOf({ key, modRevision, value }: KeyValue): readonly AnyResource[] {
     const known = this.#made.get(key);
     if (known?.modRevision === modRevision) return known.resources;
-    const definition = this.#objects.shared.at(key, modRevision, value);
+    const definition = this.#objects.shared.objectAt(key, modRevision, value);
     const made = isDefinition(definition) ? servedResources(definition) : [];
     this.#made.set(key, { modRevision, resources: made });
     return made;

@@ -71,8 +71,8 @@ export class EncryptedStore implements ReplicatedStore {
     return this.#store.readBarrier(signal);
   }
 
-  missingMajority(): NoMajorityError | undefined {
-    return this.#store.missingMajority();
+  findMajorityError(): NoMajorityError | undefined {
+    return this.#store.findMajorityError();
   }
 
   transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {

@@ -28,14 +28,14 @@ export function parseEventCopy(value: unknown): EventCopy | undefined {
 
 /** Whether `candidate` is newer than `present`. The order is total, so all voters choose the same one. */
 export function isNewerEvent(candidate: string, present: string): boolean {
-  const a = rankOf(candidate);
-  const b = rankOf(present);
+  const a = eventRank(candidate);
+  const b = eventRank(present);
   if (a.count !== b.count) return a.count > b.count;
   if (a.seenMs !== b.seenMs) return a.seenMs > b.seenMs;
   return candidate > present;
 }
 
-function rankOf(value: string): { readonly count: number; readonly seenMs: number } {
+function eventRank(value: string): { readonly count: number; readonly seenMs: number } {
   const event = parseEvent(value);
   const count = event?.series?.count ?? event?.count ?? 0;
   const seen = event?.series?.lastObservedTime ?? event?.lastTimestamp ?? event?.eventTime;

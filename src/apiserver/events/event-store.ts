@@ -60,7 +60,7 @@ export class EventStore {
 
   constructor(clock: Clock, random: Random, limits: Partial<EventLimits> = {}) {
     const first = revision((random.below(starts) + 1) * revisionsAStart);
-    this.#machine = StateMachine.volatile(first);
+    this.#machine = StateMachine.createInMemory(first);
     this.#compacted = first;
     this.#clock = clock;
     this.#limits = { ...defaultLimits, ...limits };

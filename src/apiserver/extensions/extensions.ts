@@ -114,7 +114,7 @@ export class Extensions {
         return await begin(outgoing);
       } catch (cause) {
         // The extension closed a reused keep-alive connection before it saw this request.
-        const isStale = outgoing.reusedSocket && codeOf(cause) === "ECONNRESET";
+        const isStale = outgoing.reusedSocket && errorCodeOf(cause) === "ECONNRESET";
         if (!isRepeatable || !isStale || attempt > staleConnectionsMax) throw cause;
       }
     }
@@ -209,6 +209,6 @@ function requestText(place: ExtensionPlace, { method, path }: RequestLine): stri
   return `${verb} ${JSON.stringify(`${root.replace(/\/$/u, "")}${path}`)}`;
 }
 
-function codeOf(error: unknown): unknown {
+function errorCodeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }

@@ -1,5 +1,5 @@
 /** Negotiates the form of an answer (RFC 9110 §12.5.1, without weights). */
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 
 export type ResponseForm =
   | { readonly form: "plain" }
@@ -53,9 +53,11 @@ interface MediaType {
 }
 
 /** Parses an Accept header. The result is cached, because a client sends the same header with every request. */
-const mediaTypes = remembered((list): readonly MediaType[] => list.split(",").map((clause) => parseMediaType(clause)));
+const mediaTypes = memoizeByText((list): readonly MediaType[] =>
+  list.split(",").map((clause) => parseMediaType(clause)),
+);
 
-export const parseMediaType = remembered((text): MediaType => {
+export const parseMediaType = memoizeByText((text): MediaType => {
   const [type = "", ...rest] = text.split(";");
   const parameters = rest.map((parameter): [string, string] => {
     const [name = "", value = ""] = parameter.split("=");

@@ -22,14 +22,14 @@ const aggregatedVersions: ReadonlyMap<string | undefined, AggregatedVersion> = n
 /** Builds documents of the served kinds and those of extensions, and builds them again when either list changes. */
 export function createApiDocuments(
   served: () => Promise<readonly AnyResource[]>,
-  discovered: Pick<DiscoveredApis, "current" | "openApi">,
+  discovered: Pick<DiscoveredApis, "current" | "readOpenApi">,
 ): ApiDocuments {
   let resources: readonly AnyResource[] | undefined;
   let extensions: readonly DiscoveredApi[] = [];
   let openApi: { readonly further: readonly KeptDocument[]; readonly documents: OpenApiDocuments } | undefined;
   const discovery = new Map<string, Promise<KeptDocument>>();
 
-  function aggregated(root: "/api" | "/apis", version: AggregatedVersion, all: readonly AnyResource[]) {
+  function aggregatedDocument(root: "/api" | "/apis", version: AggregatedVersion, all: readonly AnyResource[]) {
     const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
     const kept = discovery.get(`${root} ${version}`);
     const document =
@@ -51,9 +51,9 @@ export function createApiDocuments(
       }
       if (isDiscovery) {
         const version = wantedDiscovery(headers.accept);
-        return version && documentReply(await aggregated(path, version, all), headers);
+        return version && documentReply(await aggregatedDocument(path, version, all), headers);
       }
-      const documents = await discovered.openApi();
+      const documents = await discovered.readOpenApi();
       if (openApi?.further !== documents)
         openApi = { further: documents, documents: createOpenApiDocuments(all, documents) };
       return openApi.documents.reply(path, query["hash"], headers);

@@ -13,7 +13,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { distrustCertificate } from "../authentication/authenticate.ts";
-import { isOfBoard, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
+import { isBoardSocket, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
 import { upgradeProtocol } from "../streams/upgrade.ts";
 import { limitHeaders } from "./header-limit.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
@@ -42,7 +42,7 @@ export interface HttpListenerOptions {
   /** The clock for certificate expiry, which may be more accurate than the system clock. */
   readonly clock?: Clock;
   /** Refuses revoked certificates, and those of removed boards. */
-  readonly removed?: Pick<RemovedBoards, "admits">;
+  readonly removed?: Pick<RemovedBoards, "admitConnection">;
   readonly log: Logger;
 }
 
@@ -104,13 +104,13 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
   server.on("secureConnection", (socket) => {
     const end = socket.getPeerX509Certificate()?.validTo;
     if (clock !== undefined && end !== undefined && Date.parse(end) < clock.nowMs()) distrustCertificate(socket);
-    const refuse = () => distrustCertificate(socket, isOfBoard(socket) ? removedReason : revokedReason);
+    const refuse = () => distrustCertificate(socket, isBoardSocket(socket) ? removedReason : revokedReason);
     const onRemoved = () => {
       refuse();
       // Close after a delay, because the client may be waiting for the reply to the very request that ended its access.
-      clock?.after(isOfBoard(socket) ? leavingMs : revokingMs, () => socket.destroy());
+      clock?.after(isBoardSocket(socket) ? leavingMs : revokingMs, () => socket.destroy());
     };
-    if (removed?.admits(socket, onRemoved) === false) refuse();
+    if (removed?.admitConnection(socket, onRemoved) === false) refuse();
   });
   const upgraded = new Set<Socket>();
   server.on("upgrade", (request, socket: Socket, head) => {

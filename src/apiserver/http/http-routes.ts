@@ -94,7 +94,7 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
       access: "authorized",
       limit: "requests",
       serve: (exchange) =>
-        streams.logRuns(namespaceOfLogRuns(exchange.target.path) ?? "", exchange.target.query, exchange),
+        streams.serveLogRuns(namespaceOfLogRuns(exchange.target.path) ?? "", exchange.target.query, exchange),
     },
     {
       match: ({ target }) => parseSharePath(target.path) !== undefined,
@@ -129,7 +129,7 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
         if (place !== undefined) return streams.respond(exchange, place, identity);
         const { aggregator } = apiServer;
         const { path, sentPath = path } = exchange.target;
-        const aggregated = await aggregator.apis.at(path);
+        const aggregated = await aggregator.apis.findByPath(path);
         if (aggregated === undefined) return serveApi(exchange, identity, services);
         exchange.stepAside();
         return aggregator.respond(aggregated, sentPath, exchange, identity);

@@ -11,7 +11,7 @@ import { readImpersonatedUser, requireImpersonation } from "../authentication/im
 import { anonymous } from "../authentication/well-known-groups.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
 import type { Access } from "../authorization/create-access.ts";
-import { forbidden } from "../authorization/forbidden.ts";
+import { forbiddenError } from "../authorization/forbidden.ts";
 import { attributesOf, type RequestAttributes, type Rights } from "../authorization/request-attributes.ts";
 import type { BoardCaller } from "../joining/rejoin-service.ts";
 import { shareRights } from "../operations/namespace-share.ts";
@@ -82,7 +82,7 @@ export function parseRequestLine(request: IncomingMessage): RequestLine {
 async function resolveIdentity(request: IncomingMessage, access: Access): Promise<RequestUsers> {
   const asker = await authenticate(request, access.readToken);
   const target = readImpersonatedUser(request);
-  access.audit?.trailOf(request).identified(asker, target ?? asker);
+  access.audit?.trailOf(request).recordUser(asker, target ?? asker);
   if (target === undefined) return { asker, identity: asker };
   await requireImpersonation(asker, target, request.headersDistinct, access.authorizer);
   return { asker, identity: target };
@@ -117,16 +117,16 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
   const rights = rightsNeeded(line, access);
   const [attributes] = rights;
   const trail = access.audit?.trailOf(request);
-  trail?.asked(attributes);
+  trail?.recordAttributes(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
   try {
     const users = await resolveIdentity(request, access);
     const { identity } = users;
     const { needed, decision } = await authorizeAll(identity, rights, access.authorizer);
-    trail?.decided(decision, isUpgrade || attributes.verb === "watch");
-    if (decision.type !== "allowed") throw forbidden(identity, needed, decision.reason);
+    trail?.recordDecision(decision, isUpgrade || attributes.verb === "watch");
+    if (decision.type !== "allowed") throw forbiddenError(identity, needed, decision.reason);
     // Upgraded connections complete their audit entry on close; plain responses do that earlier.
-    if (isUpgrade) request.socket.once("close", () => trail?.complete(switchingProtocols));
+    if (isUpgrade) request.socket.once("close", () => trail?.logCompletion(switchingProtocols));
     return {
       target,
       method,
@@ -135,7 +135,7 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
       isStillAllowed: () => isStillAllowed(request, users, rights, access),
     };
   } catch (thrown) {
-    if (isUpgrade && thrown instanceof ApiError) trail?.complete(thrown.code);
+    if (isUpgrade && thrown instanceof ApiError) trail?.logCompletion(thrown.code);
     throw thrown;
   }
 }
@@ -161,7 +161,7 @@ export const admissions: {
   readonly [Kind in keyof Callers]: (request: IncomingMessage, access: Access) => Promise<Callers[Kind]>;
 } = {
   async anybody(request, access) {
-    access.audit?.trailOf(request).asked(attributesOfRequest(request));
+    access.audit?.trailOf(request).recordAttributes(attributesOfRequest(request));
     return undefined;
   },
   boardOrAdministrator: admitOperations,
@@ -171,14 +171,14 @@ export const admissions: {
 async function admitOperations(request: IncomingMessage, access: Access): Promise<OperationsCaller> {
   const attributes = attributesOfRequest(request);
   const trail = access.audit?.trailOf(request);
-  trail?.asked(attributes);
+  trail?.recordAttributes(attributes);
   const { identity } = await resolveIdentity(request, access);
   const board = request.socket instanceof TLSSocket ? boardCaller(request.socket) : undefined;
   const decision = await access.authorizer.authorize(identity, attributes);
-  trail?.decided(decision, false);
+  trail?.recordDecision(decision, false);
   const isAdministrator = decision.type === "allowed";
   if (board === undefined && !isAdministrator)
-    throw forbidden(
+    throw forbiddenError(
       identity,
       attributes,
       "only the administrator may ask for this, with the ClusterRole cluster-admin",

@@ -48,7 +48,7 @@ export function createRequestHandler(options: HttpServices) {
       case "joins":
         return [joins];
       case "requests": {
-        const special = asksForList(method, target) ? listPlace : largeBodies.boundOf(request);
+        const special = asksForList(method, target) ? listPlace : largeBodies.inFlightLimitOf(request);
         return special === undefined ? [place] : [place, special];
       }
     }
@@ -63,7 +63,7 @@ export function createRequestHandler(options: HttpServices) {
       // Skip the abort after a complete response: nothing is left to cancel, and it adds 2 % to a write's cost.
       if (!isAnswered || !response.writableFinished) gone.abort(clientGone);
       end(response.headersSent ? response.statusCode : 0);
-      trail?.complete(response.headersSent ? response.statusCode : undefined);
+      trail?.logCompletion(response.headersSent ? response.statusCode : undefined);
     });
     try {
       const place = makeReleasable(requests);

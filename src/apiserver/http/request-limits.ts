@@ -65,7 +65,7 @@ export class LargeBodies {
   #underWayBytes = 0;
 
   /** The limit for the request's body; undefined for a small one. */
-  boundOf({ headers }: IncomingMessage): InFlight | undefined {
+  inFlightLimitOf({ headers }: IncomingMessage): InFlight | undefined {
     const { "content-length": length, "transfer-encoding": coding } = headers;
     // A body of unknown size counts as the largest.
     const bytes = coding === undefined ? Math.min(Number(length ?? 0), bodyBytesMax) : bodyBytesMax;
@@ -85,7 +85,7 @@ export class LargeBodies {
    * Runs `action` on a large body that has arrived completely, one at a time: a slow sender must not delay the others.
    * The next action begins when this one ends or calls `endTurn`, which it does if it only has to wait from then on.
    */
-  async workOn<T>(action: (endTurn: () => void) => Promise<T>): Promise<T> {
+  async runExclusively<T>(action: (endTurn: () => void) => Promise<T>): Promise<T> {
     const work = Promise.withResolvers<T>();
     await this.#turns.run("", async () => {
       // Yield to the event loop between two bodies, above all for heartbeats.

@@ -1,5 +1,5 @@
 /** Decodes the path and query of a request line once, and refuses unsafe paths. */
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 
 export interface RequestTarget {
   /** The decoded path, without a trailing slash: `/api/v1/namespaces/default/pods/web-0`. */
@@ -11,7 +11,7 @@ export interface RequestTarget {
 }
 
 /** Parses a URL; undefined for a dot segment, an encoded slash, a control character or invalid UTF-8. */
-export const parseRequestTarget = remembered((url): RequestTarget | undefined => {
+export const parseRequestTarget = memoizeByText((url): RequestTarget | undefined => {
   const [rawPath = "", ...rawQuery] = url.split("?");
   if (!rawPath.startsWith("/")) return undefined;
   const segments = rawPath.slice(1).replace(/\/$/u, "").split("/").map(decodeSegment);

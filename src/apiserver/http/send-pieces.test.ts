@@ -113,9 +113,9 @@ const bytes = Buffer.alloc(2 * 1024 * 1024, "x");
 it("has room again as soon as what it holds is released, and no more of it for being told twice", async () => {
   const budget = new ResponseBudget(1);
   const read = async () => ({ bytes });
-  const first = await budget.hold(read);
-  const second = budget.hold(read);
-  const third = budget.hold(read);
+  const first = await budget.readWithinBudget(read);
+  const second = budget.readWithinBudget(read);
+  const third = budget.readWithinBudget(read);
   await new Promise(setImmediate);
   expect(budget.hasWaitingReads).toBe(true);
   budget.release(first);
@@ -148,6 +148,6 @@ it("has room again when a long answer is refused before it is sent", async () =>
   await once(server, "listening");
   get({ port: (server.address() as AddressInfo).port, agent: false }, (response) => response.resume());
   expect(await answered.promise).toBeTypeOf("function");
-  await budget.hold(async () => ({ bytes }));
+  await budget.readWithinBudget(async () => ({ bytes }));
   server.close();
 });

@@ -40,7 +40,7 @@ export class ResponseBudget {
   }
 
   /** Calls `read` once there is space. The result takes up space until `release` is called with it. */
-  async hold<Part extends Held>(read: () => Promise<Part>): Promise<Part> {
+  async readWithinBudget<Part extends Held>(read: () => Promise<Part>): Promise<Part> {
     const hasToWait = this.#reads.isFull;
     return this.#reads.run(async () => {
       // Yield to the event loop between reads, above all for heartbeats.
@@ -80,7 +80,7 @@ export interface Outgoing {
 export async function sendPieces(to: Outgoing, { pieces }: WrittenJson): Promise<(() => Promise<void>) | undefined> {
   const { request, response, head, budget } = to;
   const reading = pieces[Symbol.asyncIterator]();
-  const first = await budget.hold(() => readNextPiece(reading, response));
+  const first = await budget.readWithinBudget(() => readNextPiece(reading, response));
   const { bytes, isLast } = first;
   // The budget is released if the client leaves, or is refused because too many streams are open.
   response.once("close", () => budget.release(first));
@@ -106,7 +106,7 @@ async function sendAll(first: Piece, reading: AsyncIterator<Piece>, isPacked: bo
   if (!response.destroyed)
     response.writeHead(head.status, { ...replyHeaders(head), ...(isPacked && { "content-encoding": "gzip" }) });
   const sink = isPacked ? gzipInto(response) : response;
-  for (let part = first; ; part = await budget.hold(() => readNextPiece(reading, response))) {
+  for (let part = first; ; part = await budget.readWithinBudget(() => readNextPiece(reading, response))) {
     try {
       await writeParts(sink, part.bytes, () => waitForClient(sink, to));
       if (part.isLast) sink.end();

@@ -32,12 +32,12 @@ export function apiReply(status: number, body: unknown): HttpReply {
   return {
     status,
     contentType: jsonType,
-    body: Buffer.from(`${textOf(body)}\n`),
+    body: Buffer.from(`${bodyText(body)}\n`),
     headers: retryAfter === undefined ? {} : { "retry-after": String(retryAfter) },
   };
 }
 
-function textOf(body: unknown): string {
+function bodyText(body: unknown): string {
   return (isPlainObject(body) && textOfWritten(body)) || JSON.stringify(body);
 }
 
@@ -101,7 +101,7 @@ export function replyHeaders({ contentType, headers }: Omit<HttpReply, "body">) 
 }
 
 export function takesGzip(request: IncomingMessage): boolean {
-  return acceptsGzip(header(request, "accept-encoding"));
+  return acceptsGzip(getHeader(request, "accept-encoding"));
 }
 
 export function compress(bytes: Uint8Array, level = gzipLevel): Promise<Buffer> {
@@ -110,7 +110,7 @@ export function compress(bytes: Uint8Array, level = gzipLevel): Promise<Buffer> 
   });
 }
 
-function header(request: IncomingMessage, name: string): string | undefined {
+function getHeader(request: IncomingMessage, name: string): string | undefined {
   const value = request.headers[name];
   return Array.isArray(value) ? value.join(",") : value;
 }

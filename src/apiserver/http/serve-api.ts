@@ -35,7 +35,7 @@ export async function serveApi(
     await endOfRound();
     return serveRequest(exchange, identity, services, await parseRequestBody(request, bytes));
   }
-  return largeBodies.workOn(async (endTurn) => {
+  return largeBodies.runExclusively(async (endTurn) => {
     const submission = await parseRequestBody(request, bytes).finally(() => freeBuffer(bytes));
     const stepAside = () => {
       endTurn();
@@ -54,7 +54,7 @@ async function serveRequest(
   const { request, response, target, method, signal, stepAside, budgets } = exchange;
   const document = method === "GET" ? await documents.reply(target, request.headers) : undefined;
   if (document !== undefined) return sendOrStream(request, response, document);
-  apiServer.access.audit?.trailOf(request).submitted(submission.body);
+  apiServer.access.audit?.trailOf(request).recordBody(submission.body);
   const resource = await tableResource(apiServer.kinds, target.path);
   const isWatch = method === "GET" && booleanOption(target.query, "watch");
   const isYaml = !isWatch && prefersYaml(request.headers.accept);
@@ -66,7 +66,7 @@ async function serveRequest(
   }
   const asText = method === "GET" && rendering.form.form === "plain";
   const reply = await apiServer.request(toApiRequest(exchange, submission, asText), identity, { signal, stepAside });
-  if (reply.notes !== undefined) apiServer.access.audit?.trailOf(request).noted(reply.notes);
+  if (reply.notes !== undefined) apiServer.access.audit?.trailOf(request).recordAnnotations(reply.notes);
   const { status, body, warnings } = reply;
   if (body instanceof WrittenJson) {
     const head = withWarnings({ status, contentType: isYaml ? yamlType : jsonType }, warnings);

@@ -64,7 +64,7 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
       const authority = await options.openAuthority();
       const certificatePem = await signCsr(authority, fleet, request);
       await protectVoterOnlyName(store, request);
-      await claimName(objects, request.node, certificatePem);
+      await reserveNodeName(objects, request.node, certificatePem);
       const { node, role, address } = request;
       if (role === "voter") await becomeMember(store, request, `${address}:${options.brokerPort}`, lastRekey);
       log.info("board joined", { node, role, address });
@@ -148,7 +148,7 @@ async function protectVoterOnlyName({ members, reader }: ReplicatedStore, { node
  * Reserves the Node name for the certificate's key. Throws `ApiError` (409) if a Node of that name exists and belongs
  * to another key.
  */
-async function claimName(objects: ObjectStore, node: string, certificatePem: string): Promise<void> {
+async function reserveNodeName(objects: ObjectStore, node: string, certificatePem: string): Promise<void> {
   const record = recordOf(certificatePem);
   const key = boardRecordKey(node);
   const nodeKey = objectKey(nodeResource, { name: node });

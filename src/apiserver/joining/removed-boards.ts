@@ -18,7 +18,7 @@ export const revokedReason =
   "this certificate was revoked: as root on a voter, make a new kubeconfig with `bramble access grant`";
 
 /** Whether the connection's certificate is a board's. */
-export function isOfBoard(socket: TLSSocket): boolean {
+export function isBoardSocket(socket: TLSSocket): boolean {
   // Contrary to its type, the certificate is null once the socket is destroyed.
   return [socket.getPeerCertificate()?.subject?.O].flat().includes("system:nodes");
 }
@@ -45,12 +45,12 @@ export class RemovedBoards {
    * Whether the peer's certificate may be used. If so, `onRemoved` is called when its board is removed while the
    * connection is open.
    */
-  admits(socket: TLSSocket, onRemoved: () => void): boolean {
+  admitConnection(socket: TLSSocket, onRemoved: () => void): boolean {
     const certificate = readPeerCertificate(socket);
     return certificate === undefined || this.admitsKey(publicKeySha256(certificate), socket, onRemoved);
   }
 
-  /** Like `admits`, for a caller that has already read the key of the peer's certificate. */
+  /** Like `admitConnection`, for a caller that has already read the key of the peer's certificate. */
   admitsKey(key: string, socket: TLSSocket, onRemoved: () => void): boolean {
     if (this.#keys.has(key)) return false;
     const open = this.#connections.get(key) ?? new Map<TLSSocket, () => void>();

@@ -8,14 +8,14 @@ import {
   bool,
   double,
   encodeMessage,
-  entries,
   type FieldEncoder,
   integer,
   type MessageFields,
-  message,
-  repeated,
+  mapEncoder,
+  messageEncoder,
+  oneOfEncoder,
+  repeatedEncoder,
   string,
-  wrapped,
 } from "./field-encoder.ts";
 import type { Encoded } from "./protobuf-writer.ts";
 
@@ -28,7 +28,7 @@ export function encodeOpenApiDocument(document: unknown): Encoded {
   return encodeMessage(documentFields, 16, document);
 }
 
-const schema: FieldEncoder = message(() => schemaFields, 31);
+const schema: FieldEncoder = messageEncoder(() => schemaFields, 31);
 
 const schemaFields: MessageFields = {
   $ref: [1, string],
@@ -46,17 +46,17 @@ const schemaFields: MessageFields = {
   uniqueItems: [16, bool],
   maxProperties: [17, integer],
   minProperties: [18, integer],
-  required: [19, repeated(string)],
-  enum: [20, repeated(any)],
-  additionalProperties: [21, wrapped((value) => (typeof value === "boolean" ? [2, bool] : [1, schema]))],
-  type: [22, wrapped(() => [1, repeated(string)])],
-  items: [23, wrapped(() => [1, repeated(schema)])],
-  allOf: [24, repeated(schema)],
-  properties: [25, wrapped(() => [1, entries(schema)])],
+  required: [19, repeatedEncoder(string)],
+  enum: [20, repeatedEncoder(any)],
+  additionalProperties: [21, oneOfEncoder((value) => (typeof value === "boolean" ? [2, bool] : [1, schema]))],
+  type: [22, oneOfEncoder(() => [1, repeatedEncoder(string)])],
+  items: [23, oneOfEncoder(() => [1, repeatedEncoder(schema)])],
+  allOf: [24, repeatedEncoder(schema)],
+  properties: [25, oneOfEncoder(() => [1, mapEncoder(schema)])],
   readOnly: [27, bool],
 };
 
-const bodyParameter = message(
+const bodyParameter = messageEncoder(
   () => ({ description: [1, string], name: [2, string], in: [3, string], required: [4, bool], schema: [5, schema] }),
   6,
 );
@@ -68,9 +68,9 @@ const parameterHead: MessageFields = {
   name: [4, string],
 };
 
-const pathParameter = message(() => ({ ...parameterHead, type: [5, string], format: [6, string] }), 22);
+const pathParameter = messageEncoder(() => ({ ...parameterHead, type: [5, string], format: [6, string] }), 22);
 
-const queryParameter = message(
+const queryParameter = messageEncoder(
   () => ({
     ...parameterHead,
     allowEmptyValue: [5, bool],
@@ -81,35 +81,35 @@ const queryParameter = message(
   23,
 );
 
-const nonBodyParameter = wrapped((value) =>
+const nonBodyParameter = oneOfEncoder((value) =>
   hasPropertyValue(value, "in", "path") ? [4, pathParameter] : [3, queryParameter],
 );
-const parameter = wrapped((value) =>
+const parameter = oneOfEncoder((value) =>
   hasPropertyValue(value, "in", "body") ? [1, bodyParameter] : [2, nonBodyParameter],
 );
-const parametersItem = wrapped(() => [1, parameter]);
+const parametersItem = oneOfEncoder(() => [1, parameter]);
 
-const responseFields: MessageFields = { description: [1, string], schema: [2, wrapped(() => [1, schema])] };
-const responseValue = wrapped(() => [1, message(() => responseFields, 5)]);
-const responses = wrapped(() => [1, entries(responseValue)]);
+const responseFields: MessageFields = { description: [1, string], schema: [2, oneOfEncoder(() => [1, schema])] };
+const responseValue = oneOfEncoder(() => [1, messageEncoder(() => responseFields, 5)]);
+const responses = oneOfEncoder(() => [1, mapEncoder(responseValue)]);
 
-const operation = message(
+const operation = messageEncoder(
   () => ({
-    tags: [1, repeated(string)],
+    tags: [1, repeatedEncoder(string)],
     summary: [2, string],
     description: [3, string],
     operationId: [5, string],
-    produces: [6, repeated(string)],
-    consumes: [7, repeated(string)],
-    parameters: [8, repeated(parametersItem)],
+    produces: [6, repeatedEncoder(string)],
+    consumes: [7, repeatedEncoder(string)],
+    parameters: [8, repeatedEncoder(parametersItem)],
     responses: [9, responses],
-    schemes: [10, repeated(string)],
+    schemes: [10, repeatedEncoder(string)],
     deprecated: [11, bool],
   }),
   13,
 );
 
-const pathItem = message(
+const pathItem = messageEncoder(
   () => ({
     get: [2, operation],
     put: [3, operation],
@@ -118,21 +118,21 @@ const pathItem = message(
     options: [6, operation],
     head: [7, operation],
     patch: [8, operation],
-    parameters: [9, repeated(parametersItem)],
+    parameters: [9, repeatedEncoder(parametersItem)],
   }),
   10,
 );
 
 const documentFields: MessageFields = {
   swagger: [1, string],
-  info: [2, message(() => ({ title: [1, string], version: [2, string], description: [3, string] }), 7)],
+  info: [2, messageEncoder(() => ({ title: [1, string], version: [2, string], description: [3, string] }), 7)],
   host: [3, string],
   basePath: [4, string],
-  schemes: [5, repeated(string)],
-  consumes: [6, repeated(string)],
-  produces: [7, repeated(string)],
-  paths: [8, wrapped(() => [2, entries(pathItem)])],
-  definitions: [9, wrapped(() => [1, entries(schema)])],
+  schemes: [5, repeatedEncoder(string)],
+  consumes: [6, repeatedEncoder(string)],
+  produces: [7, repeatedEncoder(string)],
+  paths: [8, oneOfEncoder(() => [2, mapEncoder(pathItem)])],
+  definitions: [9, oneOfEncoder(() => [1, mapEncoder(schema)])],
 };
 
 function hasPropertyValue(value: unknown, name: string, expected: string): boolean {

@@ -21,13 +21,13 @@ export const double: FieldEncoder = (field, value) => doubleField(field, Number(
 export const any: FieldEncoder = (field, value) => bytesField(field, stringField(2, JSON.stringify(value)));
 
 /** Returns an encoder that writes one field for each element of a list. */
-export function repeated(encode: FieldEncoder): FieldEncoder {
+export function repeatedEncoder(encode: FieldEncoder): FieldEncoder {
   return (field, value) =>
     Array.isArray(value) ? concatenate(value.map((element) => encode(field, element))) : encode(field, value);
 }
 
 /** Returns an encoder that writes a message `{ name = 1, value = 2 }` for each key of an object. */
-export function entries(encode: FieldEncoder): FieldEncoder {
+export function mapEncoder(encode: FieldEncoder): FieldEncoder {
   return (field, value) =>
     concatenate(
       entriesOf(value).map(([name, entry]) => bytesField(field, concatenate([stringField(1, name), encode(2, entry)]))),
@@ -35,7 +35,7 @@ export function entries(encode: FieldEncoder): FieldEncoder {
 }
 
 /** Returns an encoder for a message with a single field (a `oneof`); `choose` picks the field from the value. */
-export function wrapped(choose: (value: unknown) => readonly [field: number, encode: FieldEncoder]): FieldEncoder {
+export function oneOfEncoder(choose: (value: unknown) => readonly [field: number, encode: FieldEncoder]): FieldEncoder {
   return (field, value) => {
     const [inner, encode] = choose(value);
     return bytesField(field, encode(inner, value));
@@ -43,14 +43,14 @@ export function wrapped(choose: (value: unknown) => readonly [field: number, enc
 }
 
 /** Returns an encoder for a message. `x-…` keys go to the field `extensions`; unknown keys are left out. */
-export function message(fields: () => MessageFields, extensions?: number): FieldEncoder {
+export function messageEncoder(fields: () => MessageFields, extensions?: number): FieldEncoder {
   return (field, value) => bytesField(field, encodeMessage(fields(), extensions, value));
 }
 
 export function encodeMessage(fields: MessageFields, extensions: number | undefined, value: unknown): Encoded {
   return concatenate(
     entriesOf(value).map(([name, member]) => {
-      if (extensions !== undefined && name.startsWith("x-")) return entries(any)(extensions, { [name]: member });
+      if (extensions !== undefined && name.startsWith("x-")) return mapEncoder(any)(extensions, { [name]: member });
       const known = Object.hasOwn(fields, name) ? fields[name] : undefined;
       return known === undefined || member === undefined ? none : known[1](known[0], member);
     }),

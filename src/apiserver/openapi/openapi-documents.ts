@@ -31,9 +31,9 @@ export function createOpenApiDocuments(
     return mergeOpenApi(buildOpenApiDocument(resources.filter(({ isHidden }) => !isHidden)), parts);
   };
   // Cache the documents, because kubectl fetches one for every command; old versions use Protocol Buffers.
-  const protobuf = once(async () => compressDocument(openApiContentType, encodeOpenApiDocument(await build())));
-  const v2 = once(async () => compressDocument(json, JSON.stringify(await build())));
-  const v3 = once(async () => {
+  const protobuf = memoizeOnce(async () => compressDocument(openApiContentType, encodeOpenApiDocument(await build())));
+  const v2 = memoizeOnce(async () => compressDocument(json, JSON.stringify(await build())));
+  const v3 = memoizeOnce(async () => {
     const documents = new Map<string, KeptDocument>();
     for (const [place, document] of buildOpenApiV3(await build())) {
       documents.set(place, await compressDocument(json, JSON.stringify(document)));
@@ -70,7 +70,7 @@ function urlOf(place: string, { hash }: KeptDocument): string {
   return `${root}/${place}?hash=${hash}`;
 }
 
-function once<T>(make: () => Promise<T>): () => Promise<T> {
+function memoizeOnce<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | undefined;
   return () => {
     made ??= make();

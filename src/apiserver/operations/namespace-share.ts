@@ -2,7 +2,7 @@
 import { ApiError } from "../../api/api-error.ts";
 import type { OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import type { RequestAttributes, Rights } from "../authorization/request-attributes.ts";
-import { nameAfter } from "../streams/plugin-stream.ts";
+import { nameAfterPrefix } from "../streams/plugin-stream.ts";
 
 /** The rights needed for a namespace's data: listing claims and pods to read, mounting claims to change. */
 export function shareRights(namespace: string, purpose: "read" | "change"): Rights {
@@ -29,7 +29,7 @@ export function answerShare(
   request: ShareRequest,
 ): Promise<unknown> {
   for (const route of routes.filter(({ method }) => method === request.method)) {
-    const name = route.isNamed === true ? nameAfter(`${route.path}/`, request.path) : undefined;
+    const name = route.isNamed === true ? nameAfterPrefix(`${route.path}/`, request.path) : undefined;
     if (route.isNamed === true ? name !== undefined : route.path === request.path)
       return route.answer(sources, { ...request, name: name ?? "" });
   }

@@ -126,12 +126,12 @@ export function createOperations(options: OperationsOptions): Operations {
         return json(await options.overview(isAdministrator ? undefined : board?.node));
       const boardAction = Object.hasOwn(boards, asked) ? boards[asked] : undefined;
       if (boardAction !== undefined) {
-        if (board === undefined) throw forbidden(path, "only a board may ask about itself");
+        if (board === undefined) throw forbiddenError(path, "only a board may ask about itself");
         return json(await boardAction(board, body));
       }
       const action = Object.hasOwn(administrators, asked) ? administrators[asked] : undefined;
       if (action === undefined) throw ApiError.noSuchPath();
-      if (!isAdministrator) throw forbidden(path, "only the administrator may ask for this");
+      if (!isAdministrator) throw forbiddenError(path, "only the administrator may ask for this");
       return action(body, certificate);
     },
   };
@@ -144,6 +144,6 @@ async function reportSignIn(tokens: Pick<ProviderTokens, "report">, body: unknow
   return tokens.report(asked.data.token);
 }
 
-function forbidden(path: string, why: string): ApiError {
+function forbiddenError(path: string, why: string): ApiError {
   return ApiError.forbidden({ group: "", plural: path }, "", why);
 }

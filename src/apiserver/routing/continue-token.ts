@@ -1,6 +1,6 @@
 /** The `continue` token of a list: the position of its next part, as opaque text. */
 import { ApiError } from "../../api/api-error.ts";
-import { jsonOf } from "../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../lib/json-of.ts";
 import { type Revision, revision, type StoreKey } from "../../store/types.ts";
 
 export interface ListPosition {
@@ -16,14 +16,14 @@ export function encodeContinueToken({ revision, after }: ListPosition): string {
 
 /** Decodes a token. Throws `ApiError` (400) if it is malformed or belongs to another collection. */
 export function decodeContinueToken(token: string, collection: StoreKey): ListPosition {
-  const parsed = jsonOf(Buffer.from(token, "base64url").toString());
-  if (!Array.isArray(parsed)) throw invalidToken();
+  const parsed = parseJsonOrUndefined(Buffer.from(token, "base64url").toString());
+  if (!Array.isArray(parsed)) throw invalidTokenError();
   const [at, after]: unknown[] = parsed;
-  if (typeof at !== "number" || !Number.isSafeInteger(at) || at < 0) throw invalidToken();
-  if (typeof after !== "string" || !after.startsWith(collection)) throw invalidToken();
+  if (typeof at !== "number" || !Number.isSafeInteger(at) || at < 0) throw invalidTokenError();
+  if (typeof after !== "string" || !after.startsWith(collection)) throw invalidTokenError();
   return { revision: revision(at), after };
 }
 
-function invalidToken(): ApiError {
+function invalidTokenError(): ApiError {
   return ApiError.badRequest("continue: the token does not belong to this list: list again without it");
 }

@@ -1,5 +1,5 @@
 /** Parses a path of the Kubernetes API. Whether the resource exists is checked elsewhere. */
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 
 /** The parts of a path such as `/apis/apps/v1/namespaces/default/daemonsets/hello/status`. */
 export interface ResourcePath {
@@ -27,7 +27,7 @@ export type Route =
 const namespaceSubresources = new Set(["status", "finalize"]);
 
 /** Parses a decoded path without a trailing slash; undefined if it is not an API path. */
-export const parseRoute = remembered((path): Route | undefined => {
+export const parseRoute = memoizeByText((path): Route | undefined => {
   const [root, ...rest] = path.split("/").slice(1);
   if (rest.includes("")) return undefined;
   if (root === "api") {

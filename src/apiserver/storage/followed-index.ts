@@ -52,17 +52,17 @@ export class FollowedIndex<Kept extends Index> {
   }
 
   /** Builds a new index from the store, without watching for changes. */
-  async fresh(): Promise<Kept> {
+  async readFromStore(): Promise<Kept> {
     const { objects, prefix, empty } = this.#options;
     const kept = empty();
     const { items, revision } = await objects.reader.range({ prefix });
-    for (const { key, modRevision, value } of items) kept.put(key, objects.shared.at(key, modRevision, value));
+    for (const { key, modRevision, value } of items) kept.put(key, objects.shared.objectAt(key, modRevision, value));
     kept.revision = revision;
     return kept;
   }
 
   async #follow(): Promise<Kept> {
-    const kept = await this.fresh();
+    const kept = await this.readFromStore();
     this.#built = kept;
     void this.#watch(kept);
     return kept;
@@ -74,7 +74,7 @@ export class FollowedIndex<Kept extends Index> {
     try {
       for await (const { revision, events } of objects.reader.watch(request)) {
         for (const { type, key, revision: at, value } of events) {
-          if (type === "put") kept.put(key, objects.shared.at(key, at, value));
+          if (type === "put") kept.put(key, objects.shared.objectAt(key, at, value));
           else kept.delete(key);
         }
         kept.revision = revision;

@@ -12,7 +12,7 @@ import {
   type ManagedFieldsEntry,
   textOfEntry,
 } from "../../api-machinery/managed-fields/fields-entry.ts";
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 import type { Revision } from "../../store/types.ts";
 
 /** Decodes a stored object without validating it, because its schema was checked when it was written. */
@@ -134,7 +134,7 @@ class StoredManagers {
   }
 }
 
-const recentManagers = remembered((packed) => new StoredManagers(packed), { keptMax: 16 });
+const recentManagers = memoizeByText((packed) => new StoredManagers(packed), { keptMax: 16 });
 /** Longer values are not cached, because a cached substring keeps its whole string in memory. */
 const rememberedLengthMax = 16_384;
 

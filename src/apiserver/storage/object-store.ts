@@ -21,7 +21,7 @@ export interface StoredObject {
 
 export interface ObjectStore {
   readonly reader: StoreReader;
-  readonly shared: Pick<SharedObjects, "at">;
+  readonly shared: Pick<SharedObjects, "objectAt">;
   /** Returns the JSON that clients see, with a final newline. The buffer is shared, so do not change it. */
   json(key: StoreKey, revision: Revision, value: string): Buffer;
   /** Like `json`, but only if that version is cached. Absent if the backend has no JSON cache. */
@@ -38,7 +38,7 @@ export interface ObjectStore {
 
 /** The store methods that `ObjectStore` needs. */
 export type ObjectBackend = Pick<ReplicatedStore, "reader" | "readBarrier" | "transact"> &
-  Partial<Pick<ReplicatedStore, "missingMajority">>;
+  Partial<Pick<ReplicatedStore, "findMajorityError">>;
 
 /** Creates an `ObjectStore`. `prepare` is called with each decoded object before it is shared. */
 export function createObjectStore(
@@ -49,7 +49,7 @@ export function createObjectStore(
   const { reader } = store;
   const shared = new SharedObjects(prepare);
   const encoded = new SharedJson(clock);
-  const whyNoRead = () => store.missingMajority?.();
+  const whyNoRead = () => store.findMajorityError?.();
   const whyNoWrite = () => {
     const cause = whyNoRead();
     return cause && new OutcomeUnknownError(cause.message, { cause });
@@ -57,14 +57,14 @@ export function createObjectStore(
   return {
     reader,
     shared,
-    json: (key, revision, value) => encoded.at(key, revision, value),
-    keptJson: (key, revision) => encoded.kept(key, revision),
+    json: (key, revision, value) => encoded.jsonAt(key, revision, value),
+    keptJson: (key, revision) => encoded.cachedJson(key, revision),
     decode: decodeObject,
     async get(key) {
       const found = await reader.get(key);
       if (found === undefined) return undefined;
       const { modRevision, value } = found;
-      return { object: shared.at(key, modRevision, value), modRevision };
+      return { object: shared.objectAt(key, modRevision, value), modRevision };
     },
     barrier: (signal) =>
       withDeadline(clock, fleetDeadlineMs, signal, (bounded) => store.readBarrier(bounded), whyNoRead),
@@ -90,7 +90,7 @@ class SharedObjects {
   }
 
   /** Returns the shared object for `value`, which was written at `revision`. Do not change it. */
-  at(key: StoreKey, revision: Revision, value: string): ApiObject {
+  objectAt(key: StoreKey, revision: Revision, value: string): ApiObject {
     const version = `${key}@${revision}`;
     const known = this.#held.get(version)?.deref();
     if (known !== undefined) return known;
@@ -125,5 +125,9 @@ export async function readCollection(
   namespace: string | undefined,
 ): Promise<readonly (StoredObject & { readonly key: StoreKey })[]> {
   const { items } = await reader.range({ prefix: collectionPrefix(resource, namespace) });
-  return items.map(({ key, modRevision, value }) => ({ key, modRevision, object: shared.at(key, modRevision, value) }));
+  return items.map(({ key, modRevision, value }) => ({
+    key,
+    modRevision,
+    object: shared.objectAt(key, modRevision, value),
+  }));
 }

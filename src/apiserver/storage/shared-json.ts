@@ -28,8 +28,8 @@ export class SharedJson {
   }
 
   /** Returns the object's JSON with a final newline. The buffer is shared, so do not change it. */
-  at(key: StoreKey, revision: Revision, value: string): Buffer {
-    const kept = this.kept(key, revision);
+  jsonAt(key: StoreKey, revision: Revision, value: string): Buffer {
+    const kept = this.cachedJson(key, revision);
     if (kept !== undefined) return kept;
     const known = this.#kept.get(key);
     const json = jsonLine(objectText(value, revision));
@@ -39,7 +39,7 @@ export class SharedJson {
   }
 
   /** Returns the cached JSON of this revision of the object; undefined if it is not cached. */
-  kept(key: StoreKey, revision: Revision): Buffer | undefined {
+  cachedJson(key: StoreKey, revision: Revision): Buffer | undefined {
     const known = this.#kept.get(key);
     if (known?.revision !== revision) return undefined;
     known.isInUse = true;

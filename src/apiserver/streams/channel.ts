@@ -9,7 +9,7 @@ export interface Channel {
   /** Ends the sending direction. */
   finish(): void;
   /** Discards all bytes from the client. */
-  ignore(): void;
+  discardInput(): void;
   /** Aborts when the client has given the channel up, or is gone. */
   readonly gone: AbortSignal;
 }
@@ -20,6 +20,6 @@ export async function forwardToBoard(stream: BoardStream, channel: Channel): Pro
     for await (const bytes of channel.read()) await stream.write(0, bytes);
     stream.finish(0);
   } catch {
-    channel.ignore();
+    channel.discardInput();
   }
 }

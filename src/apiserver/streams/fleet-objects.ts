@@ -36,7 +36,7 @@ export class FleetObjects {
     return resource.schema.parse(await this.#read(`${collectionPath(resource, namespace)}/${name}`, {}, signal));
   }
 
-  pod(name: ObjectName, signal: AbortSignal): Promise<Pod> {
+  getPod(name: ObjectName, signal: AbortSignal): Promise<Pod> {
     return this.get(podResource, name, signal);
   }
 

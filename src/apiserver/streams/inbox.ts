@@ -34,7 +34,7 @@ export class Inbox {
   }
 
   /** Discards all present and future bytes: there is no reader. */
-  ignore(): void {
+  discardInput(): void {
     this.#isIgnored = true;
     for (let piece = this.#pieces.shift(); piece !== undefined; piece = this.#pieces.shift()) this.#releasePiece(piece);
     this.#wake();
@@ -58,7 +58,7 @@ export class Inbox {
         }
       }
     } finally {
-      this.ignore();
+      this.discardInput();
     }
   }
 

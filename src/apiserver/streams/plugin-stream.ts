@@ -12,7 +12,7 @@ export interface PluginStream {
 }
 
 /** Returns the single path segment after `prefix`; undefined for any other path. */
-export function nameAfter(prefix: string, path: string): string | undefined {
+export function nameAfterPrefix(prefix: string, path: string): string | undefined {
   const name = path.startsWith(prefix) ? path.slice(prefix.length) : "";
   return name === "" || name.includes("/") ? undefined : name;
 }

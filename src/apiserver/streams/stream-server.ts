@@ -18,7 +18,7 @@ import { describeConnection } from "./connect-options.ts";
 import { FleetObjects } from "./fleet-objects.ts";
 import { httpLogClient, openWebSocketLog } from "./log/log-clients.ts";
 import { openLog } from "./log/serve-log.ts";
-import { nameAfter } from "./plugin-stream.ts";
+import { nameAfterPrefix } from "./plugin-stream.ts";
 import { FleetProxy } from "./proxy/fleet-proxy.ts";
 import { parseStreamPlace, type StreamPlace } from "./stream-place.ts";
 import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts";
@@ -83,7 +83,7 @@ export class StreamServer {
   }
 
   /** Serves the container logs of a namespace, including deleted pods'. Needs prior authorization. Throws `ApiError`. */
-  async logRuns(namespace: string, query: RequestTarget["query"], exchange: StreamExchange) {
+  async serveLogRuns(namespace: string, query: RequestTarget["query"], exchange: StreamExchange) {
     return (await import("./log/serve-log-runs.ts")).serveLogRuns(this.#sources, namespace, query, exchange);
   }
 
@@ -122,11 +122,11 @@ export class StreamServer {
     refuseForeignPage(request);
     const upgrade: Upgrade = { request, socket, head, query: queryOf(request), protocol, signal };
     for (const stream of access.streams) {
-      const name = nameAfter(stream.prefix, target.path);
+      const name = nameAfterPrefix(stream.prefix, target.path);
       if (name !== undefined) return stream.open(this.#sources, name, upgrade);
     }
     if (place === undefined) {
-      const aggregated = await aggregator.apis.at(target.path);
+      const aggregated = await aggregator.apis.findByPath(target.path);
       if (aggregated === undefined) throw ApiError.noSuchPath();
       return aggregator.upgrade(aggregated, target.path, upgrade, identity);
     }
@@ -153,7 +153,7 @@ export class StreamServer {
     const connection = describeConnection(place, queryOf(request));
     if (connection === undefined) return;
     const notes = await apiServer.admitConnection(connection, identity, signal);
-    if (Object.keys(notes).length > 0) apiServer.access.audit?.trailOf(request).noted(notes);
+    if (Object.keys(notes).length > 0) apiServer.access.audit?.trailOf(request).recordAnnotations(notes);
   }
 
   /** Logs an unexpected error and closes the socket. Expected errors are reported in the stream's own protocol. */

@@ -16,7 +16,7 @@ export async function componentStatuses(
   answers: (voter: Member) => Promise<boolean>,
   signal: AbortSignal | undefined,
 ): Promise<ComponentStatus[]> {
-  const leader = await answeringLeader(store, signal);
+  const leader = await findRespondingLeader(store, signal);
   const none = { error: "no voter leads: more than half of the voters must reach one another" };
   const onLeader = leader === undefined ? none : { message: `on ${leader.node}` };
   const voters = store.members.toSorted((one, other) => (one.id < other.id ? -1 : 1));
@@ -34,7 +34,10 @@ export async function componentStatuses(
 }
 
 /** The leader, if it answers and more than half of the voters follow it. */
-async function answeringLeader(store: ReplicatedStore, signal: AbortSignal | undefined): Promise<Member | undefined> {
+async function findRespondingLeader(
+  store: ReplicatedStore,
+  signal: AbortSignal | undefined,
+): Promise<Member | undefined> {
   const deadline = AbortSignal.timeout(answerMsMax);
   try {
     await store.readBarrier(signal === undefined ? deadline : AbortSignal.any([signal, deadline]));

@@ -13,7 +13,7 @@ import { applyConfiguration } from "../../api-machinery/managed-fields/track-app
 import type { JsonObject } from "../../api-machinery/patch/json-value.ts";
 import { tooDeepMessage } from "../../lib/nesting.ts";
 import { booleanOption } from "../routing/query-options.ts";
-import { createFrom } from "./create-object.ts";
+import { createFromSubmitted } from "./create-object.ts";
 import { managerOf } from "./field-manager.ts";
 import { fieldsToTakeOver, withLastApplied, withoutTakenOver } from "./last-applied.ts";
 import type { Merge } from "./merge.ts";
@@ -89,7 +89,7 @@ async function createApplied(
     );
   }
   await requireCreateRight(context, request);
-  return createFrom(context, request, submitted, fieldsOf(applied, type));
+  return createFromSubmitted(context, request, submitted, fieldsOf(applied, type));
 }
 
 /** Validates an applied configuration. Throws `ApiError` (400) if it does not fit the resource at the path. */

@@ -35,11 +35,11 @@ const generateNameLengthMax = 58;
 /** Creates an object and returns it as stored. Throws `ApiError`. */
 export async function createObject(context: ServerContext, request: VerbRequest): Promise<ApiObject> {
   checkManagerOptions(request, "CreateOptions");
-  return createFrom(context, request, parseSubmitted(request, request.body));
+  return createFromSubmitted(context, request, parseSubmitted(request, request.body));
 }
 
 /** Like `createObject`, for a parsed object. `applied` holds the fields if server-side apply creates it. */
-export async function createFrom(
+export async function createFromSubmitted(
   context: ServerContext,
   request: VerbRequest,
   submitted: ApiObject,

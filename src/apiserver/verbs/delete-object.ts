@@ -114,9 +114,9 @@ export async function applyDeletion(
 export function parseDeleteOptions({ query, body }: Pick<VerbRequest, "query" | "body">): DeleteOptions {
   const parsed = parseBody(deleteOptionsSchema, body ?? {});
   if (!parsed.ok && parsed.malformed) throw ApiError.badRequest(`DeleteOptions: ${causesText(parsed.causes)}`);
-  if (!parsed.ok) throw invalidOptions(parsed.causes);
+  if (!parsed.ok) throw invalidOptionsError(parsed.causes);
   const fromQuery = parseBody(deleteOptionsSchema, queryOptions(query));
-  if (!fromQuery.ok) throw invalidOptions(fromQuery.causes);
+  if (!fromQuery.ok) throw invalidOptionsError(fromQuery.causes);
   const options: DeleteOptions = { ...parsed.value, ...fromQuery.value };
   const { gracePeriodSeconds, propagationPolicy, orphanDependents, dryRun = [] } = options;
   const causes: Cause[] = [];
@@ -126,7 +126,7 @@ export function parseDeleteOptions({ query, body }: Pick<VerbRequest, "query" | 
   }
   for (const [index, value] of dryRun.entries())
     if (value !== "All") causes.push(notSupported(`dryRun[${index}]`, value, ["All"]));
-  if (causes.length > 0) throw invalidOptions(causes);
+  if (causes.length > 0) throw invalidOptionsError(causes);
   // A negative grace period means one second, as in Kubernetes.
   return gracePeriodSeconds !== undefined && gracePeriodSeconds < 0 ? { ...options, gracePeriodSeconds: 1 } : options;
 }
@@ -143,7 +143,7 @@ function queryOptions(query: Query): Record<string, unknown> {
   };
 }
 
-function invalidOptions(causes: readonly Cause[]): ApiError {
+function invalidOptionsError(causes: readonly Cause[]): ApiError {
   return ApiError.invalid({ group: "meta.k8s.io", kind: "DeleteOptions" }, "", causes);
 }
 

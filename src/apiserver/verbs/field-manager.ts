@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import { apiVersionOfResource } from "../../api/resource.ts";
 import { type Cause, forbidden, invalid, required, tooLong } from "../../api/validation/cause.ts";
 import type { ManagerKey, Operation } from "../../api-machinery/managed-fields/manager.ts";
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import type { VerbRequest } from "./verb-context.ts";
 
@@ -17,7 +17,7 @@ export function managerOf(request: VerbRequest, operation: Operation): ManagerKe
   return { manager, operation, apiVersion: apiVersionOfResource(resource), subresource };
 }
 
-const programName = remembered((userAgent) => {
+const programName = memoizeByText((userAgent) => {
   const [first = ""] = userAgent.split("/");
   return first.replaceAll(new RegExp(unprintable, "gu"), "").slice(0, nameLengthMax);
 });

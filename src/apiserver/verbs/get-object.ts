@@ -11,7 +11,7 @@ import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 export async function getObject(context: ServerContext, request: ObjectRequest): Promise<ApiObject> {
   await waitForRequestedRevision(context, request);
   const { key, modRevision, value } = await readStoredValue(context, request);
-  const object = context.objects.shared.at(key, modRevision, value);
+  const object = context.objects.shared.objectAt(key, modRevision, value);
   for (const notice of request.resource.readWarnings?.(object) ?? []) request.warn(notice);
   return object;
 }

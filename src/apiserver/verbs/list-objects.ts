@@ -96,7 +96,7 @@ interface Form<Item> {
 }
 
 function asObject({ shared }: ObjectStore): Form<ApiObject> {
-  return { take: ({ key, modRevision, value }) => shared.at(key, modRevision, value) };
+  return { take: ({ key, modRevision, value }) => shared.objectAt(key, modRevision, value) };
 }
 
 function asJson({ json, keptJson }: ObjectStore): Form<Buffer> {
@@ -280,7 +280,7 @@ async function readPage<Item>(
   for (const found of page.items) {
     if (items.length === itemsMax) break;
     const { key, modRevision, value } = found;
-    if (selection.isEverything || selection.matches(objects.shared.at(key, modRevision, value)))
+    if (selection.isEverything || selection.matches(objects.shared.objectAt(key, modRevision, value)))
       items.push(form.take(found));
     passed += 1;
   }

@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type AnyResource, qualifiedPlural } from "../../api/resource.ts";
 import { invalid } from "../../api/validation/cause.ts";
-import { forbidden } from "../authorization/forbidden.ts";
+import { forbiddenError } from "../authorization/forbidden.ts";
 import type { RequestAttributes } from "../authorization/request-attributes.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
@@ -58,5 +58,5 @@ export async function requireCreateRight({ access }: ServerContext, request: Obj
     fields: new Map(),
   };
   const decision = await access.authorizer.authorize(identity, attributes);
-  if (decision.type !== "allowed") throw forbidden(identity, attributes, decision.reason);
+  if (decision.type !== "allowed") throw forbiddenError(identity, attributes, decision.reason);
 }

@@ -9,7 +9,7 @@ import { type Admitted, admit } from "../admission/admit.ts";
 import { checkCelRules } from "../custom-kinds/require-rules.ts";
 import { changeObject } from "../storage/change-object.ts";
 import type { StoredObject } from "../storage/object-store.ts";
-import { createFrom } from "./create-object.ts";
+import { createFromSubmitted } from "./create-object.ts";
 import { isReadyForRemoval } from "./deletion.ts";
 import { checkManagerOptions } from "./field-manager.ts";
 import { type Merge, mergeWhole } from "./merge.ts";
@@ -38,7 +38,7 @@ export async function putObject(context: ServerContext, request: ObjectRequest):
   if (submitted.metadata.resourceVersion !== undefined) throw ApiError.notFound(request.resource, request.name);
   await requireCreateRight(context, request);
   const named = { ...submitted, metadata: { ...submitted.metadata, name: request.name } };
-  return { status: 201, body: await createFrom(context, request, named) };
+  return { status: 201, body: await createFromSubmitted(context, request, named) };
 }
 
 /** Whether the error means that the object itself does not exist. */

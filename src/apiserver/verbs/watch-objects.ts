@@ -77,7 +77,7 @@ async function* watchEvents(
     if (plan.startsWithState) {
       const { items, revision: at } = await readSelected(objects, plan.prefix, plan.selection);
       for (const object of items) yield { type: "ADDED", object };
-      if (plan.marksInitialEvents) yield bookmark(plan.resource, at, { "k8s.io/initial-events-end": "true" });
+      if (plan.marksInitialEvents) yield bookmarkEvent(plan.resource, at, { "k8s.io/initial-events-end": "true" });
       told = at;
     }
     const progress = plan.wantsBookmarks ? { progress: { clock, everyMs: silentMsMax } } : {};
@@ -94,7 +94,7 @@ async function* watchEvents(
       }
       const isDue = batch.events.length === 0 || batch.revision - told >= silentRevisionsMax;
       if (!plan.wantsBookmarks || !isDue) continue;
-      yield bookmark(plan.resource, batch.revision);
+      yield bookmarkEvent(plan.resource, batch.revision);
       told = batch.revision;
     }
   } finally {
@@ -110,7 +110,7 @@ function toSelectedEvent(objects: ObjectStore, selection: Selection, event: Stor
     const last = objects.decode(value, at);
     return selection.matches(last) ? { type: "DELETED", object: last } : undefined;
   }
-  const object = objects.shared.at(key, at, value);
+  const object = objects.shared.objectAt(key, at, value);
   if (selection.isEverything) return { type: previous === undefined ? "ADDED" : "MODIFIED", object };
   // The old state gets the event's revision, because it may be sent as DELETED.
   const before = previous === undefined ? undefined : objects.decode(previous, at);
@@ -119,7 +119,11 @@ function toSelectedEvent(objects: ObjectStore, selection: Selection, event: Stor
   return wasSeen ? { type: "DELETED", object: before } : undefined;
 }
 
-function bookmark(resource: AnyResource, at: Revision, annotations?: Readonly<Record<string, string>>): ApiWatchEvent {
+function bookmarkEvent(
+  resource: AnyResource,
+  at: Revision,
+  annotations?: Readonly<Record<string, string>>,
+): ApiWatchEvent {
   const metadata = {
     resourceVersion: String(at),
     creationTimestamp: null,

@@ -16,7 +16,7 @@ const many = (count: number, size = 0) => Array.from({ length: count }, (_, at) 
 
 function expectInStep(board: WiredBoard, { stream }: WiredVoter): void {
   const digest = new FleetDigest();
-  for (const [key, version] of board.held) digest.toggle(key, version);
+  for (const [key, version] of board.held) digest.toggleEntry(key, version);
   expect(digest.whole).toBe(stream.digest);
 }
 

@@ -38,8 +38,8 @@ export class FleetSender {
   }
 
   /** Starts sending to a board that has sent `hello` or has missed a message. */
-  begin(board: string, held: FleetHeld): void {
-    this.end(board);
+  startSession(board: string, held: FleetHeld): void {
+    this.endSession(board);
     const follower: Follower = {
       ended: new AbortController(),
       isMetered: held.metered === true,
@@ -55,26 +55,26 @@ export class FleetSender {
   }
 
   answer(board: string, question: FleetQuestion): void {
-    if (question.type === "compare") this.begin(board, question.held);
+    if (question.type === "compare") this.startSession(board, question.held);
     // Ignores a request from another voter's epoch: the board has sent a new `hello` since then.
     else if (this.#followers.get(board)?.sentSequence !== undefined && question.epoch === this.#options.stream.epoch)
-      this.#send(board, [this.#options.stream.ranges(question.ranges)]);
+      this.#send(board, [this.#options.stream.rangesMessage(question.ranges)]);
   }
 
-  end(board: string): void {
+  endSession(board: string): void {
     this.#followers.get(board)?.ended.abort(new Error("the board has disconnected"));
     this.#followers.delete(board);
   }
 
   endAll(): void {
-    for (const board of Array.from(this.#followers.keys())) this.end(board);
+    for (const board of Array.from(this.#followers.keys())) this.endSession(board);
     this.#cancelFlush?.();
     this.#cancelMeteredFlush?.();
     this.#cancelFlush = this.#cancelMeteredFlush = undefined;
   }
 
   /** Schedules sending the latest changes of the stream. */
-  changed(): void {
+  scheduleFlush(): void {
     this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => {
       this.#cancelFlush = undefined;
       this.#flush(({ isMetered }, board) => !isMetered || this.#hasRelevantChanges(board));
@@ -83,7 +83,7 @@ export class FleetSender {
 
   /** The namespaces of the board's pods may have changed. */
   podsChanged(): void {
-    if (this.#cancelMeteredFlush !== undefined) this.changed();
+    if (this.#cancelMeteredFlush !== undefined) this.scheduleFlush();
   }
 
   #answerHello(board: string, follower: Follower, held: FleetHeld): void {
@@ -91,10 +91,10 @@ export class FleetSender {
     if (follower.ended.signal.aborted) return;
     follower.sentSequence = stream.sequence;
     const { position } = held;
-    if (held.digest === stream.digest) this.#send(board, [stream.current()]);
-    else if (position !== undefined && position.sequence < stream.sequence && stream.remembers(position))
+    if (held.digest === stream.digest) this.#send(board, [stream.currentMessage()]);
+    else if (position !== undefined && position.sequence < stream.sequence && stream.hasChangesAfter(position))
       this.#send(board, stream.changesAfter(position.sequence));
-    else this.#send(board, [stream.arcs()]);
+    else this.#send(board, [stream.arcsMessage()]);
   }
 
   /** Sends changes at once to the boards that `isDue` selects, and to the other (metered) boards within a minute. */
@@ -120,16 +120,17 @@ export class FleetSender {
 
   #messagesSince(sentSequence: number): readonly FleetMessage[] {
     const { stream } = this.#options;
-    return stream.remembers({ epoch: stream.epoch, sequence: sentSequence })
+    return stream.hasChangesAfter({ epoch: stream.epoch, sequence: sentSequence })
       ? stream.changesAfter(sentSequence)
-      : [stream.arcs()];
+      : [stream.arcsMessage()];
   }
 
   /** Whether a change that the board does not have yet is in a namespace where it has pods. */
   #hasRelevantChanges(board: string): boolean {
     const { stream, namespacesOn } = this.#options;
     const sentSequence = this.#followers.get(board)?.sentSequence;
-    if (sentSequence === undefined || !stream.remembers({ epoch: stream.epoch, sequence: sentSequence })) return true;
+    if (sentSequence === undefined || !stream.hasChangesAfter({ epoch: stream.epoch, sequence: sentSequence }))
+      return true;
     const namespaces = namespacesOn(board);
     return Array.from(stream.keysAfter(sentSequence).keys()).some((key) => namespaces.has(namespaceOf(key)));
   }

@@ -47,10 +47,10 @@ export class FleetStream {
     const arc = this.#arcs[arcOf(place)];
     const before = arc?.get(key)?.object.metadata.resourceVersion;
     if (before === object?.metadata.resourceVersion) return false;
-    if (before !== undefined) this.#digest.toggle(key, before);
+    if (before !== undefined) this.#digest.toggleEntry(key, before);
     if (object === undefined) arc?.delete(key);
     else {
-      this.#digest.toggle(key, object.metadata.resourceVersion);
+      this.#digest.toggleEntry(key, object.metadata.resourceVersion);
       arc?.set(key, { object, place, bytes: encodeJson(object).length });
     }
     this.#sequence += 1;
@@ -60,7 +60,7 @@ export class FleetStream {
   }
 
   /** Whether `changesAfter` can return all changes after `position`. */
-  remembers({ epoch, sequence }: { readonly epoch: string; readonly sequence: number }): boolean {
+  hasChangesAfter({ epoch, sequence }: { readonly epoch: string; readonly sequence: number }): boolean {
     return epoch === this.epoch && sequence <= this.#sequence && sequence >= this.#sequence - this.#changed.length;
   }
 
@@ -106,16 +106,16 @@ export class FleetStream {
     return messages;
   }
 
-  current(): FleetMessage {
+  currentMessage(): FleetMessage {
     return { type: "current", ...this.#commonFields(), digest: this.digest };
   }
 
-  arcs(): FleetMessage {
+  arcsMessage(): FleetMessage {
     return { type: "arcs", ...this.#commonFields(), arcs: [...this.#digest.arcs] };
   }
 
   /** The entries in `wanted`, or in as many of its first ranges as fit into one message. */
-  ranges(wanted: readonly RingRange[]): FleetMessage {
+  rangesMessage(wanted: readonly RingRange[]): FleetMessage {
     const ranges: RingRange[] = [];
     const objects: SliceObject[] = [];
     let bytes = 0;

@@ -21,7 +21,7 @@ export function feedFromInformers(
   hooks: readonly SliceHooks[],
   onChange: () => void,
 ): (revisions: Readonly<Record<string, string>>, signal: AbortSignal) => Promise<void> {
-  const followed = new Map<string, Pick<Informer<ApiObject>, "caughtUp">>();
+  const followed = new Map<string, Pick<Informer<ApiObject>, "whenCaughtUp">>();
   const share: ShareKind = (resource, reduce) => {
     const informer = informers.for(resource);
     followed.set(resource.kind, informer);
@@ -40,7 +40,7 @@ export function feedFromInformers(
   const peers = informPolicyPeers(stream, informers, (node) => hooks.some((each) => each.hasProxy?.(node)), onChange);
   return async (revisions, signal) => {
     const all = [...followed, ...peers.followed];
-    await Promise.all(all.map(([kind, informer]) => informer.caughtUp(revisions[kind], signal)));
+    await Promise.all(all.map(([kind, informer]) => informer.whenCaughtUp(revisions[kind], signal)));
     peers.update();
   };
 }

@@ -20,7 +20,7 @@ import type { FleetStream } from "./fleet-stream.ts";
 
 export interface InformedPeers {
   /** The informers from which the peers are computed, by kind. */
-  readonly followed: ReadonlyMap<string, Pick<Informer<ApiObject>, "caughtUp">>;
+  readonly followed: ReadonlyMap<string, Pick<Informer<ApiObject>, "whenCaughtUp">>;
   /** Brings `stream` up to date with the informers. */
   update(): void;
 }
@@ -88,7 +88,7 @@ export function informPolicyPeers(
     else if (!isStale) updateProxyPeer(node);
   });
   return {
-    followed: new Map<string, Pick<Informer<ApiObject>, "caughtUp">>([
+    followed: new Map<string, Pick<Informer<ApiObject>, "whenCaughtUp">>([
       [podResource.kind, pods],
       [namespaceResource.kind, namespaces],
       [networkPolicyResource.kind, policies],

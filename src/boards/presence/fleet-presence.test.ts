@@ -51,7 +51,7 @@ function startFleet() {
   presence.onChange((board) => changes.push(board === undefined ? "all" : `${board} ${presence.state(board)}`));
   const first = voters.start("b1.00000001", abort.signal);
   const second = voters.start("b2.00000002", abort.signal);
-  presence.lead(abort.signal);
+  presence.startLeaderTerm(abort.signal);
   return { voters, abort, presence, changes, first, second };
 }
 

@@ -14,7 +14,7 @@ import {
 } from "./plan.ts";
 import { decodePresence, type PresenceChannel } from "./presence-reporter.ts";
 
-/** Tracks which boards are connected, from the voters' reports. The state is valid only after `lead` was called. */
+/** Tracks which boards are connected, from the voters' reports. The state is valid only after `startLeaderTerm` was called. */
 export class FleetPresence {
   readonly #channel: PresenceChannel;
   readonly #clock: Clock;
@@ -32,7 +32,7 @@ export class FleetPresence {
     channel.onMessage((from, payload) => {
       const report = decodePresence(payload);
       if (this.#view === undefined || report === undefined) return;
-      this.#silentVoters?.heard(from);
+      this.#silentVoters?.recordHeard(from);
       this.#view = withVoterReport(this.#view, from, report, clock.monotonicMs());
       this.#updateBoardStates();
     });
@@ -42,7 +42,7 @@ export class FleetPresence {
    * Starts the leader's term. No board counts as lost at first, until all voters had time to report. When the signal
    * aborts, all handlers are removed.
    */
-  lead(signal: AbortSignal): void {
+  startLeaderTerm(signal: AbortSignal): void {
     if (signal.aborted) return;
     this.#view = newView(this.#clock.monotonicMs());
     this.#states.clear();
@@ -76,7 +76,7 @@ export class FleetPresence {
     });
     this.#silentVoters = silent;
     // Probe all other voters at once, because the previous leader's machine may have lost its power.
-    for (const id of others.ids()) silent.doubt(id);
+    for (const id of others.ids()) silent.probePeer(id);
     signal.addEventListener("abort", () => silent.close(), { once: true });
   }
 

@@ -51,18 +51,18 @@ export class ReportReceiver {
     this.#options = options;
   }
 
-  begin(board: string, session: string): void {
-    this.end(board);
+  startSession(board: string, session: string): void {
+    this.endSession(board);
     this.#desks.set(board, { session, ended: new AbortController(), committed: -1, applying: undefined });
   }
 
-  end(board: string): void {
+  endSession(board: string): void {
     this.#desks.get(board)?.ended.abort(new Error("the session ended"));
     this.#desks.delete(board);
   }
 
   endAll(): void {
-    for (const board of Array.from(this.#desks.keys())) this.end(board);
+    for (const board of Array.from(this.#desks.keys())) this.endSession(board);
   }
 
   /**
@@ -78,7 +78,7 @@ export class ReportReceiver {
     }
     if (report.sequence !== desk.committed + 1) return;
     desk.applying = report.sequence;
-    this.#options.turns.take(() => this.#applyReport(board, desk, report));
+    this.#options.turns.enqueue(() => this.#applyReport(board, desk, report));
   }
 
   async #applyReport(board: string, desk: Desk, report: Report): Promise<void> {

@@ -27,7 +27,7 @@ export class MessageInParts {
   }
 
   /** Sends the requested part. Returns whether it is the last one. */
-  answer(question: PartQuestion): boolean {
+  sendPart(question: PartQuestion): boolean {
     const { session, sequence } = this.#first;
     const count = partCount(this.#message);
     if (question.session !== session || question.sequence !== sequence || question.index >= count) return false;

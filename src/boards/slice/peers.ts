@@ -57,7 +57,7 @@ export class Peers {
   }
 
   /** The changes from these peers to `next`. */
-  changeTo(next: Peers): SliceChange {
+  diffTo(next: Peers): SliceChange {
     if (this.#latest?.next === next) return this.#latest.change;
     const upserts = Array.from(next.objects).flatMap(([key, object]) =>
       this.objects.get(key)?.metadata.resourceVersion === object.metadata.resourceVersion ? [] : [object],

@@ -236,7 +236,7 @@ describe("planChange", () => {
         const late = to.own.has("Node /b1") ? { own: to.own, peers: from.peers } : from;
         for (const each of [from, late, to]) {
           expect(byKey(each).size).toBe(objectsOf(each).length);
-          expect(digest.of(each)).toBe(hash("sha256", sliceInventory(objectsOf(each))));
+          expect(digest.digestOf(each)).toBe(hash("sha256", sliceInventory(objectsOf(each))));
         }
       }),
       { numRuns: 40 },

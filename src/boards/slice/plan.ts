@@ -121,7 +121,7 @@ export function planChange(sent: SentSlice, next: Slice): SliceChange | undefine
   const removes = Array.from(sent.own.keys()).filter((key) => !next.own.has(key));
   if (sent.peers !== next.peers) {
     const isPeer = (key: string) => !sent.own.has(key) && !next.own.has(key);
-    const change = sent.peers.changeTo(next.peers);
+    const change = sent.peers.diffTo(next.peers);
     upserts.push(...change.upserts.filter((object) => isPeer(sliceKey(object))));
     removes.push(...change.removes.filter(isPeer));
   }

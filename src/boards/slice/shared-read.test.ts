@@ -18,10 +18,10 @@ const settle = () => new Promise((resolve) => setImmediate(resolve));
 describe("SharedRead", () => {
   it("lets everybody who came during one read share the next", async () => {
     const { shared, waiting, begun } = makeRead();
-    const first = shared.fresh();
+    const first = shared.waitForFreshRead();
     let served = 0;
     const others = [1, 2, 3].map(() =>
-      shared.fresh().then(() => {
+      shared.waitForFreshRead().then(() => {
         served += 1;
       }),
     );
@@ -36,8 +36,8 @@ describe("SharedRead", () => {
 
   it("tells a failure to those it concerns, and reads again for the others", async () => {
     const { shared, waiting } = makeRead();
-    const first = shared.fresh();
-    const second = shared.fresh();
+    const first = shared.waitForFreshRead();
+    const second = shared.waitForFreshRead();
     waiting[0]?.reject(new Error("no leader"));
     await expect(first).rejects.toThrow("no leader");
     await settle();

@@ -9,7 +9,7 @@ export class SharedRead {
   }
 
   /** Resolves after a read that began after this call. Rejects if that read fails. */
-  fresh(): Promise<void> {
+  waitForFreshRead(): Promise<void> {
     const running = this.#running;
     if (running === undefined) return this.#startRead();
     this.#next ??= running

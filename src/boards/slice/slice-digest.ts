@@ -10,7 +10,7 @@ export class SliceDigest {
   /** The cached hash state after all Nodes, with its inputs. `own` is the board's lines, ending with its Node. */
   #head: { readonly own: string; readonly peers: Peers; readonly hash: Hash } | undefined;
 
-  of({ own, peers }: Slice): string {
+  digestOf({ own, peers }: Slice): string {
     const entries = Array.from(own).sort(([one], [other]) => (one < other ? -1 : 1));
     const linesOf = (holds: (key: string) => boolean) =>
       entries.reduce((lines, [key, object]) => (holds(key) ? lines + inventoryLine(object) : lines), "");

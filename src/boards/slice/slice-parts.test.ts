@@ -40,7 +40,7 @@ describe("a slice that is larger than many brokers take", () => {
   const change = (version: string, text = words) => {
     const metadata = { name: "large", namespace: "default", resourceVersion: version };
     map = { apiVersion: "v1", kind: "ConfigMap", metadata, data: { text } };
-    sender.touch("b1");
+    sender.scheduleUpdate("b1");
     clock.advance(10);
   };
   const held = () => board.slice.get("ConfigMap default/large");
@@ -69,7 +69,7 @@ describe("a slice that is larger than many brokers take", () => {
       const body: unknown = JSON.parse(new TextDecoder().decode(payload));
       if (kind === "hello") {
         const { takesParts: _, ...older } = helloSchema.parse(body);
-        sender.begin(node, isOldBoard ? older : helloSchema.parse(body));
+        sender.startSession(node, isOldBoard ? older : helloSchema.parse(body));
       } else if (kind === "part") sender.answerPart(node, partQuestionSchema.parse(body));
     });
     change("1");

@@ -54,13 +54,13 @@ export class SliceSender {
     this.#options = options;
   }
 
-  session(board: string): string | undefined {
+  sessionIdOf(board: string): string | undefined {
     return this.#sessions.get(board)?.id;
   }
 
   /** Starts a new session for the board, and answers once the state is up to date. */
-  begin(board: string, hello: Hello): void {
-    this.end(board);
+  startSession(board: string, hello: Hello): void {
+    this.endSession(board);
     const session: Session = {
       id: hello.session,
       ended: new AbortController(),
@@ -78,12 +78,12 @@ export class SliceSender {
   /** Sends the next part of a message, which the board has requested. */
   answerPart(board: string, question: PartQuestion): void {
     const session = this.#sessions.get(board);
-    if (session?.inParts?.answer(question) !== true) return;
+    if (session?.inParts?.sendPart(question) !== true) return;
     session.inParts = undefined;
-    this.touch(board);
+    this.scheduleUpdate(board);
   }
 
-  end(board: string): void {
+  endSession(board: string): void {
     const session = this.#sessions.get(board);
     session?.ended.abort(new Error("the session ended"));
     session?.inParts?.end();
@@ -91,14 +91,14 @@ export class SliceSender {
   }
 
   endAll(): void {
-    for (const board of Array.from(this.#sessions.keys())) this.end(board);
+    for (const board of Array.from(this.#sessions.keys())) this.endSession(board);
     this.#cancelFlush?.();
     this.#cancelFlushOfAll?.();
     this.#cancelFlush = this.#cancelFlushOfAll = undefined;
   }
 
   /** Schedules an update of the board's slice, or of all slices if `board` is undefined. */
-  touch(board: string | undefined): void {
+  scheduleUpdate(board: string | undefined): void {
     const { clock } = this.#options;
     if (this.#sessions.size === 0) return;
     if (board === undefined) {
@@ -136,7 +136,7 @@ export class SliceSender {
     }
     if (signal.aborted) return;
     const slice = planSlice(board, source);
-    const digest = session.digest.of(slice);
+    const digest = session.digest.digestOf(slice);
     session.sent = toSentSlice(slice);
     const trustedNowMs = this.#options.trustedNowMs?.();
     const timeMs = trustedNowMs === undefined ? undefined : Math.floor(trustedNowMs);
@@ -158,7 +158,7 @@ export class SliceSender {
       type: "change",
       session: session.id,
       sequence: session.sequence,
-      digest: session.digest.of(slice),
+      digest: session.digest.digestOf(slice),
       upserts: [...change.upserts],
       removes: [...change.removes],
     });

@@ -18,7 +18,7 @@ export class StreamLinks {
     this.#options = options;
   }
 
-  to(name: string): StreamLink {
+  linkTo(name: string): StreamLink {
     const known = this.#links.get(name);
     if (known !== undefined) return known;
     const { send, nowMs } = this.#options;
@@ -34,7 +34,7 @@ export class StreamLinks {
   /** Parses a message from `name`; undefined if it contains no valid frame. */
   read(name: string, message: Uint8Array): { readonly frame: Uint8Array; readonly header: FrameHeader } | undefined {
     this.bytesReceived += message.length;
-    const frame = this.to(name).receive(message);
+    const frame = this.linkTo(name).receive(message);
     const header = frame === undefined ? undefined : readHeader(frame);
     return frame === undefined || header === undefined ? undefined : { frame, header };
   }

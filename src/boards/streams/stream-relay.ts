@@ -44,7 +44,7 @@ export class StreamRelay {
   }
 
   /** Relays a frame from the board. Returns false if the board exceeds the buffer limit. */
-  fromBoard(message: Uint8Array, { sequence, type }: FrameHeader): boolean {
+  relayFromBoard(message: Uint8Array, { sequence, type }: FrameHeader): boolean {
     this.#heardMs = this.options.nowMs();
     this.#upSequence = sequence + 1;
     const forVoter = withStreamId(message, this.options.voterId);
@@ -55,7 +55,7 @@ export class StreamRelay {
   }
 
   /** Relays a frame from the opening voter. Returns false if that voter exceeds the buffer limit. */
-  fromVoter(message: Uint8Array): boolean {
+  relayFromVoter(message: Uint8Array): boolean {
     this.#heardMs = this.options.nowMs();
     // Drops the frame: the other voter sent it before it received the end of the stream.
     if (this.#isEnding) return true;
@@ -63,7 +63,7 @@ export class StreamRelay {
   }
 
   /** Ends the stream on the board's behalf. */
-  endUp(end: StreamFailure): void {
+  endForBoard(end: StreamFailure): void {
     const header = { id: this.options.voterId, isFromBoard: true, sequence: this.#upSequence };
     this.#isEnding = true;
     this.#up.addLast(encodeFrame(header, { type: "end", end }));

@@ -25,33 +25,33 @@ export class StreamRelays {
     const relay = new StreamRelay(options, () => this.#removeRelay(relay));
     this.#byBoardId.set(options.boardId, relay);
     this.#byVoterId.set(voterKey(options.voter, options.voterId), relay);
-    relay.fromVoter(message);
+    relay.relayFromVoter(message);
   }
 
   /** Relays a frame from a board. Returns false if the frame belongs to no relayed stream. */
-  takeFromBoard(node: string, message: Uint8Array, header: FrameHeader): boolean {
+  relayFromBoard(node: string, message: Uint8Array, header: FrameHeader): boolean {
     const relay = this.#byBoardId.get(header.id);
     if (relay?.options.node !== node) return false;
-    if (!relay.fromBoard(message, header)) this.#failOnOverflow(relay, `board ${node}`);
+    if (!relay.relayFromBoard(message, header)) this.#failOnOverflow(relay, `board ${node}`);
     else if (header.type === "end") this.#byBoardId.delete(header.id);
     return true;
   }
 
-  takeFromVoter(voter: string, message: Uint8Array, header: FrameHeader): boolean {
+  relayFromVoter(voter: string, message: Uint8Array, header: FrameHeader): boolean {
     const relay = this.#byVoterId.get(voterKey(voter, header.id));
     if (relay === undefined) return false;
-    if (!relay.fromVoter(message)) this.#failOnOverflow(relay, `voter ${voter}`);
+    if (!relay.relayFromVoter(message)) this.#failOnOverflow(relay, `voter ${voter}`);
     else if (header.type === "close") this.#removeRelay(relay);
     return true;
   }
 
   /** Ends the streams of a board that has disconnected. */
-  endOf(node: string): void {
+  endStreamsOfBoard(node: string): void {
     for (const relay of this.#byBoardId.values()) {
       if (relay.options.node !== node) continue;
       relay.clearDown();
       this.#byBoardId.delete(relay.options.boardId);
-      relay.endUp(unavailableFailure(`board ${node} lost its connection`));
+      relay.endForBoard(unavailableFailure(`board ${node} lost its connection`));
     }
   }
 
@@ -64,7 +64,7 @@ export class StreamRelays {
   #failOnOverflow(relay: StreamRelay, who: string): void {
     const message = `${who} sent more data than the stream allows`;
     this.#closeOnBoard(relay);
-    relay.endUp({ type: "failed", reason: "Internal", message });
+    relay.endForBoard({ type: "failed", reason: "Internal", message });
   }
 
   /** Closes and removes a stream that neither side uses any longer. */
@@ -75,7 +75,9 @@ export class StreamRelays {
 
   #closeOnBoard(relay: StreamRelay): void {
     relay.clearDown();
-    relay.fromVoter(encodeFrame({ id: relay.options.boardId, isFromBoard: false, sequence: 0 }, { type: "close" }));
+    relay.relayFromVoter(
+      encodeFrame({ id: relay.options.boardId, isFromBoard: false, sequence: 0 }, { type: "close" }),
+    );
     this.#byBoardId.delete(relay.options.boardId);
   }
 

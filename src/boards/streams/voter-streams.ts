@@ -107,7 +107,7 @@ export class VoterStreams implements BoardStreams {
     const isHere = boards.connected.has(node);
     const own: OwnStream = {
       node,
-      link: isHere ? this.#toBoards.to(node) : undefined,
+      link: isHere ? this.#toBoards.linkTo(node) : undefined,
       voter: undefined,
       asked: new Set(isHere ? [] : voters.others),
       endpoint: new StreamEndpoint({
@@ -122,7 +122,7 @@ export class VoterStreams implements BoardStreams {
     this.#own.set(id, own);
     this.#scheduleTick();
     this.#send(own);
-    if (!isHere && own.asked.size === 0) this.#boardNotFound(own);
+    if (!isHere && own.asked.size === 0) this.#failAsNotConnected(own);
     return own.endpoint;
   }
 
@@ -133,11 +133,11 @@ export class VoterStreams implements BoardStreams {
       return;
     }
     for (let message = endpoint.nextMessage(); message !== undefined; message = endpoint.nextMessage()) {
-      for (const voter of asked) this.#toVoters.to(voter).send(message);
+      for (const voter of asked) this.#toVoters.linkTo(voter).send(message);
     }
   }
 
-  #boardNotFound({ endpoint, node }: OwnStream): void {
+  #failAsNotConnected({ endpoint, node }: OwnStream): void {
     endpoint.drop(unavailableFailure(`board ${node} is not connected to the fleet`));
   }
 
@@ -146,8 +146,8 @@ export class VoterStreams implements BoardStreams {
     if (frame === undefined || header?.isFromBoard !== true) return;
     const own = this.#own.get(header.id);
     if (own?.node === node && own.voter === undefined) own.endpoint.receive(frame);
-    else if (!this.#relays.takeFromBoard(node, frame, header) && header.type !== "end") {
-      this.#toBoards.to(node).send(encodeCloseFrame(header.id));
+    else if (!this.#relays.relayFromBoard(node, frame, header) && header.type !== "end") {
+      this.#toBoards.linkTo(node).send(encodeCloseFrame(header.id));
     }
   }
 
@@ -156,7 +156,7 @@ export class VoterStreams implements BoardStreams {
     if (frame === undefined || header === undefined) return;
     if (header.isFromBoard) this.#receiveRelayedFrame(from, frame, header);
     else if (header.type === "open") this.#openRelay(from, frame, header);
-    else if (!this.#relays.takeFromVoter(from, frame, header) && header.type !== "close") {
+    else if (!this.#relays.relayFromVoter(from, frame, header) && header.type !== "close") {
       this.#replyForBoard(from, header.id, {
         type: "end",
         end: unavailableFailure("the board has moved to another voter"),
@@ -166,7 +166,7 @@ export class VoterStreams implements BoardStreams {
 
   /** Sends a voter a reply on the board's behalf, for a stream that does not exist here. */
   #replyForBoard(voter: string, id: number, frame: StreamFrame): void {
-    this.#toVoters.to(voter).send(encodeFrame({ id, isFromBoard: true, sequence: 0 }, frame));
+    this.#toVoters.linkTo(voter).send(encodeFrame({ id, isFromBoard: true, sequence: 0 }, frame));
   }
 
   /** Handles a frame that another voter relays from a board, or sends on the board's behalf. */
@@ -174,13 +174,13 @@ export class VoterStreams implements BoardStreams {
     const own = this.#own.get(id);
     if (own === undefined || (own.voter !== voter && !own.asked.has(voter))) {
       if (type === "end" || type === "absent") return;
-      this.#toVoters.to(voter).send(encodeCloseFrame(id));
+      this.#toVoters.linkTo(voter).send(encodeCloseFrame(id));
     } else if (type === "absent") {
       own.asked.delete(voter);
-      if (own.asked.size === 0) this.#boardNotFound(own);
+      if (own.asked.size === 0) this.#failAsNotConnected(own);
     } else {
       own.voter = voter;
-      own.link = this.#toVoters.to(voter);
+      own.link = this.#toVoters.linkTo(voter);
       own.asked.clear();
       own.endpoint.receive(frame);
       this.#send(own);
@@ -203,14 +203,14 @@ export class VoterStreams implements BoardStreams {
       return;
     }
     const ids = { voterId: id, boardId: this.#newId() };
-    const links = { toVoter: this.#toVoters.to(from), toBoard: this.#toBoards.to(node) };
+    const links = { toVoter: this.#toVoters.linkTo(from), toBoard: this.#toBoards.linkTo(node) };
     this.#relays.open({ node, voter: from, ...ids, ...links, nowMs: () => clock.monotonicMs() }, message);
     this.#scheduleTick();
   }
 
   #endStreamsOf(node: string): void {
     this.#toBoards.forget(node);
-    this.#relays.endOf(node);
+    this.#relays.endStreamsOfBoard(node);
     for (const { endpoint, node: its, voter } of this.#own.values()) {
       if (its === node && voter === undefined) endpoint.drop(unavailableFailure(`board ${node} lost its connection`));
     }
@@ -225,8 +225,8 @@ export class VoterStreams implements BoardStreams {
     const sum = (count: (links: StreamLinks) => number) => ways.map(count).reduce((total, each) => total + each, 0);
     const received = () => sum(({ bytesReceived }) => bytesReceived);
     const sent = () => sum(({ bytesSent }) => bytesSent);
-    metrics.counted("bramble_stream_bytes_total", moved, received, { direction: "up" });
-    metrics.counted("bramble_stream_bytes_total", moved, sent, { direction: "down" });
+    metrics.counterFrom("bramble_stream_bytes_total", moved, received, { direction: "up" });
+    metrics.counterFrom("bramble_stream_bytes_total", moved, sent, { direction: "down" });
   }
 
   #newId(): number {

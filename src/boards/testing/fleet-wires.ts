@@ -71,11 +71,11 @@ export class WiredVoter {
   }
 
   put(...objects: readonly SliceObject[]): void {
-    for (const object of objects) if (this.stream.set(sliceKey(object), object)) this.sender.changed();
+    for (const object of objects) if (this.stream.set(sliceKey(object), object)) this.sender.scheduleFlush();
   }
 
   remove(key: string): void {
-    if (this.stream.set(key, undefined)) this.sender.changed();
+    if (this.stream.set(key, undefined)) this.sender.scheduleFlush();
   }
 }
 
@@ -133,12 +133,12 @@ export class WiredBoard {
     this.#voter = voter;
     voter.boards.set(this.#name, (payload) => this.#receive(payload));
     this.#tellConnection(true);
-    voter.sender.begin(this.#name, this.#session.stateForHello());
+    voter.sender.startSession(this.#name, this.#session.stateForHello());
   }
 
   disconnect(): void {
     this.#voter?.boards.delete(this.#name);
-    this.#voter?.sender.end(this.#name);
+    this.#voter?.sender.endSession(this.#name);
     this.#voter = undefined;
     this.#tellConnection(false);
   }

@@ -76,7 +76,7 @@ export class SmallFleet {
     const { client, environment } = this;
     const { signal } = this.#leading;
     const presence = new FleetPresence(this.#channel, environment.clock);
-    presence.lead(signal);
+    presence.startLeaderTerm(signal);
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const apiServers = { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} };
     const caPem = "the CA of a fleet under test\n";

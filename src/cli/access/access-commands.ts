@@ -1,7 +1,7 @@
 /** `bramble access`: shows who can get into the fleet, lets people in, and revokes credentials. */
 import type { Command } from "commander";
 import { UsageError } from "../../lib/errors.ts";
-import { oneLine } from "../../lib/one-line.ts";
+import { toOneLine } from "../../lib/one-line.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
 import { nameParser } from "../option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../output.ts";
@@ -28,9 +28,9 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
       grantAccess(await actions.connect(flags), name, flags, io),
     );
   addConnectionOptions(
-    access.command("revoke").description("end a credential on all voters, with its open connections"),
+    access.command("revoke").description("revoke a credential on all voters, and close its open connections"),
   )
-    .argument("<id>", "as `bramble access list` shows it, or user/NAME for all certificates and roles of a user")
+    .argument("<id>", "an ID from `bramble access list`, or user/NAME for all certificates and roles of a user")
     .option("--yes", "revoke it even if this command runs with it", false)
     .action(async (id: string, flags: AdministratorFiles & { yes: boolean }) =>
       revokeAccess(await actions.connect(flags), id.trim(), flags.yes, io),
@@ -45,7 +45,7 @@ async function showAccess({ api }: FleetConnection, output: OutputFormat, io: Cl
   }
   const rows = credentials.map(({ id, holder, rights, since = "", expires = "", isCaller }) =>
     [id, isCaller ? `${holder} (you)` : holder, rights, since.slice(0, 10), expires.slice(0, 10)].map((cell) =>
-      oneLine(cell, cellLengthMax),
+      toOneLine(cell, cellLengthMax),
     ),
   );
   io.out(textTable([["ID", "HOLDER", "RIGHTS", "SINCE", "EXPIRES"], ...rows]));

@@ -29,7 +29,7 @@ export function describeRoles(bindings: readonly Binding[], ...subjects: readonl
 /** Takes the subject out of all bindings. Other subjects keep their roles. */
 export async function removeSubject(client: ApiClient, bindings: readonly Binding[], subject: Subject): Promise<void> {
   for (const binding of bindings.filter((each) => bindsSubject(each, subject))) {
-    const subjects = (binding.subjects ?? []).filter((each) => !isSubject(binding, each, subject));
+    const subjects = (binding.subjects ?? []).filter((each) => !matchesSubject(binding, each, subject));
     if (binding.kind === "RoleBinding") await client.update(roleBindingResource, { ...binding, subjects });
     else await client.update(clusterRoleBindingResource, { ...binding, subjects });
   }
@@ -42,10 +42,10 @@ export function removeBinding(client: ApiClient, binding: Binding): Promise<bool
 }
 
 function bindsSubject(binding: Binding, subject: Subject): boolean {
-  return binding.subjects?.some((each) => isSubject(binding, each, subject)) ?? false;
+  return binding.subjects?.some((each) => matchesSubject(binding, each, subject)) ?? false;
 }
 
-function isSubject({ metadata }: Binding, { kind, name, namespace }: Subject, wanted: Subject): boolean {
+function matchesSubject({ metadata }: Binding, { kind, name, namespace }: Subject, wanted: Subject): boolean {
   if (kind !== wanted.kind || name !== wanted.name) return false;
   return kind !== "ServiceAccount" || (namespace || metadata.namespace) === wanted.namespace;
 }

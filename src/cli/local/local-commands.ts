@@ -41,6 +41,6 @@ export function addLocalCommands(program: Command, actions: CliActions, io: CliC
   command("restart", "stop the containers of a pod of this board, and wait until they run again")
     .argument("<pod>")
     .option("-c, --container <name>", "restart only this container")
-    .option("--force", "also if a Job loses its work, or the back-off keeps the pod stopped for minutes", false)
+    .option("--force", "restart even if a Job loses its work, or the back-off keeps the pod stopped for minutes", false)
     .action(async (pod: string, flags: LocalPlace & RestartOptions) => (await open(flags)).restart(pod, flags));
 }

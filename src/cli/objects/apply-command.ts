@@ -83,7 +83,7 @@ export async function applyObject(
   flags: Pick<ApplyFlags, "dryRun" | "forceConflicts" | "fieldManager">,
 ): Promise<Applied> {
   const name = requireName(manifest);
-  const kind = session.kinds.ofObject(manifest.apiVersion, manifest.kind);
+  const kind = session.kinds.kindOfObject(manifest.apiVersion, manifest.kind);
   const shown = formatObjectName(kind, name);
   const namespace = manifest.metadata.namespace ?? session.namespace;
   const path = session.pathOf({ kind, name }, namespace);

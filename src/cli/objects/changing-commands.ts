@@ -107,5 +107,9 @@ function addManifestOptions(command: Command, input: InputFormat): Command {
       "delete objects that were applied earlier and are no longer in the manifests; needs -l or --all",
       false,
     )
-    .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
+    .option(
+      "--all",
+      "with --prune: prune objects regardless of their labels, in the namespaces of the manifests",
+      false,
+    );
 }

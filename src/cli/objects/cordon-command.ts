@@ -6,14 +6,14 @@ const nodes = "/api/v1/nodes";
 
 export async function setSchedulable(session: ObjectSession, board: string, schedulable: boolean): Promise<void> {
   const path = `${nodes}/${encodeURIComponent(board)}`;
-  const node = parsePlainObject(await session.ask({ method: "GET", path }));
+  const node = parsePlainObject(await session.request({ method: "GET", path }));
   const done = schedulable ? "uncordoned" : "cordoned";
   if (isCordoned(node) === !schedulable) {
     session.io.out(`node/${board} already ${done}\n`);
     return;
   }
   const body = { spec: { unschedulable: schedulable ? null : true } };
-  await session.ask({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
+  await session.request({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
   session.io.out(`node/${board} ${done}\n`);
 }
 

@@ -102,7 +102,9 @@ async function targetsOfArguments(
     targets.map(async ({ kind, name }): Promise<DeletionTarget[]> => {
       if (name !== undefined) return [{ kind, name, namespace: session.namespace }];
       const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
-      const list = parsePlainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name }), query }));
+      const list = parsePlainList(
+        await session.request({ method: "GET", path: session.pathOf({ kind, name }), query }),
+      );
       return list.items.map(({ metadata }) => ({ kind, name: metadata.name ?? "", namespace: metadata.namespace }));
     }),
   );
@@ -112,7 +114,7 @@ async function targetsOfArguments(
 function targetsOfManifests(session: ObjectSession, manifests: readonly PlainObject[]): DeletionTarget[] {
   return manifests.map(({ apiVersion, kind, metadata }) => {
     if (metadata.name === undefined) throw new UsageError(`a ${kind} without metadata.name cannot be deleted: name it`);
-    const served = session.kinds.ofObject(apiVersion, kind);
+    const served = session.kinds.kindOfObject(apiVersion, kind);
     return { kind: served, name: metadata.name, namespace: metadata.namespace ?? session.namespace };
   });
 }

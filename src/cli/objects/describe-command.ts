@@ -21,7 +21,7 @@ export async function describeObjects(
   const texts: string[] = [];
   for (const target of parseTargets(session.kinds, words)) {
     const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
-    const body = await session.ask({ method: "GET", path: session.pathOf(target), query });
+    const body = await session.request({ method: "GET", path: session.pathOf(target), query });
     const objects = target.name === undefined ? parsePlainList(body).items : [parsePlainObject(body)];
     for (const object of objects) {
       const events = flags.showEvents ? await describeEvents(session, target.kind, object) : "";
@@ -91,7 +91,7 @@ async function describeEvents(session: ObjectSession, kind: ServedKind, { metada
   if (kind.kind !== "Node" && uid !== undefined) selectors.push(`involvedObject.uid=${uid}`);
   const path = namespace === undefined ? "/api/v1/events" : `/api/v1/namespaces/${namespace}/events`;
   const { items } = parsePlainList(
-    await session.ask({ method: "GET", path, query: { fieldSelector: selectors.join(",") } }),
+    await session.request({ method: "GET", path, query: { fieldSelector: selectors.join(",") } }),
   );
   if (items.length === 0) return "Events: <none>\n";
   const rows = items

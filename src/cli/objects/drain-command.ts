@@ -39,7 +39,7 @@ export async function drainBoard(
   prepare: (drain: Drain) => Promise<void>,
 ): Promise<void> {
   await setSchedulable(session, board, false);
-  const list = await session.ask({
+  const list = await session.request({
     method: "GET",
     path: "/api/v1/pods",
     query: { fieldSelector: `spec.nodeName=${board}` },

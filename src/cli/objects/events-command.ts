@@ -18,7 +18,7 @@ export interface EventsFlags {
 export async function showEvents(session: ObjectSession, flags: EventsFlags): Promise<void> {
   const query = eventQuery(session, flags);
   const path = session.namespace === undefined ? "/api/v1/events" : `/api/v1/namespaces/${session.namespace}/events`;
-  const list = parsePlainList(await session.ask({ method: "GET", path, query }));
+  const list = parsePlainList(await session.request({ method: "GET", path, query }));
   const isShown = (event: PlainObject) => flags.types === undefined || flags.types.includes(fieldText(event, "type"));
   const events = list.items.filter(isShown).sort((one, other) => lastSeenMs(one) - lastSeenMs(other));
   if (events.length === 0 && !flags.watch) session.io.err("No events found.\n");

@@ -38,7 +38,7 @@ export async function findObjectsToPrune(
   if (!all && onlyKinds === undefined && session.namespace !== undefined && !namespaces.includes(session.namespace))
     namespaces.push(session.namespace);
   const places = session.kinds
-    .preferred(["list", "delete"])
+    .preferredKinds(["list", "delete"])
     .filter(({ kind }) => onlyKinds?.includes(kind) ?? kind !== "Event")
     .flatMap((kind) =>
       (kind.namespaced ? namespaces : all ? [] : [undefined]).map((namespace) => ({ kind, namespace })),

@@ -82,7 +82,7 @@ async function fetchObjects(session: ObjectSession, target: Target, flags: GetFl
   let next: string | undefined = "";
   while (next !== undefined) {
     const list = parsePlainList(
-      await session.ask({ method: "GET", path, query: { ...selectorQuery(flags), ...pageQuery(next) } }),
+      await session.request({ method: "GET", path, query: { ...selectorQuery(flags), ...pageQuery(next) } }),
     );
     objects.push(...list.items);
     next = list.metadata.continue || undefined;

@@ -7,10 +7,10 @@ import { parseTarget, parseTargets } from "./targets.ts";
 export async function createJob(session: ObjectSession, name: string, from: string): Promise<void> {
   const target = parseTarget(session.kinds, [from]);
   if (target.kind.plural !== "cronjobs") throw new UsageError("--from needs a CronJob, as in `--from=cronjob/backup`");
-  const cronJob = await session.ask({ method: "GET", path: session.pathOf(target) });
-  const kind = session.kinds.ofObject("batch/v1", "Job");
+  const cronJob = await session.request({ method: "GET", path: session.pathOf(target) });
+  const kind = session.kinds.kindOfObject("batch/v1", "Job");
   const path = session.pathOf({ kind, name: undefined });
-  await session.ask({ method: "POST", path, body: buildManualJob(cronJob, { name }) });
+  await session.request({ method: "POST", path, body: buildManualJob(cronJob, { name }) });
   session.io.out(`${formatObjectName(kind, name)} created\n`);
 }
 
@@ -24,7 +24,7 @@ export async function setSuspended(
     if (kind.group !== "batch")
       throw new UsageError(`a ${kind.singular} cannot be ${verb}: only a cronjob or a job can`);
     if (name === undefined) throw new UsageError(`name the ${kind.singular}, as in \`${kind.singular}/backup\``);
-    await session.ask({
+    await session.request({
       method: "PATCH",
       path: session.pathOf({ kind, name }),
       contentType: "application/merge-patch+json",

@@ -35,7 +35,7 @@ export async function findStoredLogs(
     ...(kind.plural === "pods" ? { pod: name } : { resource: kind.plural, name }),
     ...timeRange(session, flags),
   };
-  const answer = await session.ask({ method: "GET", path: logRunsPath(namespace), query: toQuery(filter) });
+  const answer = await session.request({ method: "GET", path: logRunsPath(namespace), query: toQuery(filter) });
   const { runs, missing, isCut } = logRunsSchema.parse(answer);
   if (missing.length > 0)
     io.err(`warning: logs on ${missing.join(", ")} are missing: offline, or of an earlier release\n`);

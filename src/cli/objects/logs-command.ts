@@ -75,13 +75,17 @@ async function findTargetPods(
   if (kind === undefined) throw new UsageError("the fleet's API does not offer the resource pods");
   const list = async (labelSelector: string) =>
     parsePlainList(
-      await session.ask({ method: "GET", path: session.pathOf({ kind, name: undefined }), query: { labelSelector } }),
+      await session.request({
+        method: "GET",
+        path: session.pathOf({ kind, name: undefined }),
+        query: { labelSelector },
+      }),
     ).items;
   const [word] = words;
   if (flags.selector !== undefined) return list(flags.selector);
   if (word === undefined) throw new UsageError("name a pod, as in `bramble logs web-0`, or select some with -l");
   const target = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
-  const object = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const object = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   if (target.kind.plural === "pods") return [object];
   // A CronJob has no pods of its own. The caller finds its last Job's log in the boards' log history.
   if (target.kind.plural === "cronjobs") return [];

@@ -32,9 +32,9 @@ export async function labelOrAnnotate(
     const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
     const names =
       name === undefined
-        ? parsePlainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name }), query })).items.map(
-            ({ metadata }) => metadata.name ?? "",
-          )
+        ? parsePlainList(
+            await session.request({ method: "GET", path: session.pathOf({ kind, name }), query }),
+          ).items.map(({ metadata }) => metadata.name ?? "")
         : [name];
     for (const each of names) await patchMetadata(session, mark, { kind, name: each }, changes, flags);
   }
@@ -48,7 +48,7 @@ async function patchMetadata(
   flags: MarkFlags,
 ): Promise<void> {
   const path = session.pathOf(target);
-  const { metadata } = parsePlainObject(await session.ask({ method: "GET", path }));
+  const { metadata } = parsePlainObject(await session.request({ method: "GET", path }));
   const current = metadata[mark] ?? {};
   for (const [key, value] of changes) {
     const has = Object.hasOwn(current, key) ? current[key] : undefined;
@@ -59,7 +59,7 @@ async function patchMetadata(
   if (isChange) {
     const query = flags.dryRun ? { dryRun: "All" } : {};
     const body = { metadata: { [mark]: Object.fromEntries(changes) } };
-    await session.ask({ method: "PATCH", path, contentType: "application/merge-patch+json", query, body });
+    await session.request({ method: "PATCH", path, contentType: "application/merge-patch+json", query, body });
   }
   const outcome = !isChange ? "none" : Array.from(changes.values()).some((value) => value !== null) ? "set" : "removed";
   session.io.out(

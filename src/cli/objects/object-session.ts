@@ -43,7 +43,7 @@ export class ObjectSession {
   }
 
   /** Sends a request and returns the response body, or throws `ApiError`. Warnings go to standard error. */
-  async ask(request: ApiRequest): Promise<unknown> {
+  async request(request: ApiRequest): Promise<unknown> {
     return successBody(await this.reply(request));
   }
 

@@ -64,7 +64,7 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
   addLogsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload"))
     .option("--history", "also earlier containers and deleted pods, from all boards, sorted by time", false)
     .addOption(
-      new Option("--until <duration>", "with the history: only lines older than this")
+      new Option("--until <duration>", "with --history: only lines older than this")
         .argParser(durationParser("--until"))
         .implies({ history: true }),
     )

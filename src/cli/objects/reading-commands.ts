@@ -51,7 +51,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
     )
     .action(async (flags: Flags & { readonly output?: string; readonly verbs: readonly string[] }) => {
       const { kinds, io } = await open(flags);
-      const shown = kinds.preferred(flags.verbs);
+      const shown = kinds.preferredKinds(flags.verbs);
       if (flags.output === "name") {
         for (const { plural, group } of shown) io.out(`${plural}${group === "" ? "" : `.${group}`}\n`);
         return;

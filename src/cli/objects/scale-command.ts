@@ -15,7 +15,7 @@ export async function scaleWorkloads(
     return { kind, name };
   });
   for (const { kind, name } of targets) {
-    await session.ask({
+    await session.request({
       method: "PATCH",
       path: `${session.pathOf({ kind, name })}/scale`,
       contentType: "application/merge-patch+json",
@@ -40,7 +40,7 @@ export async function autoscaleWorkload(
   const { kind, name: target } = parseTarget(session.kinds, words);
   if (!kind.isScalable)
     throw new UsageError(`a ${kind.singular} cannot be autoscaled: use a deployment, replicaset or statefulset`);
-  const autoscaler = session.kinds.ofObject("autoscaling/v2", "HorizontalPodAutoscaler");
+  const autoscaler = session.kinds.kindOfObject("autoscaling/v2", "HorizontalPodAutoscaler");
   const resource = { name: "cpu", target: { type: "Utilization", averageUtilization: cpuPercent } };
   const body = {
     metadata: { name: name ?? target },
@@ -51,6 +51,6 @@ export async function autoscaleWorkload(
       ...(cpuPercent !== undefined && { metrics: [{ type: "Resource", resource }] }),
     },
   };
-  await session.ask({ method: "POST", path: session.pathOf({ kind: autoscaler, name: undefined }), body });
+  await session.request({ method: "POST", path: session.pathOf({ kind: autoscaler, name: undefined }), body });
   session.io.out(`${formatObjectName(autoscaler, name ?? target)} autoscaled\n`);
 }

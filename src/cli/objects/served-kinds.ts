@@ -89,16 +89,16 @@ export class ServedKinds {
   }
 
   /** Returns the kind with this name, or all kinds of this category. Throws `UsageError` if there is none. */
-  named(word: string): readonly ServedKind[] {
+  kindsNamed(word: string): readonly ServedKind[] {
     const kind = this.find(word);
     if (kind !== undefined) return [kind];
-    const members = this.preferred().filter(({ categories }) => categories.includes(word));
+    const members = this.preferredKinds().filter(({ categories }) => categories.includes(word));
     if (members.length > 0) return members;
     throw new UsageError(`the fleet has no kind ${JSON.stringify(word)}: see \`bramble api-resources\``);
   }
 
   /** The kind of an object in a manifest. Throws `UsageError` where it is not served. */
-  ofObject(apiVersion: string, kind: string): ServedKind {
+  kindOfObject(apiVersion: string, kind: string): ServedKind {
     const found = this.#kinds.find(
       (each) => each.kind === kind && (each.group === "" ? "" : `${each.group}/`) + each.version === apiVersion,
     );
@@ -112,7 +112,7 @@ export class ServedKinds {
   }
 
   /** Returns the preferred version of each kind that supports all of `verbs`. Skips kinds without any verb. */
-  preferred(verbs: readonly string[] = []): readonly ServedKind[] {
+  preferredKinds(verbs: readonly string[] = []): readonly ServedKind[] {
     return this.#kinds.filter(
       (kind) =>
         this.#kinds.find(({ group, plural }) => group === kind.group && plural === kind.plural) === kind &&

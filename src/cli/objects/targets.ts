@@ -13,7 +13,7 @@ export function parseTargets(kinds: ServedKinds, words: readonly string[]): Targ
   const [first, ...names] = words;
   if (first === undefined) throw new UsageError("name the objects with their kind, as in `pod web-0` or `pod/web-0`");
   if (first.includes("/")) return words.map((word) => parseKindSlashName(kinds, word));
-  const meant = first.split(",").flatMap((word) => kinds.named(word));
+  const meant = first.split(",").flatMap((word) => kinds.kindsNamed(word));
   if (names.length === 0) return meant.map((kind) => ({ kind, name: undefined }));
   if (names.some((name) => name.includes("/")))
     throw new UsageError("either give kinds with names, as in `pod/web-0`, or one kind and then names");
@@ -34,7 +34,7 @@ function parseKindSlashName(kinds: ServedKinds, word: string): Target {
   const [type = "", name, ...rest] = word.split("/");
   if (name === undefined || name === "" || rest.length > 0)
     throw new UsageError(`${JSON.stringify(word)} is not KIND/NAME, as in pod/web-0`);
-  const [kind] = kinds.named(type);
+  const [kind] = kinds.kindsNamed(type);
   if (kind === undefined) throw new UsageError(`the fleet has no kind ${JSON.stringify(type)}`);
   return { kind, name };
 }

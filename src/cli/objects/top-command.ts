@@ -64,7 +64,7 @@ export async function topPods(
 }
 
 async function fetchItems(session: ObjectSession, path: string, query: Record<string, string> = {}) {
-  return parsePlainList(await session.ask({ method: "GET", path, query })).items;
+  return parsePlainList(await session.request({ method: "GET", path, query })).items;
 }
 
 function noMetricsMessage(what: string): string {

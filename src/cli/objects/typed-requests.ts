@@ -21,7 +21,7 @@ export async function read<T extends ApiObject>(
   namespace?: string,
 ): Promise<T> {
   return resource.schema.parse(
-    await session.ask({ method: "GET", path: objectPath(resource, { name, ...(namespace && { namespace }) }) }),
+    await session.request({ method: "GET", path: objectPath(resource, { name, ...(namespace && { namespace }) }) }),
   );
 }
 
@@ -31,7 +31,7 @@ export async function list<T extends ApiObject>(
   query: Readonly<Record<string, string>> = {},
 ): Promise<readonly T[]> {
   const { items } = parsePlainList(
-    await session.ask({ method: "GET", path: collectionPath(resource, undefined), query }),
+    await session.request({ method: "GET", path: collectionPath(resource, undefined), query }),
   );
   return items.map((item) => resource.schema.parse(item));
 }
@@ -43,7 +43,7 @@ export async function patch(
   body: unknown,
 ): Promise<void> {
   const path = objectPath(resource, { name, ...(namespace && { namespace }) });
-  await session.ask({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
+  await session.request({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
 }
 
 /** Retries an idempotent request while no voter is available. */

@@ -10,7 +10,7 @@ import { objectKey } from "../../client/object-cache.ts";
 import { isNamespaceTerminating } from "../../client/refusal.ts";
 import { waitForDeletion } from "../../client/wait-for-deletion.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { byControllerUid } from "../indexes.ts";
+import { indexByControllerUid } from "../indexes.ts";
 import { buildScheduledJob, isActive } from "./owned-jobs.ts";
 import { type CronJobStep, type Notice, planCronJob } from "./plan.ts";
 import { eventsForEndedJobs } from "./status.ts";
@@ -27,7 +27,7 @@ export function cronJobController(
   const { client, informers } = context;
   const cronJobs = informers.for(cronJobResource);
   const jobs = informers.for(jobResource);
-  const jobsByController = jobs.cache.indexBy(byControllerUid);
+  const jobsByController = jobs.cache.indexBy(indexByControllerUid);
   const recorder = new EventRecorder(context, "cronjob-controller");
   /** The last recorded event of each CronJob by its key, so that a reconcile does not repeat it. */
   const told = new Map<string, string>();
@@ -58,7 +58,7 @@ export function cronJobController(
       case "record": {
         const written = await client.updateStatus(cronJobResource, { ...cronJob, status: step.status }, signal);
         for (const event of eventsForEndedJobs(cronJob, owned)) recorder.record(cronJob, event);
-        return cronJobs.caughtUp(written.metadata.resourceVersion, signal);
+        return cronJobs.whenCaughtUp(written.metadata.resourceVersion, signal);
       }
       case "remove":
         for (const job of step.jobs) await deleteJob(cronJob, job, signal);
@@ -73,7 +73,7 @@ export function cronJobController(
       const { metadata } = await client.create(jobResource, buildScheduledJob(cronJob, atMs, timeZones), signal);
       const message = `Created job ${metadata.name}`;
       recorder.record(cronJob, { type: "Normal", reason: "SuccessfulCreate", message });
-      await jobs.caughtUp(metadata.resourceVersion, signal);
+      await jobs.whenCaughtUp(metadata.resourceVersion, signal);
     } catch (error) {
       const message = `Error creating job: ${messageOf(error)}`;
       if (!signal.aborted && !isNamespaceTerminating(error))

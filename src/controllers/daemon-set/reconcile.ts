@@ -18,7 +18,7 @@ import { writeOwnerChanges } from "../claim-writer.ts";
 import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
 import { shortestWaitMs } from "../earliest.ts";
-import { byControllerUid, orphansByNamespace } from "../indexes.ts";
+import { indexByControllerUid, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { PodWriter } from "../pod-writer.ts";
@@ -45,7 +45,7 @@ export function daemonSetController(
   const sets = informers.for(daemonSetResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const podsByController = pods.cache.indexBy(byControllerUid);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
   const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, "daemonset-controller");
   const lasting = new LastingEvents(recorder);
@@ -76,7 +76,7 @@ export function daemonSetController(
       gate,
       templateOf: (version) => revisions.find(set, version)?.template,
     });
-    for (const board of plan.failed) backoff.failed(`${uid} ${board}`, clock.monotonicMs());
+    for (const board of plan.failed) backoff.recordFailure(`${uid} ${board}`, clock.monotonicMs());
     let collisionCount = {};
     try {
       await applyPodChanges(set, plan, gate, signal);
@@ -128,12 +128,12 @@ export function daemonSetController(
       ...podsByController.get(set.metadata.uid ?? "").map(versionOfPod),
       ...(gate?.versions ?? []),
     ]);
-    return revisions.keep(set, hash, (revision) => needed.has(versionOfPod(revision)), signal);
+    return revisions.syncRevisions(set, hash, (revision) => needed.has(versionOfPod(revision)), signal);
   }
 
   const gatherMs = () => debounceMsForFleetSize(nodes.cache.size);
   nodes.onChange((change) => {
-    away.note(change.key, change.type === "deleted" ? undefined : change.object, clock.monotonicMs());
+    away.recordBoard(change.key, change.type === "deleted" ? undefined : change.object, clock.monotonicMs());
   });
   return defineController(context, {
     name: "daemon-set",

@@ -28,7 +28,7 @@ export class ReplicaSetWriter {
     const { client, informers } = this.#context;
     const created = await client.create(replicaSetResource, set, signal);
     this.#recordScalingEvent(deployment, set.metadata.name, 0, set.spec.replicas);
-    await informers.for(replicaSetResource).caughtUp(created.metadata.resourceVersion, signal);
+    await informers.for(replicaSetResource).whenCaughtUp(created.metadata.resourceVersion, signal);
   }
 
   /** Scales down before it scales up, so that there are never more pods than the Deployment allows. */
@@ -58,7 +58,7 @@ export class ReplicaSetWriter {
     const patch = { metadata: { uid: set.metadata.uid, annotations }, spec: { replicas, minReadySeconds } };
     const written = await client.mergePatch(replicaSetResource, set.metadata, patch, signal);
     this.#recordScalingEvent(deployment, set.metadata.name, set.spec.replicas, replicas);
-    await informers.for(replicaSetResource).caughtUp(written.metadata.resourceVersion, signal);
+    await informers.for(replicaSetResource).whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   #recordScalingEvent(deployment: Deployment, name: string, from: number, to: number): void {

@@ -28,7 +28,7 @@ export function rescaledSizes(
   const sizes = currentSizes(sets);
   const only = active.length > 1 ? undefined : (active[0] ?? sets.at(-1));
   if (only !== undefined) return sizes.set(only, replicas);
-  if (current !== undefined && isFull(deployment, current)) {
+  if (current !== undefined && isAtFullSize(deployment, current)) {
     for (const set of old) sizes.set(set, 0);
     return sizes;
   }
@@ -59,7 +59,7 @@ function proportionalSizes(deployment: Deployment, active: readonly ReplicaSet[]
   return sizes;
 }
 
-function isFull({ spec }: Deployment, set: ReplicaSet): boolean {
+function isAtFullSize({ spec }: Deployment, set: ReplicaSet): boolean {
   return (
     set.spec.replicas === spec.replicas &&
     readCountAnnotation(set, desiredReplicasKey) === spec.replicas &&

@@ -11,7 +11,7 @@ import { defineController, oldAndNewObjects, watch } from "../../client/define-c
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { byNamespace } from "../indexes.ts";
+import { indexByNamespace } from "../indexes.ts";
 import { sumOwnerReplicas } from "./owners-scale.ts";
 import { needsOwnerScale, planBudget, type Scale } from "./plan.ts";
 
@@ -23,8 +23,8 @@ export function disruptionController(context: ControllerContext): Controller {
   const { client, informers, clock } = context;
   const budgets = informers.for(podDisruptionBudgetResource);
   const pods = informers.for(podResource);
-  const budgetsByNamespace = budgets.cache.indexBy(byNamespace);
-  const podsByNamespace = pods.cache.indexBy(byNamespace);
+  const budgetsByNamespace = budgets.cache.indexBy(indexByNamespace);
+  const podsByNamespace = pods.cache.indexBy(indexByNamespace);
   const recorder = new EventRecorder(context, "controllermanager");
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -39,7 +39,7 @@ export function disruptionController(context: ControllerContext): Controller {
       recordEvents(budget, selected.length, scale);
       // The write fails with a conflict if an eviction has changed the budget meanwhile.
       const written = await client.updateStatus(podDisruptionBudgetResource, { ...budget, status }, signal);
-      await budgets.caughtUp(written.metadata.resourceVersion, signal);
+      await budgets.whenCaughtUp(written.metadata.resourceVersion, signal);
     }
     return recheckMs === undefined ? done : { kind: "after", delayMs: recheckMs };
   }

@@ -6,7 +6,7 @@ import type { Service } from "../../api/kinds/service.ts";
 import { hasSelector } from "../../api/services/service-endpoint.ts";
 import { packSlices, type SliceContent } from "../endpoint-slice/pack.ts";
 import {
-  belongsTo,
+  isOwnedBy,
   lastChangeAnnotation,
   planSliceChanges,
   type SliceChanges,
@@ -34,7 +34,7 @@ export function planMirror(
   if (endpoints === undefined || service === undefined || !isMirrored(endpoints, service))
     return { create: [], update: [], remove: current, skippedCount: 0 };
   const { subsets = [], metadata } = endpoints;
-  const own = current.filter((slice) => belongsTo(slice, endpoints));
+  const own = current.filter((slice) => isOwnedBy(slice, endpoints));
   const packed = packSlices(subsets.flatMap(groupByAddressFamily), own, addressesMax);
   const { [lastChangeAnnotation]: _, [appliedAnnotation]: __, ...annotations } = metadata.annotations ?? {};
   const owner = { owner: endpoints, managedBy: managedByThis, labels: metadata.labels ?? {}, annotations };

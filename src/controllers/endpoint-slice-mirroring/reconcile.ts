@@ -18,7 +18,7 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
   const services = informers.for(serviceResource);
   const endpoints = informers.for(endpointsResource);
   const slices = informers.for(endpointSliceResource);
-  const slicesByService = slices.cache.indexBy(byServiceKey);
+  const slicesByService = slices.cache.indexBy(indexByServiceKey);
   const recorder = new EventRecorder(context, "endpoint-slice-mirroring-controller");
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -38,12 +38,12 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
     watches: [
       watch(services),
       watch(endpoints),
-      watch(slices, (change) => oldAndNewObjects(change).flatMap(byServiceKey)),
+      watch(slices, (change) => oldAndNewObjects(change).flatMap(indexByServiceKey)),
     ],
     reconcile,
   });
 }
 
-function byServiceKey(slice: EndpointSlice): readonly string[] {
+function indexByServiceKey(slice: EndpointSlice): readonly string[] {
   return serviceKeyOfSlice(slice, managedByThis);
 }

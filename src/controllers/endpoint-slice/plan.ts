@@ -14,7 +14,7 @@ import {
 } from "../../api/services/service-endpoint.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { type PackedSlice, packSlices, type SliceContent } from "./pack.ts";
-import { belongsTo, planSliceChanges, type SliceChanges } from "./slice-changes.ts";
+import { isOwnedBy, planSliceChanges, type SliceChanges } from "./slice-changes.ts";
 
 export const managedByThis = "endpointslice-controller.k8s.io";
 /** The label of slices and Endpoints of a headless Service. */
@@ -46,7 +46,7 @@ export function planEndpointSlices(
   }
   // A slice without endpoints shows that the Service was processed and has none.
   const none: SliceContent = { addressType: "IPv4", ports: [], endpoints: [] };
-  const own = current.filter((slice) => belongsTo(slice, service));
+  const own = current.filter((slice) => isOwnedBy(slice, service));
   const packed = packSlices(Array.from(groups.values()), own, endpointsMax);
   const owner = { owner: service, managedBy: managedByThis, labels: sliceLabels(service) };
   const wanted = packed.length > 0 ? packed : [{ ...none, slice: own[0] }];

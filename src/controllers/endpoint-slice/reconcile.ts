@@ -21,7 +21,7 @@ export function endpointSliceController(context: ControllerContext): Controller 
   const services = informers.for(serviceResource);
   const nodes = informers.for(nodeResource);
   const slices = informers.for(endpointSliceResource);
-  const slicesByService = slices.cache.indexBy(byServiceKey);
+  const slicesByService = slices.cache.indexBy(indexByServiceKey);
   const recorder = new EventRecorder(context, "endpoint-slice-controller");
   const { podsOf, watches } = followSelectedPods(informers);
   const recordedMissing = new Map<string, string>();
@@ -55,11 +55,11 @@ export function endpointSliceController(context: ControllerContext): Controller 
     name: "endpoint-slice",
     concurrency: 8,
     // No debounce: a pod that is no longer ready keeps getting requests until the slices are updated.
-    watches: [...watches, watch(slices, (change) => oldAndNewObjects(change).flatMap(byServiceKey))],
+    watches: [...watches, watch(slices, (change) => oldAndNewObjects(change).flatMap(indexByServiceKey))],
     reconcile,
   });
 }
 
-function byServiceKey(slice: EndpointSlice): readonly string[] {
+function indexByServiceKey(slice: EndpointSlice): readonly string[] {
   return serviceKeyOfSlice(slice, managedByThis);
 }

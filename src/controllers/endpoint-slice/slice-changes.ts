@@ -35,7 +35,7 @@ export function serviceKeyOfSlice({ metadata }: EndpointSlice, managedBy: string
 }
 
 /** Whether the EndpointSlice has this owner or none. One from an earlier owner of the same name is about to be deleted. */
-export function belongsTo(slice: EndpointSlice, owner: ApiObject): boolean {
+export function isOwnedBy(slice: EndpointSlice, owner: ApiObject): boolean {
   const uid = controllerOf(slice)?.uid;
   return uid === undefined || uid === owner.metadata.uid;
 }

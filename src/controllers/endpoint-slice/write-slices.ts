@@ -24,7 +24,7 @@ async function createAndUpdateSlices(
     for (const slice of update) written.push(await client.update(endpointSliceResource, slice, signal));
     for (const slice of create) written.push(await client.create(endpointSliceResource, slice, signal));
   } finally {
-    await informers.for(endpointSliceResource).caughtUp(written.at(-1)?.metadata.resourceVersion, signal);
+    await informers.for(endpointSliceResource).whenCaughtUp(written.at(-1)?.metadata.resourceVersion, signal);
   }
 }
 

@@ -61,7 +61,7 @@ export function endpointsController(context: ControllerContext): Controller {
       const written = isNew
         ? await client.create(endpointsResource, wanted, signal)
         : await client.update(endpointsResource, wanted, signal);
-      await endpoints.caughtUp(written.metadata.resourceVersion, signal);
+      await endpoints.whenCaughtUp(written.metadata.resourceVersion, signal);
     } catch (error) {
       const isPassing = [isConflict, isAlreadyExists, isNotFound, isNamespaceTerminating].some((is) => is(error));
       if (signal.aborted || isPassing) throw error;

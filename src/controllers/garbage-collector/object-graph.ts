@@ -11,7 +11,7 @@ import type { Change, Informer } from "../../client/informer.ts";
 import type { Index } from "../../client/object-cache.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
-import { byOwnerUid } from "../indexes.ts";
+import { indexByOwnerUid } from "../indexes.ts";
 
 /** An object and its kind. */
 export interface GraphObject {
@@ -70,7 +70,7 @@ export class ObjectGraph {
     resource: AnyResource,
     { informer, ...rest }: Pick<Followed, "informer" | "end" | "awaitedUntilMs">,
   ): void {
-    const byOwner = informer.cache.indexBy(byOwnerUid);
+    const byOwner = informer.cache.indexBy(indexByOwnerUid);
     this.#followed.set(qualifiedPlural(resource), { resource, informer, byOwner, ...rest });
     informer.onChange((change) => this.#onChange(resource, change));
   }

@@ -146,7 +146,7 @@ async function applyDependentPlan(
           : ownerReferences.map(({ blockOwnerDeletion: _, ...owner }) => owner);
       const patch = { metadata: { uid, resourceVersion, ownerReferences: nullIfEmpty(references) } };
       const written = await client.mergePatch(resource, object.metadata, patch, signal);
-      await informer?.caughtUp(written.metadata.resourceVersion, signal);
+      await informer?.whenCaughtUp(written.metadata.resourceVersion, signal);
     }
   }
 }

@@ -17,7 +17,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import { type FoundScale, findScale, replaceScale } from "../../client/find-scale.ts";
 import type { Change } from "../../client/informer.ts";
 import { isConflict } from "../../client/refusal.ts";
-import { byNamespace } from "../indexes.ts";
+import { indexByNamespace } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { measureMetrics } from "./measure.ts";
 import { type AutoscalerSnapshot, needsMetrics, planAfterFailedRescale, planAutoscaler, type Target } from "./plan.ts";
@@ -35,8 +35,8 @@ interface Memory {
 export function horizontalPodAutoscalerController(context: ControllerContext): Controller {
   const { client, informers, clock } = context;
   const autoscalers = informers.for(autoscalerResource);
-  const podsByNamespace = informers.for(podResource).cache.indexBy(byNamespace);
-  const autoscalersByNamespace = autoscalers.cache.indexBy(byNamespace);
+  const podsByNamespace = informers.for(podResource).cache.indexBy(indexByNamespace);
+  const autoscalersByNamespace = autoscalers.cache.indexBy(indexByNamespace);
   const recorder = new EventRecorder(context, "horizontal-pod-autoscaler");
   const statusWriter = new StatusWriter(context, autoscalerResource);
   const memories = new Map<string, Memory>();

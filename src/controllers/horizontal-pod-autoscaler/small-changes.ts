@@ -21,12 +21,13 @@ export function withoutSmallChanges(
   if (!isComparable || observedGeneration !== metadata.generation) return next;
   const isSteady = metrics.every(
     (metric, index) =>
-      Math.abs(shareOfTarget(metric, measured[index]) - shareOfTarget(metric, stored[index])) <= shareWorthWriting,
+      Math.abs(fractionOfTarget(metric, measured[index]) - fractionOfTarget(metric, stored[index])) <=
+      shareWorthWriting,
   );
   return isSteady ? { ...next, currentMetrics: stored } : next;
 }
 
-function shareOfTarget(metric: MetricSpec, figure: MetricStatus | undefined): number {
+function fractionOfTarget(metric: MetricSpec, figure: MetricStatus | undefined): number {
   const { averageUtilization, averageValue, value = "0" } = metricTarget(metric) ?? {};
   const current = figure && currentMetricValue(figure);
   if (averageUtilization !== undefined) return (current?.averageUtilization ?? 0) / averageUtilization;

@@ -13,7 +13,7 @@ import type { Change } from "../../client/informer.ts";
 import { notReadyBoardNames } from "../away-boards.ts";
 import { writeOwnerChanges } from "../claim-writer.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { byControllerUid, byNodeName, orphansByNamespace } from "../indexes.ts";
+import { indexByControllerUid, indexByNodeName, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { PodWriter } from "../pod-writer.ts";
 import { ActiveTime } from "./active-time.ts";
@@ -36,8 +36,8 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
   const jobs = informers.for(jobResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const podsByController = pods.cache.indexBy(byControllerUid);
-  const podsByNode = pods.cache.indexBy(byNodeName);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
   const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, "job-controller");
   const podWriter = new PodWriter(context, recorder, podCreator);
@@ -84,7 +84,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
       case "record": {
         const written = await client.updateStatus(jobResource, { ...job, status: step.status }, signal);
         for (const event of eventsForStatusChange(job, step.status)) recorder.record(job, event);
-        return jobs.caughtUp(written.metadata.resourceVersion, signal);
+        return jobs.whenCaughtUp(written.metadata.resourceVersion, signal);
       }
       case "release":
         return removeJobFinalizers(client, pods, step.pods, signal);
@@ -98,10 +98,10 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     const prefixOf = (item: NewPod) => podNamePrefix(job, item);
     try {
       await podWriter.create(job, items, podOf, signal, { isCautious: refusals.hasFailed(uid), prefixOf });
-      refusals.succeeded(uid);
+      refusals.recordSuccess(uid);
     } catch (error) {
       if (signal.aborted || !(error instanceof ApiError)) throw error;
-      refusals.failed(uid, clock.monotonicMs());
+      refusals.recordFailure(uid, clock.monotonicMs());
     }
   }
 

@@ -11,7 +11,7 @@ import { objectKey } from "../../client/object-cache.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import { waitForObject } from "../../client/wait-for-deletion.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
-import { byControllerUid } from "../indexes.ts";
+import { indexByControllerUid } from "../indexes.ts";
 import { hasTrackingFinalizer, trackingFinalizer } from "./job-pod.ts";
 
 const writesMax = 32;
@@ -47,7 +47,7 @@ export function jobOrphansController(context: ControllerContext): Controller {
   const jobs = informers.for(jobResource);
   const pods = informers.for(podResource);
 
-  const podsByController = pods.cache.indexBy(byControllerUid);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
 
   /** Whether the pod has the tracking finalizer but no Job. False for owners of other kinds, which may use it too. */
   const isOrphan = (pod: Pod) => {

@@ -43,7 +43,7 @@ export function planNodeIpam(fleet: Prefix, nodes: readonly Node[]): IpamPlan {
   const map = new AddressMap(fleet, smallestBits);
   for (const { spec } of nodes) {
     const range = parsePrefix(spec.podCIDR ?? "");
-    if (range !== undefined) map.take(range);
+    if (range !== undefined) map.markAllocated(range);
   }
   const waiting = nodes
     .filter((node) => node.spec.podCIDR === undefined && node.metadata.deletionTimestamp === undefined)
@@ -56,7 +56,7 @@ export function planNodeIpam(fleet: Prefix, nodes: readonly Node[]): IpamPlan {
       exhausted.push(node);
       continue;
     }
-    map.take(range);
+    map.markAllocated(range);
     assign.push({ node, podCIDR: formatPrefix(range) });
   }
   const isMarked = ({ status }: Node) =>

@@ -47,7 +47,7 @@ export function nodeIpamController(context: ControllerContext, podCidr: string):
   async function waitForNodeWrite(write: Promise<Node>, signal: AbortSignal): Promise<void> {
     try {
       const { metadata } = await write;
-      await nodes.caughtUp(metadata.resourceVersion, signal);
+      await nodes.whenCaughtUp(metadata.resourceVersion, signal);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }

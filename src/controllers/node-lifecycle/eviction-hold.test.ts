@@ -26,29 +26,29 @@ describe("a board that is lost again and again", () => {
 
   it("counts from the last loss, and forgets after ten minutes", () => {
     const losses = new RecentLosses();
-    losses.lost("b1", 0);
-    expect(losses.waitMs("b1", 0)).toBe(0);
-    losses.lost("b1", 100_000);
-    expect(losses.waitMs("b1", 103_000)).toBe(7000);
-    expect(losses.waitMs("b1", 110_000)).toBe(0);
-    expect(losses.waitMs("b2", 103_000)).toBe(0);
-    losses.lost("b1", 710_000);
-    expect(losses.waitMs("b1", 710_000)).toBe(0);
+    losses.recordLoss("b1", 0);
+    expect(losses.remainingDelayMs("b1", 0)).toBe(0);
+    losses.recordLoss("b1", 100_000);
+    expect(losses.remainingDelayMs("b1", 103_000)).toBe(7000);
+    expect(losses.remainingDelayMs("b1", 110_000)).toBe(0);
+    expect(losses.remainingDelayMs("b2", 103_000)).toBe(0);
+    losses.recordLoss("b1", 710_000);
+    expect(losses.remainingDelayMs("b1", 710_000)).toBe(0);
   });
 
   it("keeps its pods ready for 20 s after each loss that this leader has seen", () => {
     const losses = new RecentLosses();
     expect(losses.restartMs("b1", 0)).toBe(0);
-    losses.lost("b1", 1_000);
+    losses.recordLoss("b1", 1_000);
     expect(losses.restartMs("b1", 2_000)).toBe(19_000);
     expect(losses.restartMs("b1", 21_000)).toBe(0);
-    losses.lost("b1", 30_000);
+    losses.recordLoss("b1", 30_000);
     expect(losses.restartMs("b1", 30_000)).toBe(20_000);
   });
 
   it("keeps them for longer than a failed trial of a new version lasts", () => {
     const losses = new RecentLosses();
-    losses.lost("b1", 0);
+    losses.recordLoss("b1", 0);
     expect([90_000, 120_000].map((nowMs) => losses.restartMs("b1", nowMs, true))).toEqual([30_000, 0]);
   });
 });

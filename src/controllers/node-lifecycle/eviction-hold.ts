@@ -34,7 +34,7 @@ export class RecentLosses {
   readonly #lossesMs = new Map<string, readonly number[]>();
 
   /** Records that the board was lost. `nowMs` is monotonic. */
-  lost(board: string, nowMs: number): void {
+  recordLoss(board: string, nowMs: number): void {
     const recent = (this.#lossesMs.get(board) ?? []).filter((lossMs) => nowMs - lossMs < memoryMs);
     this.#lossesMs.set(board, [...recent, nowMs]);
   }
@@ -50,7 +50,7 @@ export class RecentLosses {
   }
 
   /** Returns how much longer the eviction of a disconnected board's pods is delayed. */
-  waitMs(board: string, nowMs: number): number {
+  remainingDelayMs(board: string, nowMs: number): number {
     const losses = this.#lossesMs.get(board) ?? [];
     return Math.max(0, (losses.at(-1) ?? 0) + evictionDelayMs(losses.length) - nowMs);
   }

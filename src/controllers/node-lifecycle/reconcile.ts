@@ -11,7 +11,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { byNodeName } from "../indexes.ts";
+import { indexByNodeName } from "../indexes.ts";
 import { areMostBoardsLost, RecentLosses } from "./eviction-hold.ts";
 import { type BoardState, canRunPods, type NodeLifecyclePlan, planNodeLifecycle } from "./plan.ts";
 
@@ -37,7 +37,7 @@ export function nodeLifecycleController(
   const { client, informers, clock } = context;
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
-  const podsByNode = pods.cache.indexBy(byNodeName);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
   const recorder = new EventRecorder(context, "node-controller");
 
   const losses = new RecentLosses();
@@ -50,7 +50,7 @@ export function nodeLifecycleController(
     if (node === undefined || node.metadata.deletionTimestamp !== undefined) return done;
     const state = presence.state(name);
     const nowMs = clock.monotonicMs();
-    const holdMs = state === "lost" ? losses.waitMs(name, nowMs) : 0;
+    const holdMs = state === "lost" ? losses.remainingDelayMs(name, nowMs) : 0;
     const isSlow = mayRestartSlowly(node);
     const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs, isSlow) : 0;
     const stayBound = isMostAway || holdMs > 0 || (isSlow && restartMs > 0);
@@ -69,7 +69,7 @@ export function nodeLifecycleController(
     if (conditions === undefined) return node;
     const status = { ...node.status, conditions: [...conditions] };
     const written = await client.updateStatus(nodeResource, { ...node, status }, signal);
-    await nodes.caughtUp(written.metadata.resourceVersion, signal);
+    await nodes.whenCaughtUp(written.metadata.resourceVersion, signal);
     return written;
   }
 
@@ -77,7 +77,7 @@ export function nodeLifecycleController(
     if (taints === undefined) return;
     const spec = { ...node.spec, taints: [...taints] };
     const written = await client.update(nodeResource, { ...node, spec }, signal);
-    await nodes.caughtUp(written.metadata.resourceVersion, signal);
+    await nodes.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   async function writePods(plan: NodeLifecyclePlan, signal: AbortSignal): Promise<void> {
@@ -85,7 +85,7 @@ export function nodeLifecycleController(
       const next = { ...pod, status: { ...pod.status, conditions: [...conditions] } };
       try {
         const written = await client.updateStatus(podResource, next, signal);
-        await pods.caughtUp(written.metadata.resourceVersion, signal);
+        await pods.whenCaughtUp(written.metadata.resourceVersion, signal);
       } catch (error) {
         if (!isNotFound(error)) throw error;
       }
@@ -122,13 +122,13 @@ export function nodeLifecycleController(
           const { metadata, status } = node;
           // A board in a slow restart counts as newly lost, so that this leader waits for it as the previous one did.
           const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayRestartSlowly(node);
-          if (isNews && presence.state(metadata.name) === "lost") losses.lost(metadata.name, clock.monotonicMs());
+          if (isNews && presence.state(metadata.name) === "lost") losses.recordLoss(metadata.name, clock.monotonicMs());
           updateLostSet(metadata.name);
         }
         wakeAll();
       } else {
         // Count each loss only once. A lost board's state changes again when its whole machine is found to be down.
-        if (presence.state(board) === "lost" && !lost.has(board)) losses.lost(board, clock.monotonicMs());
+        if (presence.state(board) === "lost" && !lost.has(board)) losses.recordLoss(board, clock.monotonicMs());
         updateLostSet(board);
         wake(board);
       }

@@ -9,7 +9,7 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import { endPod } from "../../client/end-pod.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
-import { byNodeName } from "../indexes.ts";
+import { indexByNodeName } from "../indexes.ts";
 import { finishedPodsBeyondLimit, isOnDeadBoard, isOutOfService } from "./plan.ts";
 
 /** The finished pods kept in the whole fleet. Kubernetes keeps 12,500, too many for a small board's memory. */
@@ -30,7 +30,7 @@ export function podGcController(context: ControllerContext): Controller {
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const finishedPods = pods.cache.indexBy(finishedPodIndexKeys);
-  const podsByNode = pods.cache.indexBy(byNodeName);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     if (key === allFinished) {

@@ -18,7 +18,7 @@ import { notReadyBoardNames } from "../away-boards.ts";
 import { writeOwnerChanges } from "../claim-writer.ts";
 import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { byControllerUid, orphansByNamespace } from "../indexes.ts";
+import { indexByControllerUid, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { PodWriter } from "../pod-writer.ts";
@@ -62,8 +62,8 @@ function replicaController<T extends Replicated>(
   const sets = informers.for(resource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const setsByController = sets.cache.indexBy(byControllerUid);
-  const podsByController = pods.cache.indexBy(byControllerUid);
+  const setsByController = sets.cache.indexBy(indexByControllerUid);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
   const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, component);
   const podWriter = new PodWriter(context, recorder, podCreator);
@@ -91,10 +91,10 @@ function replicaController<T extends Replicated>(
     if (plan.type === "wait") return writeStatus(set, readRecordedFailure(set), plan.waitMs, signal);
     const failure = await applyPlan(set, plan, signal);
     if (failure === undefined) {
-      refusals.succeeded(attempt);
+      refusals.recordSuccess(attempt);
       return writeStatus(set, undefined, undefined, signal);
     }
-    refusals.failed(attempt, clock.monotonicMs());
+    refusals.recordFailure(attempt, clock.monotonicMs());
     return writeStatus(set, failure, refusals.waitMs(attempt, clock.monotonicMs()), signal);
   }
 

@@ -19,7 +19,7 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import type { Change } from "../../client/informer.ts";
 import { objectKey, parseObjectKey } from "../../client/object-cache.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { byNamespace } from "../indexes.ts";
+import { indexByNamespace } from "../indexes.ts";
 
 /** Interval of recounts for kinds without an informer. They only read, unless the usage has changed. */
 const recountMs = 15_000;
@@ -27,7 +27,7 @@ const recountMs = 15_000;
 export function resourceQuotaController(context: ControllerContext, builtInKinds: KindTable): Controller {
   const { client, informers } = context;
   const quotas = informers.for(resourceQuotaResource);
-  const quotasByNamespace = quotas.cache.indexBy(byNamespace);
+  const quotasByNamespace = quotas.cache.indexBy(indexByNamespace);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     // Read the quota before counting: if admission raises its usage after this read, the write below fails with a

@@ -42,7 +42,7 @@ function localTrafficKey({ metadata, spec }: Service): unknown {
   return spec.externalTrafficPolicy === "Local" ? [metadata.namespace, spec.selector ?? metadata.name] : null;
 }
 
-export function compareAge({ metadata: one }: Service, { metadata: other }: Service): number {
+export function compareByAge({ metadata: one }: Service, { metadata: other }: Service): number {
   const key = ({ creationTimestamp, namespace, name }: Service["metadata"]) =>
     `${creationTimestamp ?? ""} ${namespace} ${name}`;
   return key(one) < key(other) ? -1 : 1;

@@ -4,7 +4,7 @@ import type { Service } from "../../api/kinds/service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { formatAddress, parseAddress } from "../../lib/ipv4.ts";
 import { type AddressRange, formatRanges, includesAddress } from "./address-ranges.ts";
-import { compareAge, requestedAddress, sharingConflict, sharingKey } from "./address-wishes.ts";
+import { compareByAge, requestedAddress, sharingConflict, sharingKey } from "./address-wishes.ts";
 
 export type Assignment = { readonly kind: "assigned"; readonly address: string } | Refusal;
 export interface Refusal {
@@ -35,7 +35,7 @@ export function assignAddresses(
     if (!includesAddress(ranges, parseAddress(address) ?? -1)) return `it is not in the range ${formatRanges(ranges)}`;
     return holders.get(address)?.flatMap((holder) => sharingConflict(service, holder) ?? [])[0];
   };
-  const byAge = services.toSorted(compareAge);
+  const byAge = services.toSorted(compareByAge);
   for (const service of byAge) {
     const current = lanAddressOf(service);
     const isWanted = current !== undefined && (requestedAddress(service) ?? current) === current;

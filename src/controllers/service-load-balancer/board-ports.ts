@@ -2,7 +2,7 @@
 
 import type { Service } from "../../api/kinds/service.ts";
 import { servicePortKeys } from "../../api/services/service-port-keys.ts";
-import { compareAge } from "./address-wishes.ts";
+import { compareByAge } from "./address-wishes.ts";
 
 export interface HeldPorts {
   /** The ports on which the boards' Ingress proxies listen. */
@@ -27,7 +27,7 @@ export function findPortConflicts(services: readonly Service[], held: HeldPorts)
   const holders = new Map<string, string>();
   const isShown = ({ status }: Service) => (status.loadBalancer.ingress ?? []).length > 0;
   const ordered = services.toSorted(
-    (one, other) => Number(isShown(other)) - Number(isShown(one)) || compareAge(one, other),
+    (one, other) => Number(isShown(other)) - Number(isShown(one)) || compareByAge(one, other),
   );
   for (const service of ordered) {
     const { uid = "", namespace, name } = service.metadata;

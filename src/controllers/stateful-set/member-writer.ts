@@ -32,7 +32,7 @@ export class MemberWriter {
       try {
         const { metadata } = await client.create(persistentVolumeClaimResource, claim, signal);
         this.#recordEvent(set, "SuccessfulCreate", `${what} ${whose} success`);
-        await informers.for(persistentVolumeClaimResource).caughtUp(metadata.resourceVersion, signal);
+        await informers.for(persistentVolumeClaimResource).whenCaughtUp(metadata.resourceVersion, signal);
       } catch (error) {
         if (isAlreadyExists(error)) return;
         if (!signal.aborted)
@@ -51,7 +51,7 @@ export class MemberWriter {
     const createOne = (pod: Pod) =>
       this.#writeWithEvent("create", set, pod, signal, async () => {
         const { metadata } = await client.create(podResource, pod, signal);
-        await informers.for(podResource).caughtUp(metadata.resourceVersion, signal);
+        await informers.for(podResource).whenCaughtUp(metadata.resourceVersion, signal);
       });
     for (let begun = 0, size = 1; begun < pods.length; begun += size, size *= 2)
       await inParallel(pods.slice(begun, begun + size), writesMax, createOne);
@@ -80,7 +80,7 @@ export class MemberWriter {
         const { uid, resourceVersion } = pod.metadata;
         const patch = { metadata: { uid, resourceVersion, labels } };
         const { metadata } = await client.mergePatch(podResource, pod.metadata, patch, signal);
-        await informers.for(podResource).caughtUp(metadata.resourceVersion, signal);
+        await informers.for(podResource).whenCaughtUp(metadata.resourceVersion, signal);
       }),
     );
   }

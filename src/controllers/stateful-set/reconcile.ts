@@ -22,7 +22,7 @@ import { writeOwnerChanges } from "../claim-writer.ts";
 import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
 import { shortestWaitMs } from "../earliest.ts";
-import { byControllerUid, byNodeName, orphansByNamespace } from "../indexes.ts";
+import { indexByControllerUid, indexByNodeName, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { type KeptRevisions, RevisionKeeper } from "../revision-keeper.ts";
@@ -54,8 +54,8 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
   const nodes = informers.for(nodeResource);
   const claims = informers.for(persistentVolumeClaimResource);
   const services = informers.for(serviceResource);
-  const podsByController = pods.cache.indexBy(byControllerUid);
-  const podsByNode = pods.cache.indexBy(byNodeName);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
   const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, "statefulset-controller");
   const lasting = new LastingEvents(recorder);
@@ -92,7 +92,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
       },
       failedWaitMs: (name) => backoff.waitMs(`${uid} ${name}`, clock.monotonicMs()),
     });
-    for (const { metadata } of plan.failed) backoff.failed(`${uid} ${metadata.name}`, clock.monotonicMs());
+    for (const { metadata } of plan.failed) backoff.recordFailure(`${uid} ${metadata.name}`, clock.monotonicMs());
     const writeStatus = () => {
       const { current, update } = revisions;
       const observed = { current: current.name, update: update.name, collisions: kept.collisions };
@@ -148,7 +148,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     inUse.add(set.status.currentRevision);
     const isNeeded = ({ metadata: { name, labels } }: ApiObject) =>
       inUse.has(name) || gate?.versions.has(labels?.[revisionHashLabel] ?? "") === true;
-    return revisionKeeper.keep(set, templateHash(set), isNeeded, signal);
+    return revisionKeeper.syncRevisions(set, templateHash(set), isNeeded, signal);
   }
 
   async function applyPlan(set: StatefulSet, plan: StatefulSetPlan, signal: AbortSignal): Promise<void> {
@@ -188,7 +188,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
   }
 
   nodes.onChange(({ type, key, object }) =>
-    away.note(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
+    away.recordBoard(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
   );
   return defineController(context, {
     name: "stateful-set",

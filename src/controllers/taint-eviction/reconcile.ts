@@ -15,7 +15,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { waitForDeletion } from "../../client/wait-for-deletion.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
-import { byClaimKey, byNodeName } from "../indexes.ts";
+import { indexByClaimKey, indexByNodeName } from "../indexes.ts";
 import { planTaintEviction, type TimedTaint } from "./plan.ts";
 
 const writesMax = 16;
@@ -26,13 +26,13 @@ export function taintEvictionController(context: ControllerContext): Controller 
   const pods = informers.for(podResource);
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
-  const podsByNode = pods.cache.indexBy(byNodeName);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
   const recorder = new EventRecorder(context, "taint-eviction-controller");
   const seen = new SeenTaints();
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const nowMs = clock.nowMs();
-    const taints = seen.timed(name, nodes.cache.get(name), nowMs);
+    const taints = seen.timedTaints(name, nodes.cache.get(name), nowMs);
     if (taints.length === 0) return done;
     const { evict, recheckMs } = planTaintEviction(taints, podsByNode.get(name), hasLocalVolume, nowMs);
     await inParallel(evict, writesMax, (pod) => evictPod(pod, signal));
@@ -50,7 +50,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
 
   /** Whether one of the pod's volumes is a directory of its board. */
   function hasLocalVolume(pod: Pod): boolean {
-    return byClaimKey(pod).some((key) => {
+    return indexByClaimKey(pod).some((key) => {
       const volume = volumeOfClaim(claims.cache.get(key), (name) => volumes.cache.get(name));
       return volume?.spec.local !== undefined;
     });
@@ -79,7 +79,7 @@ function noExecuteTaints(node: Node | undefined) {
 class SeenTaints {
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
 
-  timed(name: string, node: Node | undefined, nowMs: number): readonly TimedTaint[] {
+  timedTaints(name: string, node: Node | undefined, nowMs: number): readonly TimedTaint[] {
     const before = this.#seenMs.get(name);
     const taints = noExecuteTaints(node);
     const seenMs = new Map(

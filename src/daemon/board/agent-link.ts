@@ -3,7 +3,7 @@ import type { HomeLink } from "../../platform/board/board-part.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
 import { MqttAgentLink } from "../../platform/mqtt/mqtt-agent-link.ts";
 import { SharedAgentLink } from "../../platform/mqtt/shared/shared-agent-link.ts";
-import { noticeRekey } from "../rekey/notice-rekey.ts";
+import { createRekeyDetector } from "../rekey/notice-rekey.ts";
 import { sharedBrokerOf } from "./shared-broker.ts";
 
 /** The MQTT keep-alive on a metered link. A lost board is noticed after one and a half intervals. */
@@ -25,6 +25,10 @@ export function openAgentLink(board: Board): HomeLink {
   };
   const shared = sharedBrokerOf(board);
   if (shared === undefined)
-    return new MqttAgentLink({ ...options, credentials: () => credentials.current, onUnknownCa: noticeRekey(board) });
+    return new MqttAgentLink({
+      ...options,
+      credentials: () => credentials.current,
+      onUnknownCa: createRekeyDetector(board),
+    });
   return new SharedAgentLink({ ...options, start: randomHex(16), ...shared });
 }

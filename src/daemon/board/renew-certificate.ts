@@ -15,7 +15,7 @@ import { askVoters } from "./ask-voters.ts";
 
 export interface CertificateOptions {
   readonly board: Pick<Board, "credentials" | "directory" | "environment">;
-  readonly membership: Pick<VoterMembership, "identity" | "authority" | "members"> &
+  readonly membership: Pick<VoterMembership, "identity" | "openAuthority" | "members"> &
     Partial<Pick<VoterMembership, "certificates">>;
   /** Returns the addresses of the voters' control brokers. */
   readonly voters: () => readonly string[];
@@ -46,7 +46,7 @@ export async function nextCertificate(
 /** Returns the CA if this board has its key. A voter without state does not, and asks other voters instead. */
 async function findLocalAuthority({ board, membership }: Pick<CertificateOptions, "board" | "membership">) {
   try {
-    return await membership.authority();
+    return await membership.openAuthority();
   } catch (error) {
     board.environment.log.debug("the CA's key is not available", { reason: messageOf(error) });
     return undefined;
@@ -57,7 +57,7 @@ async function findLocalAuthority({ board, membership }: Pick<CertificateOptions
  * Writes the administrator's kubeconfig on a voter if it is missing, revoked, about to expire or of a former CA, or
  * lists outdated voters. Returns whether it is now up to date and recorded.
  */
-export async function keepAdministrator(
+export async function refreshAdminKubeconfig(
   { board, membership }: CertificateOptions,
   isDue: (certificatePem: string) => boolean,
 ): Promise<boolean> {

@@ -55,12 +55,12 @@ async function openBoard(
     link: openAgentLink(board),
     sliceStore,
     isMetered: board.telemetry.metered,
-    onTime: (timeMs) => board.time.learn(timeMs),
+    onTime: (timeMs) => board.time.acceptVoterTime(timeMs),
   });
   stack.use(context);
   const services = new BoardServices(context.onError);
   membershipService.give(services, membership);
   await startParts(boardParts, { ...context, board, lacksLeader: () => membership.lacksLeader }, services, stack);
-  context.desired.partsHaveStarted();
+  context.desired.releaseStoredFleetPart();
   return services;
 }

@@ -1,12 +1,12 @@
 /** Notices a change of the board's address, such as by a new DHCP lease. */
 import { networkInterfaces, uptime } from "node:os";
 import { doublingMs } from "../../lib/backoff.ts";
-import { type Clock, delay, pulseMs, untilNext } from "../../lib/clock.ts";
+import { type Clock, delay, msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
 import { isPrivate } from "../../lib/ipv4.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import { readKernelFile } from "../../platform/host/measurements/kernel-text.ts";
 import type { Interfaces } from "../../platform/host/network/own-address.ts";
-import { presentAddress } from "../../platform/host/network/present-address.ts";
+import { findCurrentAddress } from "../../platform/host/network/present-address.ts";
 
 const checkEveryMs = 2 * pulseMs;
 /** How long a new address must last. A reconnected cable brings the old address back within this time. */
@@ -53,7 +53,7 @@ export async function waitForNewAddress(
   let seen: { readonly address: string; readonly sinceMs: number } | undefined;
   while (!signal.aborted) {
     const former = identity.address;
-    const address = presentAddress(former, source.interfaces(), source.routes());
+    const address = findCurrentAddress(former, source.interfaces(), source.routes());
     if (address === undefined || (address === former && !isWaiting) || isForwarded(identity, address)) seen = undefined;
     else if (address === former) return former;
     else {
@@ -66,7 +66,7 @@ export async function waitForNewAddress(
       );
       if (clock.monotonicMs() - seen.sinceMs >= steadyMs) return address;
     }
-    await delay(clock, untilNext(clock, checkEveryMs), signal).catch(() => {});
+    await delay(clock, msUntilNextInterval(clock, checkEveryMs), signal).catch(() => {});
   }
   return undefined;
 }

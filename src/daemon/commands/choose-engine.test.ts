@@ -6,7 +6,7 @@ import { label } from "../../agent/pod/observed-pod.ts";
 import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { SimulatedRuntime } from "../../agent/testing/simulated-runtime.ts";
 import { type EngineName, podmanSettingsPath } from "../../lib/engines.ts";
-import { chosenEngine } from "../../platform/docker/engine-socket.ts";
+import { configuredEngine } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
@@ -47,9 +47,9 @@ it("ends the old engine's pods between stopping and starting bramble, once that 
   const id = await runtime.create({ ...plainContainer, name: "web", image: "web:1", labels: { [label.uid]: "web" } });
   await runtime.start(id);
   await expect(choose("podman")).rejects.toThrow(/ends the board's pods .* confirm with --yes/);
-  expect([steps, chosenEngine(root)]).toEqual([[], "docker"]);
+  expect([steps, configuredEngine(root)]).toEqual([[], "docker"]);
   await choose("podman", true);
-  expect([(await runtime.inspect(id))?.state, chosenEngine(root)]).toEqual(["exited", "podman"]);
+  expect([(await runtime.inspect(id))?.state, configuredEngine(root)]).toEqual(["exited", "podman"]);
   expect(steps).toEqual([
     ...["is-active bramble.service", "stop bramble.service", "remove the pods of /var/run/docker.sock"],
     ...["daemon-reload", "restart bramble-podman.service", "start bramble.service"],

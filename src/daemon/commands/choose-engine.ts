@@ -7,7 +7,7 @@ import { type Runtime, RuntimeUnavailableError } from "../../agent/ports/runtime
 import type { EngineChoice } from "../../cli/cli-actions.ts";
 import { engines } from "../../lib/engines.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { chosenEngine } from "../../platform/docker/engine-socket.ts";
+import { configuredEngine } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
 import { isProgramInstalled, type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
@@ -53,9 +53,9 @@ export async function chooseEngine(
   if (context.uid !== 0) throw new UsageError("only root may change the engine of this board: run this with sudo");
   if (env["DOCKER_HOST"]) throw new UsageError("DOCKER_HOST is set, and overrides the choice of the engine: unset it");
   if (!(await has(program))) throw new UsageError(`${title} is not installed: apt-get install ${debianPackage}`);
-  if (chosenEngine(root) === engine) return install();
+  if (configuredEngine(root) === engine) return install();
 
-  const old = engines[chosenEngine(root)];
+  const old = engines[configuredEngine(root)];
   const runtime = await context.open(old.socket);
   // Whether the old engine has pods. Undefined if it is silent and cannot have any: not installed, or no pod logs.
   const hasPods = await runtime.list(label.uid).then(

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { type RunCommand, runCommandBehind } from "../../platform/host/run-command.ts";
+import { type RunCommand, runCommandWithPrefix } from "../../platform/host/run-command.ts";
 import { readMeshPeers } from "./mesh-peers.ts";
 
 /** A real shell, which finds no program. `before` may define a `wg`. */
 const shellWith =
   (before: string): RunCommand =>
   ([, , script = "", ...args]) =>
-    runCommandBehind("env", "PATH=/nowhere")(["/bin/sh", "-c", `${before}\n${script}`, ...args]);
+    runCommandWithPrefix("env", "PATH=/nowhere")(["/bin/sh", "-c", `${before}\n${script}`, ...args]);
 const failing = (words: string) => `timeout() { shift; "$@"; }; wg() { echo "${words}" >&2; return 1; }`;
 
 it.each([

@@ -61,7 +61,9 @@ export async function firstBoot(
   );
   if (!isMember) {
     if (file === undefined) {
-      throw await errorFile.final(`there is no ${bootFileName} on the boot partition: ${await missingHint(bootDir)}`);
+      throw await errorFile.writeFinalError(
+        `there is no ${bootFileName} on the boot partition: ${await missingHint(bootDir)}`,
+      );
     }
     await setUpAndJoin(file, options, board, errorFile, progress);
   }
@@ -93,7 +95,7 @@ async function setUpAndJoin(
 ): Promise<void> {
   const read = readBootFile(bytes, { keepSystem });
   if (read.kind === "mistaken") {
-    throw await errorFile.final(
+    throw await errorFile.writeFinalError(
       `${bootFileName} has mistakes; correct them and start the board again:`,
       read.mistakes.map(mistakeText),
     );
@@ -163,10 +165,11 @@ async function retryJoin(
     try {
       return await enter();
     } catch (error) {
-      if (error instanceof TerminalError) throw await errorFile.final(`${error.message}: prepare the card again`);
+      if (error instanceof TerminalError)
+        throw await errorFile.writeFinalError(`${error.message}: prepare the card again`);
       if (!(error instanceof UsageError)) throw error;
       if (error.cause instanceof ApiError && finalCodes.has(error.cause.code))
-        throw await errorFile.final(error.message);
+        throw await errorFile.writeFinalError(error.message);
       await errorFile.write(`The board has not joined yet and keeps trying: ${error.message}`, hints);
       await board.pause(backoffMs(retries, attempt, board.random));
     }
@@ -193,7 +196,7 @@ class ErrorFile {
     await writeDurably(this.#path, text);
   }
 
-  async final(message: string, details: readonly string[] = []): Promise<UsageError> {
+  async writeFinalError(message: string, details: readonly string[] = []): Promise<UsageError> {
     await this.write(message, details);
     return new UsageError(`the set-up at the first boot failed: see ${this.#path}`);
   }

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { defaultPorts } from "../../cli/shared-options.ts";
-import { presentAddress } from "../../platform/host/network/present-address.ts";
+import { findCurrentAddress } from "../../platform/host/network/present-address.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { systemRandom } from "../../platform/host/system-clock.ts";
 import { initFleet } from "../commands/init.ts";
@@ -29,6 +29,6 @@ export const thisBoard: FirstBootBoard = {
 
 /** Chooses the address of the default route, because a board with a cable and Wi-Fi has two, and no user to ask. */
 async function chooseAddress(): Promise<{ readonly address?: string }> {
-  const address = presentAddress("0.0.0.0", networkInterfaces(), await readFile("/proc/net/route", "utf8"));
+  const address = findCurrentAddress("0.0.0.0", networkInterfaces(), await readFile("/proc/net/route", "utf8"));
   return address === undefined ? {} : { address };
 }

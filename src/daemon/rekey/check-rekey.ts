@@ -81,11 +81,11 @@ async function voterCertificate({ board, state }: RekeyContext, { id, node, addr
     throw rekeyError(`the machine at ${server} does not have the key of the voter ${node}: ${remedy}`);
   }
   if (succession === undefined) throw oldReleaseError(node);
-  if (!isSignedBy(certificate.toString(), caPem)) throw concurrentRekey();
+  if (!isSignedBy(certificate.toString(), caPem)) throw concurrentRekeyError();
   return certificate;
 }
 
-export function concurrentRekey(): ApiError {
+export function concurrentRekeyError(): ApiError {
   return rekeyError("another change of its keys is under way: wait until that has finished");
 }
 

@@ -25,7 +25,7 @@ import { extendSuccession } from "../../platform/pki/succession.ts";
 import type { RekeyAnswer } from "../../protocol/rekey-exchange.ts";
 import { type Mutation, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
 import { fleetKeyKey, foundingKeyKey } from "../voter/fleet-key.ts";
-import { type CheckedFleet, checkRekey, concurrentRekey, type RekeyContext, rekeyError } from "./check-rekey.ts";
+import { type CheckedFleet, checkRekey, concurrentRekeyError, type RekeyContext, rekeyError } from "./check-rekey.ts";
 
 /** Rekeys the fleet. Throws `ApiError` (409), without changes, if a machine is not ready or another rekey came first. */
 export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
@@ -39,7 +39,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   const before = await readSuccession(store.reader);
   const { caPem } = credentials.current;
   if (before !== undefined && !isLatestCa(before, caPem)) {
-    throw concurrentRekey();
+    throw concurrentRekeyError();
   }
   const caKeyPem = (await store.reader.get(fleetKeyKey))?.value;
   if (caKeyPem === undefined) throw ApiError.serviceUnavailable("the fleet is still starting: try again");
@@ -84,7 +84,7 @@ export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
   });
   if (result.kind === "conflict" && result.key === lastVoterAddition.key)
     throw rekeyError("a voter was added meanwhile: run `bramble rekey` again once that voter has started");
-  if (result.kind !== "committed") throw concurrentRekey();
+  if (result.kind !== "committed") throw concurrentRekeyError();
   environment.log.warn("the fleet has new keys", { ca: certificateSha256(next.caPem) });
   return { caPem: next.caPem, ...administrator };
 }

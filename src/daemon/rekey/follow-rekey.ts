@@ -59,7 +59,7 @@ async function prepareRekey(board: Board, succession: Succession, brokers: reado
   }
   await savePendingRekey(directory, { succession, certificatePem, sealedKey: own?.sealedKey });
   environment.log.warn("the fleet has a new CA: the board restarts its services; its pods keep running");
-  credentials.supersede();
+  credentials.markSuperseded();
 }
 
 /** Requests a certificate from the new CA. Authenticates with the old certificate, of which only the key is checked. */

@@ -54,7 +54,7 @@ export class VoterRekeys {
    * Serves the chain of CAs, and refuses other requests while the state and the files have different CAs. An outdated
    * state would accept tokens of the old key, and outdated files would accept certificates of the old CA.
    */
-  guard({ handle, upgrade }: HttpHandlers): HttpHandlers {
+  wrapHandlers({ handle, upgrade }: HttpHandlers): HttpHandlers {
     return {
       handle: async (request, response) => {
         const { url = "" } = request;

@@ -85,7 +85,7 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
   });
   if (signal.aborted) return;
   const succession = await readSuccession(store.reader);
-  presence.lead(signal);
+  presence.startLeaderTerm(signal);
   const informers = new SharedInformers(client, environment);
   const onLan = apiServersOf(options, signal);
   const { caPem } = board.credentials.current;

@@ -78,7 +78,7 @@ async function startParts(
   const work = Promise.withResolvers<VoterWork>();
   const overview: VoterWork["overview"] = async (asker) => (await work.promise).overview(asker);
   await serveVoterApi(board, state, api, {
-    http: { serve: (handlers) => http.serve(rekeys.guard(handlers)) },
+    http: { serve: (handlers) => http.serve(rekeys.wrapHandlers(handlers)) },
     telemetry: telemetryService(board, telemetry),
     metrics,
     overview,

@@ -15,7 +15,7 @@ import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts
 import type { VoterId, VoterTransport } from "../../replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { sharedBrokerOf } from "../board/shared-broker.ts";
-import { noticeRekey } from "../rekey/notice-rekey.ts";
+import { createRekeyDetector } from "../rekey/notice-rekey.ts";
 
 export interface VoterLinks {
   readonly transport: VoterTransport;
@@ -64,7 +64,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
     port: ports.mqtt,
     credentials: credentials.current,
     clock,
-    admits: (socket, onRemoved) => removed.admits(socket, onRemoved),
+    admits: (socket, onRemoved) => removed.admitConnection(socket, onRemoved),
     logger: log.with({ room: "broker" }),
   });
   const transport = new MqttVoterTransport({
@@ -75,7 +75,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
     random,
     logger,
     credentials: () => credentials.current,
-    onUnknownCa: noticeRekey(board),
+    onUnknownCa: createRekeyDetector(board),
   });
   const forget = credentials.onChange((renewed) => broker.reload(renewed));
   const endWatch = watchSilentBoards(broker, clock);
@@ -91,7 +91,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
       // A voter-only machine keeps its address, so boards need not search for it.
       if (!identity.voterOnly) answering = answerOnLan(board, stopping.signal);
     },
-    setFound: (brokers) => transport.setFound(brokers),
+    setFound: (brokers) => transport.setDiscoveredAddresses(brokers),
     async close() {
       stopping.abort(new Error("the voter is stopping"));
       await answering;

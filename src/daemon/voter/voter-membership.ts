@@ -57,7 +57,7 @@ export class VoterMembership {
   }
 
   /** Makes this board a voter, unless it is one: keeps requesting a voter id from the voters at `brokers`. */
-  invite(brokers: readonly string[]): void {
+  startJoiningVoters(brokers: readonly string[]): void {
     if (this.#voter !== undefined || this.#rejoining !== undefined || this.#lacksAddress) return;
     if (this.#stopping.signal.aborted) return;
     this.#board.environment.log.info("invited to become a voter");
@@ -71,7 +71,7 @@ export class VoterMembership {
   }
 
   /** Sets additional control broker addresses to try, found on the LAN. */
-  setFound(brokers: readonly string[]): void {
+  setDiscoveredBrokers(brokers: readonly string[]): void {
     this.#found = brokers;
     this.#voter?.setFound(brokers);
   }
@@ -92,7 +92,7 @@ export class VoterMembership {
   }
 
   /** Opens the fleet's CA; undefined if this board is not a voter. */
-  async authority(): Promise<FleetAuthority | undefined> {
+  async openAuthority(): Promise<FleetAuthority | undefined> {
     const { credentials, environment, identity } = this.#board;
     if (this.#voter === undefined) return undefined;
     const { caPem } = credentials.current;
@@ -100,7 +100,7 @@ export class VoterMembership {
   }
 
   /** Asks another voter for the time. Undefined if none has a reliable time or this board is no voter. Never rejects. */
-  async askTime(): Promise<number | undefined> {
+  async fetchVoterTime(): Promise<number | undefined> {
     const { voterId } = this.#board.identity;
     if (voterId === undefined) return undefined;
     const { signal } = this.#stopping;

@@ -30,7 +30,7 @@ export function parseVoterRecord(text: string): VoterRecord | undefined {
 }
 
 /** Keeps the record up to date: writes it once the log has an entry, and whenever the members change. */
-export function keepVoterRecord(store: ReplicatedVoter, dataDir: string): void {
+export function maintainVoterRecord(store: ReplicatedVoter, dataDir: string): void {
   let written = "";
   let writing: Promise<void> = Promise.resolve();
   const keep = () => {

@@ -10,7 +10,7 @@ import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { openReplicatedStore } from "../../replication/open-replicated-store.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
 import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
-import { keepVoterRecord, readVoterRecord } from "./voter-record.ts";
+import { maintainVoterRecord, readVoterRecord } from "./voter-record.ts";
 
 export interface VoterState {
   readonly id: VoterId;
@@ -35,7 +35,7 @@ export async function openVoterState(
   { keyring, ...options }: VoterStateOptions,
 ): Promise<VoterState> {
   const replicated = await openReplicated(board, id, options);
-  keepVoterRecord(replicated, board.directory.path);
+  maintainVoterRecord(replicated, board.directory.path);
   return { id, keyring, replicated, store: new EncryptedStore(replicated, keyring) };
 }
 

@@ -54,7 +54,7 @@ export async function openTelemetryBroker(
     port: identity.ports.telemetry,
     credentials: credentials.current,
     certifiedUser: (socket) =>
-      certificates.admits(socket, () => socket.destroy()) ? clientIdentity(socket) : undefined,
+      certificates.admitConnection(socket, () => socket.destroy()) ? clientIdentity(socket) : undefined,
     gate: {
       ofToken: async (token) => (await gate).ofToken(token),
       mayHear: async (reader, filter) => (await gate).mayHear(reader, filter),
@@ -77,7 +77,7 @@ export function registerTelemetryMetrics(
     "Connections that read the public topics from this voter.",
     () => broker.readerCount,
   );
-  metrics.counted(
+  metrics.counterFrom(
     "bramble_telemetry_messages_total",
     "Messages sent to readers of the public topics.",
     () => broker.messagesSent,
@@ -172,7 +172,7 @@ export function leadTelemetryWhenElected(
     if (leadership.role !== "leader") return;
     const clientAs = (user: string) =>
       new ApiClient(apiServer.asTransport({ user, groups: ["system:masters"] }, leadership.term));
-    telemetry.lead({ clientAs, fail }, AbortSignal.any([signal, leadership.signal]));
+    telemetry.startLeaderWork({ clientAs, fail }, AbortSignal.any([signal, leadership.signal]));
   });
   signal.addEventListener("abort", unsubscribe, { once: true });
 }
@@ -185,7 +185,7 @@ function openSharedOutlet(
 ): BrokerOutlet {
   const outlet = new BrokerOutlet(link);
   const look = () => {
-    if (!signal.aborted) outlet.setSpeaking(link.connected && store.leadership.role === "leader");
+    if (!signal.aborted) outlet.setPublishing(link.connected && store.leadership.role === "leader");
   };
   link.onConnection(look);
   signal.addEventListener("abort", store.onLeadership(look), { once: true });

@@ -59,7 +59,7 @@ export class Applier {
         return refusedOutcome([{ line: manifest.line, message: `The kind ${kind} does not exist in ${apiVersion}.` }]);
       }
       const before = await this.#fetchObject(path);
-      const { body: after, warnings } = await this.#api.ask(buildApplyRequest(manifest, path, options));
+      const { body: after, warnings } = await this.#api.request(buildApplyRequest(manifest, path, options));
       if (before === undefined) return { type: "created", changes: [], warnings };
       const changes = changesBetween(before, after).map((change) =>
         kind === "Secret" ? maskSecretChange(change) : change,
@@ -78,7 +78,7 @@ export class Applier {
   /** Fetches an object; undefined if it does not exist, or if the user may not read it. */
   async #fetchObject(path: string): Promise<KubeReply["body"] | undefined> {
     try {
-      return (await this.#api.ask({ method: "GET", path })).body;
+      return (await this.#api.request({ method: "GET", path })).body;
     } catch (error) {
       if (error instanceof RefusedError) return undefined;
       throw error;

@@ -32,7 +32,7 @@ const checkMs = 1_000;
 
 export async function podsOfBoard(api: KubeApi, node: string): Promise<readonly BoardPod[]> {
   const query = { fieldSelector: `spec.nodeName=${node}` };
-  const { body } = await api.ask({ method: "GET", path: "/api/v1/pods", query });
+  const { body } = await api.request({ method: "GET", path: "/api/v1/pods", query });
   return z.object({ items: z.array(podSchema) }).parse(body).items;
 }
 
@@ -48,7 +48,7 @@ export async function evictPod(
   tell({ type: "asked" });
   while (!signal.aborted) {
     try {
-      await api.ask({ method: "POST", path: `${path}/eviction`, body });
+      await api.request({ method: "POST", path: `${path}/eviction`, body });
       tell({ type: "ending" });
       break;
     } catch (error) {
@@ -73,7 +73,7 @@ export async function evictPod(
 /** Whether the pod is deleted or replaced. False if the voter does not answer. */
 async function isGone(api: KubeApi, path: string, uid: string): Promise<boolean> {
   try {
-    const { body } = await api.ask({ method: "GET", path });
+    const { body } = await api.request({ method: "GET", path });
     return podSchema.safeParse(body).data?.metadata.uid !== uid;
   } catch (error) {
     return error instanceof RefusedError && error.code === notFound;

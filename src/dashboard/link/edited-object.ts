@@ -15,7 +15,7 @@ const ownFields = new Set(["managedFields", "resourceVersion", "uid", "generatio
 
 /** Fetches an object as YAML for editing. Throws `RefusedError`. */
 export async function openObject(api: KubeApi, place: ObjectPlace): Promise<EditedObject> {
-  const { body } = await api.ask({ method: "GET", path: objectPath(place) });
+  const { body } = await api.request({ method: "GET", path: objectPath(place) });
   const { status: _, ...object } = isPlainObject(body) ? body : {};
   const metadata = isPlainObject(object["metadata"]) ? object["metadata"] : {};
   const shown = Object.fromEntries(Object.entries(metadata).filter(([field]) => !ownFields.has(field)));

@@ -56,7 +56,7 @@ export class ExecSession {
       );
   }
 
-  type(text: string): void {
+  sendInput(text: string): void {
     this.#send(stdin, new TextEncoder().encode(text));
   }
 

@@ -22,7 +22,7 @@ export async function inviteBoard(api: KubeApi, { caSha256, voter }: InvitationO
   const credential = newTokenCredential(secureRandom);
   const expiresMs = Date.now() + lifetimeMs;
   const body = tokenSecret(credential, { expiresMs, voter, description: "made on the dashboard" });
-  await api.ask({ method: "POST", path: `/api/v1/namespaces/${tokenNamespace}/secrets`, body });
+  await api.request({ method: "POST", path: `/api/v1/namespaces/${tokenNamespace}/secrets`, body });
   return { token: formatJoinToken({ caSha256, ...credential }), expiresMs };
 }
 

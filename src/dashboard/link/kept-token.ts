@@ -12,21 +12,21 @@ const deviceSchema = z.object({ token: z.string(), namespace: z.string(), name: 
 /** A device's token, and the Secret that the token is bound to. */
 export type KeptDevice = z.infer<typeof deviceSchema>;
 
-export function keptToken(): string | undefined {
-  return sessionStorage.getItem(tabKey) ?? keptDevice()?.token;
+export function readSavedToken(): string | undefined {
+  return sessionStorage.getItem(tabKey) ?? readSavedDevice()?.token;
 }
 
-export function keepToken(token: string): void {
-  if (token === keptDevice()?.token) sessionStorage.removeItem(tabKey);
+export function saveToken(token: string): void {
+  if (token === readSavedDevice()?.token) sessionStorage.removeItem(tabKey);
   else sessionStorage.setItem(tabKey, token);
 }
 
 export function forgetToken(token: string): void {
   sessionStorage.removeItem(tabKey);
-  if (token === keptDevice()?.token) localStorage.removeItem(deviceKey);
+  if (token === readSavedDevice()?.token) localStorage.removeItem(deviceKey);
 }
 
-export function keptDevice(): KeptDevice | undefined {
+export function readSavedDevice(): KeptDevice | undefined {
   try {
     return deviceSchema.parse(JSON.parse(localStorage.getItem(deviceKey) ?? ""));
   } catch {
@@ -34,14 +34,14 @@ export function keptDevice(): KeptDevice | undefined {
   }
 }
 
-export function keepDevice(device: KeptDevice): void {
+export function saveDevice(device: KeptDevice): void {
   localStorage.setItem(deviceKey, JSON.stringify(device));
 }
 
 /** Moves a sign-in token from the URL, where others could read it, to the storage. Returns whether there was one. */
 export function takeLinkToken(): boolean {
   const token = takeFromUrl(parseTokenHash);
-  if (token !== undefined) keepToken(token);
+  if (token !== undefined) saveToken(token);
   return token !== undefined;
 }
 

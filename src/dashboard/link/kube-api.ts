@@ -72,7 +72,7 @@ export class KubeApi {
     return reviewSchema.parse(answer).status.userInfo.username;
   }
 
-  async may(action: Action): Promise<boolean> {
+  async isAllowed(action: Action): Promise<boolean> {
     const body = {
       apiVersion: "authorization.k8s.io/v1",
       kind: "SelfSubjectAccessReview",
@@ -82,29 +82,29 @@ export class KubeApi {
     return accessSchema.parse(answer).status.allowed;
   }
 
-  async namespaces(): Promise<readonly string[]> {
+  async listNamespaces(): Promise<readonly string[]> {
     const { items } = namesSchema.parse(await this.#requestJson("GET", "/api/v1/namespaces"));
     return items.map(({ metadata }) => metadata.name);
   }
 
   async setCordoned(node: string, isCordoned: boolean): Promise<void> {
-    await this.merge(`/api/v1/nodes/${encodeURIComponent(node)}`, { spec: { unschedulable: isCordoned || null } });
+    await this.mergePatch(`/api/v1/nodes/${encodeURIComponent(node)}`, { spec: { unschedulable: isCordoned || null } });
   }
 
   /** Like `kubectl rollout restart`: a new annotation makes a new revision. */
   async restart(workload: ObjectPlace): Promise<void> {
     const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
-    await this.merge(objectPath(workload), { spec: { template: { metadata: { annotations } } } });
+    await this.mergePatch(objectPath(workload), { spec: { template: { metadata: { annotations } } } });
   }
 
   async scale(workload: ObjectPlace, replicas: number): Promise<void> {
-    await this.merge(`${objectPath(workload)}/scale`, { spec: { replicas } });
+    await this.mergePatch(`${objectPath(workload)}/scale`, { spec: { replicas } });
   }
 
   /** Suspends or resumes a Job or CronJob, or pauses the rollout of a Deployment. */
   async setSuspended(workload: ObjectPlace, isSuspended: boolean): Promise<void> {
     const spec = workload.resource === "deployments" ? { paused: isSuspended } : { suspend: isSuspended };
-    await this.merge(objectPath(workload), { spec });
+    await this.mergePatch(objectPath(workload), { spec });
   }
 
   /** Like `kubectl create job --from=cronjob/<name>`. */
@@ -116,7 +116,7 @@ export class KubeApi {
   }
 
   /** Lists a workload's revisions, oldest first; empty for kinds without revisions. */
-  async revisions({ namespace, resource }: ObjectPlace, uid: string): Promise<readonly WorkloadRevision[]> {
+  async listRevisions({ namespace, resource }: ObjectPlace, uid: string): Promise<readonly WorkloadRevision[]> {
     const kept = revisionResource(resource);
     if (kept === undefined) return [];
     const path = `/apis/apps/v1/namespaces/${encodeURIComponent(namespace)}/${kept}`;
@@ -126,7 +126,7 @@ export class KubeApi {
   /** Like `kubectl rollout undo --to-revision`. */
   async rollBack(workload: ObjectPlace, { data }: WorkloadRevision): Promise<void> {
     const contentType = "application/strategic-merge-patch+json";
-    await this.ask({ method: "PATCH", path: objectPath(workload), body: data, contentType });
+    await this.request({ method: "PATCH", path: objectPath(workload), body: data, contentType });
   }
 
   async deletePod(namespace: string, name: string): Promise<void> {
@@ -148,7 +148,7 @@ export class KubeApi {
   }
 
   /** Sends a request. Throws `RefusedError`, or `TypeError` or `TimeoutError` if the voter does not answer. */
-  async ask(request: KubeRequest): Promise<KubeReply> {
+  async request(request: KubeRequest): Promise<KubeReply> {
     const { method, path, query, body, contentType = "application/json", accept = "application/json" } = request;
     const response = await fetch(query === undefined ? path : `${path}?${new URLSearchParams(query)}`, {
       method,
@@ -165,12 +165,12 @@ export class KubeApi {
     return { body: await response.json(), warnings: parseWarningHeader(response.headers.get("warning") ?? "") };
   }
 
-  async merge(path: string, body: unknown): Promise<void> {
-    await this.ask({ method: "PATCH", path, body, contentType: "application/merge-patch+json" });
+  async mergePatch(path: string, body: unknown): Promise<void> {
+    await this.request({ method: "PATCH", path, body, contentType: "application/merge-patch+json" });
   }
 
   async #requestJson(method: KubeRequest["method"], path: string, body?: unknown): Promise<unknown> {
-    return (await this.ask({ method, path, body })).body;
+    return (await this.request({ method, path, body })).body;
   }
 
   #headers(): Record<string, string> {

@@ -84,7 +84,7 @@ export async function listAll<T>(
   query: Readonly<Record<string, string>> = {},
 ): Promise<T[]> {
   const replies = await Promise.all(
-    collectionPaths(resource, namespaces).map((path) => api.ask({ method: "GET", path, query })),
+    collectionPaths(resource, namespaces).map((path) => api.request({ method: "GET", path, query })),
   );
   return replies.flatMap(({ body }) => z.object({ items: z.array(schema) }).parse(body).items);
 }
@@ -158,7 +158,7 @@ export async function listRows<T>(
   const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
   const row = z.object({ cells: z.array(z.unknown()), object: z.object({ metadata: metadataSchema }) });
   const replies = await Promise.all(
-    collectionPaths(resource, namespaces).map((path) => api.ask({ method: "GET", path, query, accept })),
+    collectionPaths(resource, namespaces).map((path) => api.request({ method: "GET", path, query, accept })),
   );
   return replies.flatMap(({ body }) => z.object({ rows: z.array(row).nullish() }).parse(body).rows ?? []);
 }

@@ -86,7 +86,7 @@ export class LiveFeed {
   }
 
   /** Subscribes to one more namespace. Resolves to whether the user has access to it. */
-  async hear(namespace: string): Promise<boolean> {
+  async subscribeToNamespace(namespace: string): Promise<boolean> {
     const session = this.#session;
     if (session === undefined) return false;
     await this.#subscribeToNamespaces(session, [namespace]);

@@ -22,13 +22,13 @@ export function connectPacket(options: {
   const withPassword = 0x40;
   const flags = cleanSession | withUser | withPassword;
   const version = 4;
-  const header = [...encodeString("MQTT"), version, flags, ...uint16(keepAliveSeconds)];
+  const header = [...encodeString("MQTT"), version, flags, ...encodeUint16(keepAliveSeconds)];
   return encodePacket(0x10, [...header, ...encodeString(clientId), ...encodeString(user), ...encodeString(password)]);
 }
 
 /** Subscribes with QoS 0: retained messages are sent again anyway, and others are not worth a retry. */
 export function subscribePacket(id: number, filters: readonly string[]): Uint8Array<ArrayBuffer> {
-  return encodePacket(0x82, [...uint16(id), ...filters.flatMap((filter) => [...encodeString(filter), 0])]);
+  return encodePacket(0x82, [...encodeUint16(id), ...filters.flatMap((filter) => [...encodeString(filter), 0])]);
 }
 
 export function pingPacket(): Uint8Array<ArrayBuffer> {
@@ -96,10 +96,10 @@ function parsePacket(first: number, body: Uint8Array): Incoming {
 }
 
 function encodePacket(first: number, body: readonly number[]): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from([first, ...varint(body.length), ...body]);
+  return Uint8Array.from([first, ...encodeVarint(body.length), ...body]);
 }
 
-function varint(value: number): number[] {
+function encodeVarint(value: number): number[] {
   const digits: number[] = [];
   let rest = value;
   do {
@@ -112,10 +112,10 @@ function varint(value: number): number[] {
 
 function encodeString(value: string): number[] {
   const bytes = encoder.encode(value);
-  return [...uint16(bytes.length), ...bytes];
+  return [...encodeUint16(bytes.length), ...bytes];
 }
 
-function uint16(value: number): [number, number] {
+function encodeUint16(value: number): [number, number] {
   return [value >> 8, value & 0xff];
 }
 

@@ -26,7 +26,7 @@ export async function readPodUsage(
   const places = namespaces === undefined ? [""] : namespaces.map((name) => `namespaces/${encodeURIComponent(name)}/`);
   const lists = await Promise.all(
     places.map(async (place) => {
-      const { body } = await api.ask({ method: "GET", path: `/apis/metrics.k8s.io/v1beta1/${place}pods` });
+      const { body } = await api.request({ method: "GET", path: `/apis/metrics.k8s.io/v1beta1/${place}pods` });
       return usageSchema.parse(body).items;
     }),
   );

@@ -68,7 +68,7 @@ export async function readRuns(
   query: Readonly<Record<string, string>>,
 ): Promise<LogRuns> {
   return logRunsSchema.parse(
-    (await api.ask({ method: "GET", path: logRunsPath(namespace), query, timeoutMs: runsMsMax })).body,
+    (await api.request({ method: "GET", path: logRunsPath(namespace), query, timeoutMs: runsMsMax })).body,
   );
 }
 

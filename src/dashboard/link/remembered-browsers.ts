@@ -10,7 +10,7 @@ import {
   redeemPath,
   type SignInRecord,
 } from "../../protocol/dashboard-sign-in.ts";
-import { keepDevice, keptDevice } from "./kept-token.ts";
+import { readSavedDevice, saveDevice } from "./kept-token.ts";
 import { KubeApi, objectPath, RefusedError } from "./kube-api.ts";
 
 const yearSeconds = 365 * 24 * 60 * 60;
@@ -21,7 +21,7 @@ const grantSchema = z.object({ status: z.object({ token: z.string(), expirationT
 
 /** Exchanges a sign-in link's code for its token. Throws `RefusedError` (401) if the link was used or has expired. */
 export async function redeemLink(code: string): Promise<string> {
-  const { body } = await new KubeApi("").ask({ method: "POST", path: redeemPath, body: { code } });
+  const { body } = await new KubeApi("").request({ method: "POST", path: redeemPath, body: { code } });
   return redeemAnswerSchema.parse(body).token;
 }
 
@@ -32,13 +32,13 @@ export async function rememberDevice(token: string): Promise<string> {
   if (namespace === undefined || name === undefined)
     throw new RefusedError(forbidden, "only a ServiceAccount's token can be remembered on this device");
   const account = objectPath({ namespace, resource: "serviceaccounts", name });
-  const { uid } = objectSchema.parse((await api.ask({ method: "GET", path: account })).body).metadata;
+  const { uid } = objectSchema.parse((await api.request({ method: "GET", path: account })).body).metadata;
   const annotations = {
     [deviceNameAnnotation]: deviceName(),
     [expiresAnnotation]: new Date(Date.now() + yearSeconds * 1000).toISOString(),
   };
   const ownerReferences = [{ apiVersion: "v1", kind: "ServiceAccount", name, uid }];
-  const { body } = await api.ask({
+  const { body } = await api.request({
     method: "POST",
     path: `/api/v1/namespaces/${namespace}/secrets`,
     body: { metadata: { generateName: deviceSecretPrefix, annotations, ownerReferences }, type: deviceSecretType },
@@ -50,10 +50,10 @@ export async function rememberDevice(token: string): Promise<string> {
       boundObjectRef: { apiVersion: "v1", kind: "Secret", name: secret.name },
     };
     const { status } = grantSchema.parse(
-      (await api.ask({ method: "POST", path: `${account}/token`, body: { spec } })).body,
+      (await api.request({ method: "POST", path: `${account}/token`, body: { spec } })).body,
     );
-    const before = keptDevice();
-    keepDevice({ ...secret, token: status.token });
+    const before = readSavedDevice();
+    saveDevice({ ...secret, token: status.token });
     if (before !== undefined) await revokeDevice(api, before).catch(() => {});
     return status.token;
   } catch (error) {
@@ -64,20 +64,20 @@ export async function rememberDevice(token: string): Promise<string> {
 
 /** Revokes `token` in the fleet if it is this device's remembered token. */
 export async function forgetDevice(api: KubeApi, token: string): Promise<void> {
-  const device = keptDevice();
+  const device = readSavedDevice();
   if (device?.token === token) await revokeDevice(api, device).catch(() => {});
 }
 
 export async function listDevices(api: KubeApi): Promise<readonly SignInRecord[]> {
   const query = { fieldSelector: `type=${deviceSecretType}` };
-  return parseSignIns((await api.ask({ method: "GET", path: "/api/v1/secrets", query })).body);
+  return parseSignIns((await api.request({ method: "GET", path: "/api/v1/secrets", query })).body);
 }
 
 export async function revokeDevice(
   api: KubeApi,
   { namespace, name }: Pick<SignInRecord, "namespace" | "name">,
 ): Promise<void> {
-  await api.ask({ method: "DELETE", path: objectPath({ namespace, resource: "secrets", name }) });
+  await api.request({ method: "DELETE", path: objectPath({ namespace, resource: "secrets", name }) });
 }
 
 /** Returns a name such as `Firefox on Android`. A user agent also names similar browsers, so the order matters. */

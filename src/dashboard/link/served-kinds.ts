@@ -31,7 +31,7 @@ export class ServedKinds {
 
   async #fetchKinds(apiVersion: string): Promise<readonly ServedKind[]> {
     try {
-      const { body } = await this.#api.ask({ method: "GET", path: apiPathPrefix(apiVersion) });
+      const { body } = await this.#api.request({ method: "GET", path: apiPathPrefix(apiVersion) });
       return resourcesSchema.parse(body).resources;
     } catch (error) {
       this.#lists.delete(apiVersion);

@@ -13,14 +13,14 @@ const workloadSchema = z.looseObject({
 export async function setStopped(api: KubeApi, place: ObjectPlace, isStopped: boolean): Promise<void> {
   const path = objectPath(place);
   if (place.resource === "daemonsets")
-    return api.merge(path, {
+    return api.mergePatch(path, {
       spec: { template: { spec: { nodeSelector: { [stoppedLabel]: isStopped ? "true" : null } } } },
     });
   const { metadata, spec } = await fetchWorkload(api, place);
   const before = Number(metadata.annotations?.[stoppedReplicasAnnotation]);
   // Another page may have made this change already.
   if (isStopped === (spec.replicas === 0)) return;
-  await api.merge(path, {
+  await api.mergePatch(path, {
     metadata: { annotations: { [stoppedReplicasAnnotation]: isStopped ? String(spec.replicas) : null } },
     spec: { replicas: isStopped ? 0 : Number.isInteger(before) && before > 0 ? before : 1 },
   });
@@ -34,11 +34,15 @@ export async function deleteWorkload(api: KubeApi, place: ObjectPlace): Promise<
     ...object
   } = await fetchWorkload(api, place);
   const path = objectPath(place);
-  await api.ask({ method: "DELETE", path, body: { propagationPolicy: "Background", preconditions: { uid } } });
+  await api.request({ method: "DELETE", path, body: { propagationPolicy: "Background", preconditions: { uid } } });
   return async () =>
-    void (await api.ask({ method: "POST", path: path.slice(0, path.lastIndexOf("/")), body: { ...object, metadata } }));
+    void (await api.request({
+      method: "POST",
+      path: path.slice(0, path.lastIndexOf("/")),
+      body: { ...object, metadata },
+    }));
 }
 
 async function fetchWorkload(api: KubeApi, place: ObjectPlace) {
-  return workloadSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body);
+  return workloadSchema.parse((await api.request({ method: "GET", path: objectPath(place) })).body);
 }

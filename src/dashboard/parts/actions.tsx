@@ -104,7 +104,7 @@ export function useIsAllowed(action: Action): boolean | undefined {
   const key = JSON.stringify(action);
   useEffect(() => {
     let isCurrent = true;
-    void session.value?.api.may(action).then(
+    void session.value?.api.isAllowed(action).then(
       (allowed) => isCurrent && setAnswer(allowed),
       // If the check fails, allow the click: the server still authorizes the action itself.
       () => isCurrent && setAnswer(true),

@@ -21,7 +21,7 @@ export function applyMessages(
     if (news === undefined) draft.misunderstood += 1;
     else applyMessage(draft, news, message.isRetained, nowMs);
   }
-  return messages.length === 0 ? state : draft.settled();
+  return messages.length === 0 ? state : draft.toState();
 }
 
 function applyMessage(draft: Draft, news: TelemetryMessage, isRetained: boolean, nowMs: number): void {
@@ -160,7 +160,7 @@ class Draft {
     this.#latestNews.unshift({ ...news, number: (last?.number ?? 0) + 1 });
   }
 
-  settled(): FleetState {
+  toState(): FleetState {
     const { summary, misunderstood } = this;
     const latest = this.#latestNews.slice(0, newsMax);
     return {

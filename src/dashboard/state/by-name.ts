@@ -1,7 +1,7 @@
 /** Sorts numbers within names by value: pi-2 comes before pi-10. */
 const collator = new Intl.Collator("en", { numeric: true });
 
-export function byName(one: string, other: string): number {
+export function compareNames(one: string, other: string): number {
   return collator.compare(one, other);
 }
 

@@ -1,6 +1,6 @@
 /** Parses an MQTT message with the schema of its topic. */
 import type { z } from "zod";
-import { jsonOf } from "../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../lib/json-of.ts";
 import { fleetSummarySchema } from "../../protocol/telemetry/fleet-summary.ts";
 import { attentionSchema, eventNewsSchema } from "../../protocol/telemetry/news.ts";
 import {
@@ -33,22 +33,22 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   if (payload === "") return { about: "gone", topic };
   switch (topic.about) {
     case "fleet":
-      return parseContent({ about: "fleet" }, fleetSummarySchema, jsonOf(payload));
+      return parseContent({ about: "fleet" }, fleetSummarySchema, parseJsonOrUndefined(payload));
     // The fleet's availability is ignored, because the page's own connection state is more informative.
     case "fleetAvailability":
       return { about: "nothing" };
     case "node":
       return parseNodeMessage(topic.node, topic.what, payload);
     case "pod":
-      return parseContent({ ...topic, about: "pod" }, podTelemetrySchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "pod" }, podTelemetrySchema, parseJsonOrUndefined(payload));
     case "workload":
-      return parseContent({ ...topic, about: "workload" }, workloadTelemetrySchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "workload" }, workloadTelemetrySchema, parseJsonOrUndefined(payload));
     case "claim":
-      return parseContent({ ...topic, about: "claim" }, claimTelemetrySchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "claim" }, claimTelemetrySchema, parseJsonOrUndefined(payload));
     case "event":
-      return parseContent({ ...topic, about: "event" }, eventNewsSchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "event" }, eventNewsSchema, parseJsonOrUndefined(payload));
     case "attention":
-      return parseContent({ ...topic, about: "attention" }, attentionSchema, jsonOf(payload));
+      return parseContent({ ...topic, about: "attention" }, attentionSchema, parseJsonOrUndefined(payload));
   }
 }
 
@@ -57,15 +57,15 @@ function parseNodeMessage(node: string, what: NodeTopicName, payload: string): T
     case "availability":
       return parseContent({ about: "availability", node }, availabilitySchema, payload);
     case "status":
-      return parseContent({ about: "status", node }, nodeStatusSchema, jsonOf(payload));
+      return parseContent({ about: "status", node }, nodeStatusSchema, parseJsonOrUndefined(payload));
     case "metrics":
-      return parseContent({ about: "metrics", node }, nodeMetricsSchema, jsonOf(payload));
+      return parseContent({ about: "metrics", node }, nodeMetricsSchema, parseJsonOrUndefined(payload));
     case "mesh":
-      return parseContent({ about: "mesh", node }, nodeMeshSchema, jsonOf(payload));
+      return parseContent({ about: "mesh", node }, nodeMeshSchema, parseJsonOrUndefined(payload));
     case "uplink":
       return { about: "nothing" };
     case "history":
-      return parseContent({ about: "history", node }, nodeHistorySchema, jsonOf(payload));
+      return parseContent({ about: "history", node }, nodeHistorySchema, parseJsonOrUndefined(payload));
   }
 }
 

@@ -1,5 +1,5 @@
 /** Sorts the items of a table by one of its columns. */
-import { byName } from "./by-name.ts";
+import { compareNames } from "./by-name.ts";
 
 export type SortValue = string | number | undefined;
 
@@ -8,7 +8,7 @@ export function sortItems<T>(items: readonly T[], sortBy: (item: T) => SortValue
   const valued = items.map((item) => ({ item, value: sortBy(item) }));
   const texts = new Set(valued.flatMap(({ value }) => (typeof value === "string" ? [value] : [])));
   // Natural comparison is slow, so each distinct text is ranked only once.
-  const rank = new Map([...texts].sort(byName).map((text, index) => [text, index]));
+  const rank = new Map([...texts].sort(compareNames).map((text, index) => [text, index]));
   const sizeOf = (value: SortValue) => (typeof value === "string" ? rank.get(value) : value) ?? 0;
   const direction = isDescending ? -1 : 1;
   return [

@@ -1,6 +1,6 @@
 /** Computes the progress of a rollout: as a fraction, as a text, and for each node. */
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
-import { byName } from "./by-name.ts";
+import { compareNames } from "./by-name.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
 
@@ -60,7 +60,7 @@ const rank = ({ state, step }: BoardStep): number => (step === "gone back" ? 0 :
 
 /** Returns each node's rollout step: nodes with problems first, then by name. */
 export function boardSteps({ boards = [] }: WorkloadState): readonly BoardStep[] {
-  return boards.toSorted((one, other) => rank(one) - rank(other) || byName(one.node, other.node));
+  return boards.toSorted((one, other) => rank(one) - rank(other) || compareNames(one.node, other.node));
 }
 
 /** Returns the pods that a workload owns, in their given order. */

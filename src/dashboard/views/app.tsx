@@ -1,7 +1,7 @@
 /** The whole page: signing in, or the fleet. */
 import { useEffect, useState } from "preact/hooks";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
-import { keptToken } from "../link/kept-token.ts";
+import { readSavedToken } from "../link/kept-token.ts";
 import { linkCode, session, signIn } from "../store.ts";
 import { Shell } from "./shell.tsx";
 import { SignIn, signInErrorMessage } from "./sign-in.tsx";
@@ -30,5 +30,5 @@ export function App() {
 
 /** Returns the stored token, unless the page was opened with a sign-in link, which takes precedence. */
 function resumedToken(): string | undefined {
-  return linkCode.peek() === undefined ? keptToken() : undefined;
+  return linkCode.peek() === undefined ? readSavedToken() : undefined;
 }

@@ -5,7 +5,7 @@ import { Command } from "../parts/command.tsx";
 import { Age, Badge } from "../parts/figures.tsx";
 import { Nothing, Page } from "../parts/page.tsx";
 import { hrefOf, type Route } from "../routes.ts";
-import { byName } from "../state/by-name.ts";
+import { compareNames } from "../state/by-name.ts";
 import type { AttentionState } from "../state/fleet-state.ts";
 import { hasPodProblem } from "../state/pod-health.ts";
 import { attention, hidden, podsByName, workloads } from "../store.ts";
@@ -29,7 +29,7 @@ export function AttentionView() {
 /** Sorts problems: critical ones first, then the newest. */
 export function sortByUrgency(items: Iterable<AttentionState>): readonly AttentionState[] {
   const rank = ({ severity }: AttentionState) => (severity === "critical" ? 0 : 1);
-  return Array.from(items).sort((one, other) => rank(one) - rank(other) || byName(other.since, one.since));
+  return Array.from(items).sort((one, other) => rank(one) - rank(other) || compareNames(other.since, one.since));
 }
 
 function Asking() {

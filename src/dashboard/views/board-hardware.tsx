@@ -27,7 +27,7 @@ function Asked({ node }: { readonly node: string }) {
 
 async function readHardware(api: KubeApi, node: string): Promise<BoardHardware> {
   const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/hardware`;
-  return boardHardwareSchema.parse((await api.ask({ method: "GET", path, timeoutMs: answerMsMax })).body);
+  return boardHardwareSchema.parse((await api.request({ method: "GET", path, timeoutMs: answerMsMax })).body);
 }
 
 function HardwareFacts({ hardware }: { readonly hardware: BoardHardware }) {

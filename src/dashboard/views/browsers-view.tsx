@@ -1,7 +1,7 @@
 /** The browsers that stay signed in, each with a button that signs it out. */
 import { useSignal } from "@preact/signals";
 import type { SignInRecord } from "../../protocol/dashboard-sign-in.ts";
-import { keptDevice } from "../link/kept-token.ts";
+import { readSavedDevice } from "../link/kept-token.ts";
 import { listDevices, revokeDevice } from "../link/remembered-browsers.ts";
 import { ActionButton } from "../parts/actions.tsx";
 import { Ago, Badge } from "../parts/figures.tsx";
@@ -32,10 +32,10 @@ export function BrowsersView() {
 
 function Device({ device, onRevoked }: { readonly device: SignInRecord; readonly onRevoked: () => void }) {
   const { namespace, name, id, since } = device;
-  const isThis = keptDevice()?.name === name;
+  const isThis = readSavedDevice()?.name === name;
   const revoke = async () => {
     if (session.value === undefined) return;
-    if (isThis && keptDevice()?.token === session.value.token) return signOut();
+    if (isThis && readSavedDevice()?.token === session.value.token) return signOut();
     await revokeDevice(session.value.api, device);
     onRevoked();
   };

@@ -53,7 +53,7 @@ export function PodTerminal({ namespace, pod, container }: PodTerminalProps) {
       );
       stop.signal.addEventListener("abort", () => exec.close());
       terminal.onLeave(() => button.current?.focus());
-      terminal.onInput((text) => exec.type(text));
+      terminal.onInput((text) => exec.sendInput(text));
       terminal.onResize((columns, rows) => exec.resize(columns, rows));
     };
     open().catch((error: unknown) => setWords(errorMessage(error)));

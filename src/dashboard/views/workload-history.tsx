@@ -13,7 +13,7 @@ export function WorkloadHistory({ workload }: { readonly workload: WorkloadState
   // Reloads when a rollout begins or ends, which may add or remove a revision.
   useEffect(() => {
     let isCurrent = true;
-    void session.value?.api.revisions({ namespace, resource, name }, uid).then(
+    void session.value?.api.listRevisions({ namespace, resource, name }, uid).then(
       (found) => isCurrent && setRevisions(found),
       () => isCurrent && setRevisions([]),
     );

@@ -9,7 +9,7 @@ import type { Column } from "../parts/ordered-table.tsx";
 import { Filter, Nothing, Page } from "../parts/page.tsx";
 import { OpenLink, VerdictLine } from "../parts/verdict.tsx";
 import { hrefOf } from "../routes.ts";
-import { byName } from "../state/by-name.ts";
+import { compareNames } from "../state/by-name.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { readyText } from "../state/workload-progress.ts";
 import { workloads } from "../store.ts";
@@ -66,7 +66,9 @@ export interface WorkloadTableProps {
 }
 
 export function sortWorstFirst(workloads: readonly WorkloadState[]): readonly WorkloadState[] {
-  return workloads.toSorted((one, other) => compareVerdicts(one.verdict, other.verdict) || byName(one.key, other.key));
+  return workloads.toSorted(
+    (one, other) => compareVerdicts(one.verdict, other.verdict) || compareNames(one.key, other.key),
+  );
 }
 
 export function WorkloadTable({ workloads, label = "Workloads" }: WorkloadTableProps) {

@@ -61,7 +61,7 @@ function checkEngineAnswers({ engine, engineName, engineSocket, programs }: Requ
     case "absent":
       return programs[program]
         ? finding(`the ${title} engine is not running: ${engineSocket} does not exist`, startFixes[engineName])
-        : finding(`there is no ${title} engine at ${engineSocket}`, installFix(engineName, programs.podman));
+        : finding(`there is no ${title} engine at ${engineSocket}`, engineInstallAdvice(engineName, programs.podman));
     case "refused":
       return finding(
         `the ${title} engine at ${engineSocket} refuses connections`,
@@ -82,7 +82,7 @@ function checkEngineAnswers({ engine, engineName, engineSocket, programs }: Requ
 
 const startFixes = { docker: "systemctl enable --now docker", podman: "bramble engine podman" };
 
-function installFix(engine: EngineName, hasPodman: boolean): string {
+function engineInstallAdvice(engine: EngineName, hasPodman: boolean): string {
   if (engine === "podman") return "apt-get install podman crun, then bramble engine podman";
   return `apt-get install docker.io, or ${hasPodman ? "use Podman: bramble engine podman" : "set DOCKER_HOST to the socket of one"}`;
 }

@@ -21,7 +21,7 @@ export function planAttempts(boards: readonly FleetBoard[], backends: readonly s
   return boards.flatMap((board, index): Attempt[] => {
     const from = board.name;
     const peers = peerOffsets(boards.length).flatMap((offset) => boards[(index + offset) % boards.length]?.name ?? []);
-    const neighbour = nextOnLan(boards, board);
+    const neighbour = nextBoardOnLan(boards, board);
     const portsOf = board.address === undefined ? [] : [from, ...(neighbour === undefined ? [] : [neighbour])];
     // Also tests the direct pod connections, because a Service or NodePort result counts only if they work.
     const plain = new Set([...peers, ...backends, ...portsOf]);
@@ -46,7 +46,7 @@ function peerOffsets(boards: number): readonly number[] {
 }
 
 /** The board whose NodePorts this board tests from outside. Nodes show no netmask, so a LAN is assumed to be a /24. */
-function nextOnLan(boards: readonly FleetBoard[], board: FleetBoard): string | undefined {
+function nextBoardOnLan(boards: readonly FleetBoard[], board: FleetBoard): string | undefined {
   const lanOf = ({ address, isRelayed }: FleetBoard) => (isRelayed ? undefined : address?.replace(/\d+$/, ""));
   const lan = lanOf(board);
   const members = lan === undefined ? [] : boards.filter((other) => lanOf(other) === lan);

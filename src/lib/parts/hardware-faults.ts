@@ -43,7 +43,7 @@ export function hardwareFaults(reading: HardwareReading, lasts: (reason: string)
     }),
     ...found(isReadOnly, {
       reason: "DiskReadOnly",
-      message: "the disk with the board's data is read-only, so the board takes no changes and starts no new pods",
+      message: "the disk with the board's data is read-only, so the board applies no changes and starts no new pods",
       remedy: "see dmesg on the board: after disk errors, replace the card; otherwise mount it for writing again",
       isCritical: true,
     }),

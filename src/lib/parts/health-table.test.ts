@@ -70,7 +70,7 @@ it("a repair that is needed again and again becomes a row, until that has ended"
   const { clock, health } = table();
   for (let repairs = 0; repairs < 5; repairs += 1) {
     expect(health.rows).toEqual([]);
-    health.repaired("mesh", "the bridge was down");
+    health.recordRepair("mesh", "the bridge was down");
     health.set("mesh", []);
     clock.advance(30_000);
   }

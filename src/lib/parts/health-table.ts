@@ -32,7 +32,7 @@ export interface HealthWriter {
   /** Replaces all faults of the part. */
   set(part: string, faults: readonly Fault[]): void;
   /** Records a repair. `damage` describes the problem, without measured values. */
-  repaired(part: string, damage: string): void;
+  recordRepair(part: string, damage: string): void;
 }
 
 interface Entry {
@@ -102,7 +102,7 @@ export class HealthTable implements HealthWriter {
     this.#updateRows();
   }
 
-  repaired(part: string, damage: string): void {
+  recordRepair(part: string, damage: string): void {
     const atMs = this.#clock.monotonicMs();
     const before = this.#repairs.get(part);
     const count = before !== undefined && atMs - before.atMs < repairsApartMs ? before.count + 1 : 1;

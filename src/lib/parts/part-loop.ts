@@ -3,7 +3,7 @@
  * the result, and writes the part's faults and repairs to the health table, so that no part can forget to report.
  */
 import { doublingMs } from "../backoff.ts";
-import { type Clock, deadline, untilNext } from "../clock.ts";
+import { type Clock, msUntilNextInterval, startDeadline } from "../clock.ts";
 import { messageOf } from "../errors.ts";
 import type { Logger } from "../logger.ts";
 import { type Fault, FaultError } from "./fault.ts";
@@ -109,7 +109,8 @@ export class PartLoop {
       const { name, reconcileMsMax = defaultReconcileMsMax } = this.#part;
       this.#cancelTimer();
       const onLate = () => this.#reportFaults(partStuckFault(name, "a step", reconcileMsMax));
-      if (Number.isFinite(reconcileMsMax)) this.#cancelTimer = deadline(this.#context.clock, reconcileMsMax, onLate);
+      if (Number.isFinite(reconcileMsMax))
+        this.#cancelTimer = startDeadline(this.#context.clock, reconcileMsMax, onLate);
       try {
         const outcome = await this.#reconcile();
         if (!signal.aborted) this.#handleSuccess(outcome);
@@ -132,7 +133,7 @@ export class PartLoop {
     if (left !== undefined) throw new Error(`${left}, and a repair did not help`);
     this.#damage = undefined;
     // Report the repair only if the first attempt succeeded. Later, something else may have fixed the damage.
-    if (this.#failures === 0) this.#context.health.repaired(this.#part.name, damage);
+    if (this.#failures === 0) this.#context.health.recordRepair(this.#part.name, damage);
     return outcome;
   }
 
@@ -177,13 +178,13 @@ export class PartLoop {
     const { probe } = this.#part;
     const { clock } = this.#context;
     if (probe === undefined || probe.isNeeded?.() === false) return;
-    this.#cancelProbe = clock.after(untilNext(clock, probe.everyMs), () => void this.#probe(probe));
+    this.#cancelProbe = clock.after(msUntilNextInterval(clock, probe.everyMs), () => void this.#probe(probe));
   }
 
   async #probe(probe: Probe): Promise<void> {
     const round = this.#round;
     let isLate = false;
-    const cancel = deadline(this.#context.clock, probeMsMax, () => {
+    const cancel = startDeadline(this.#context.clock, probeMsMax, () => {
       isLate = true;
       this.#reportFaults(partStuckFault(this.#part.name, "a probe", probeMsMax));
     });

@@ -28,7 +28,7 @@ export class ElementLedger {
   }
 
   /** Replaces all elements that `owner` needs; none if it is gone. */
-  want(owner: string, elements: Elements): void {
+  setWanted(owner: string, elements: Elements): void {
     const before = this.#owned.get(owner) ?? new Map<string, string>();
     for (const [id, data] of before) if (elements.get(id) !== data) this.#removeRequest(id, owner);
     for (const [id, data] of elements) if (before.get(id) !== data) this.#addRequest(id, { owner, data });
@@ -37,7 +37,7 @@ export class ElementLedger {
   }
 
   /** Returns the elements that `owner` wants but another owner holds with different data, each with that owner. */
-  conflicts(owner: string): ReadonlyMap<string, string> {
+  findConflicts(owner: string): ReadonlyMap<string, string> {
     const conflicts = new Map<string, string>();
     for (const [id, data] of this.#owned.get(owner) ?? []) {
       const first = this.#claims.get(id)?.[0];
@@ -47,7 +47,7 @@ export class ElementLedger {
   }
 
   /** Picks one sample element from each of the named nftables maps, among the elements written to the kernel. */
-  samples(maps: readonly string[]): Elements {
+  sampleElements(maps: readonly string[]): Elements {
     const samples = new Map<string, string>();
     for (const map of maps) {
       for (const [id, data] of this.#held) {
@@ -60,14 +60,14 @@ export class ElementLedger {
   }
 
   /** Sets the elements that the kernel has, and marks all elements for comparison. */
-  hold(elements: Elements): void {
+  setKernelElements(elements: Elements): void {
     this.#held.clear();
     for (const [id, data] of elements) this.#held.set(id, data);
     for (const id of [...this.#held.keys(), ...this.#claims.keys()]) this.#touched.add(id);
   }
 
   /**
-   * Returns the difference and records it as applied. The caller applies it to the kernel, and calls `hold` if that
+   * Returns the difference and records it as applied. The caller applies it to the kernel, and calls `setKernelElements` if that
    * fails.
    */
   takeDifference(): Difference {

@@ -155,7 +155,8 @@ class TestLan {
     const receiver = this.boards.find(({ address }) => address === to);
     if (receiver === undefined || this.isLost(from, receiver)) return;
     this.clock.after(1, () => {
-      if (this.#reaches(from, receiver)) receiver.act(() => receiver.holder?.hear(from.address, advertisement));
+      if (this.#reaches(from, receiver))
+        receiver.act(() => receiver.holder?.handleAdvertisement(from.address, advertisement));
     });
   }
 

@@ -98,7 +98,7 @@ export class AddressHolder {
   }
 
   /** Handles an advertisement from the board with the address `from`. */
-  hear(from: string, advertisement: Advertisement): void {
+  handleAdvertisement(from: string, advertisement: Advertisement): void {
     if (this.#isStopped) return;
     for (const contest of this.#contests.values()) {
       const board = contest.plan.others.find(({ address }) => address === from);
@@ -265,7 +265,7 @@ export class AddressHolder {
 
   /** Lets the kernel answer for the addresses that this board holds. */
   #applyHeldAddresses(): void {
-    this.#answered.want(this.#heldContests().map(({ plan }) => plan));
+    this.#answered.setAddresses(this.#heldContests().map(({ plan }) => plan));
   }
 
   #heldContests(): readonly Contest[] {

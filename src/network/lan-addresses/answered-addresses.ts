@@ -43,7 +43,7 @@ export class AnsweredAddresses {
   }
 
   /** Answers for exactly these addresses from now on. Never throws: failures are retried. */
-  want(addresses: readonly LanAddress[]): void {
+  setAddresses(addresses: readonly LanAddress[]): void {
     this.#wanted = addresses;
     this.#loop.wake();
   }

@@ -37,7 +37,7 @@ export class PolicyChains {
   }
 
   /** Forgets every chain that is not the target of one of these nftables `jump` verdicts. */
-  keep(verdicts: Iterable<string>): void {
+  keepOnlyTargets(verdicts: Iterable<string>): void {
     const used = new Set(verdicts);
     for (const [text, { name }] of this.#byRules) if (!used.has(`jump ${name}`)) this.#byRules.delete(text);
   }

@@ -112,11 +112,11 @@ export class PolicyRules {
   update({ pods, peers, removedPeers, isCurrent }: BoardPolicyChange): void {
     for (const key of removedPeers) {
       this.#peers.delete(key);
-      this.#ledger.want(`peer ${key}`, new Map());
+      this.#ledger.setWanted(`peer ${key}`, new Map());
     }
     for (const [key, peer] of peers) {
       this.#peers.set(key, peer);
-      this.#ledger.want(`peer ${key}`, peerElements(peer, this.#sets));
+      this.#ledger.setWanted(`peer ${key}`, peerElements(peer, this.#sets));
     }
     if (pods !== undefined) this.#setPods(pods);
     if (isCurrent && !this.#isCurrent) {
@@ -157,7 +157,7 @@ export class PolicyRules {
     if (this.#pods.length === 0) return;
     this.#isCheckDue = true;
     // Retries cutting connections, because conntrack may have been installed meanwhile.
-    if (this.#cutFailure !== undefined) this.#cutForbidden();
+    if (this.#cutFailure !== undefined) this.#closeForbiddenConnections();
     this.#loop.wake();
   }
 
@@ -180,29 +180,29 @@ export class PolicyRules {
     for (const { address } of this.#pods) {
       if (addresses.has(address)) continue;
       this.#podElements.delete(address);
-      this.#ledger.want(`pod ${address}`, new Map());
+      this.#ledger.setWanted(`pod ${address}`, new Map());
     }
     const before = new Set(this.#pods);
     for (const pod of pods) {
       if (before.has(pod)) continue;
       const elements = podElements(pod, this.#chains);
       this.#podElements.set(pod.address, elements);
-      this.#ledger.want(`pod ${pod.address}`, elements);
+      this.#ledger.setWanted(`pod ${pod.address}`, elements);
     }
-    this.#chains.keep(this.#podElements.values().flatMap((elements) => elements.values()));
+    this.#chains.keepOnlyTargets(this.#podElements.values().flatMap((elements) => elements.values()));
     this.#pods = pods;
     const sets = new Map(requiredSets(pods).map((set) => [set.name, set]));
     const isSame = sets.size === this.#sets.size && Array.from(sets.keys()).every((name) => this.#sets.has(name));
     if (isSame) return;
     this.#sets = sets;
-    for (const [key, peer] of this.#peers) this.#ledger.want(`peer ${key}`, peerElements(peer, sets));
+    for (const [key, peer] of this.#peers) this.#ledger.setWanted(`peer ${key}`, peerElements(peer, sets));
     this.#setEarlierPeers(this.#earlierPeers);
   }
 
   #setEarlierPeers(elements: Elements): void {
     this.#earlierPeers = elements;
     const used = Array.from(elements).filter(([id]) => this.#sets.has(id.slice(0, id.indexOf(" "))));
-    this.#ledger.want("earlier process", new Map(used));
+    this.#ledger.setWanted("earlier process", new Map(used));
   }
 
   async #reconcile(damage: string | undefined): Promise<Outcome> {
@@ -213,10 +213,10 @@ export class PolicyRules {
     this.#hasFailed = false;
     try {
       await this.#updateTable();
-      await this.#unprotected.written(pods);
+      await this.#unprotected.recordWritten(pods);
     } catch (error) {
       this.#table = "unknown";
-      await this.#unprotected.refused(this.#pods, messageOf(error));
+      await this.#unprotected.handleWriteFailure(this.#pods, messageOf(error));
       this.#hasFailed = true;
       this.#rejectWaiters(error);
       throw error;
@@ -242,7 +242,7 @@ export class PolicyRules {
     else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replaceTable();
     else if (this.#isCheckDue && !(await tryTableChange(this.#verifyTable()))) {
       await this.#replaceTable();
-      this.#options.health.repaired("policies", "another program changed the rules of NetworkPolicies");
+      this.#options.health.recordRepair("policies", "another program changed the rules of NetworkPolicies");
     } else if (!(await tryTableChange(this.#applyDifference()))) await this.#replaceTable();
   }
 
@@ -272,9 +272,9 @@ export class PolicyRules {
     }
     this.#table = "unknown";
     this.#isOutdated = false;
-    this.#ledger.hold(new Map());
+    this.#ledger.setKernelElements(new Map());
     const { adds } = this.#ledger.takeDifference();
-    this.#chains.keep(adds.values());
+    this.#chains.keepOnlyTargets(adds.values());
     const shape = this.#buildShape({ resets: true });
     const wanted = { pods: this.#pods, elements: adds, shape, silentShape: this.#buildShape({ resets: false }) };
     this.#outcome = await writePolicyTables(this.#options, wanted);
@@ -283,7 +283,7 @@ export class PolicyRules {
     this.#writtenCharacters = totalRuleLength(shape);
     this.#table = "written";
     this.#isCheckDue = false;
-    this.#cutForbidden();
+    this.#closeForbiddenConnections();
   }
 
   async #applyDifference(): Promise<void> {
@@ -300,13 +300,13 @@ export class PolicyRules {
     await this.#options.policyTable.apply({ shape, removes, adds });
     this.#written = this.#written.union(setAndChainNames(shape));
     this.#writtenCharacters += totalRuleLength(shape);
-    if (mayForbidConnections(difference)) this.#cutForbidden();
+    if (mayForbidConnections(difference)) this.#closeForbiddenConnections();
   }
 
   /** Checks the kernel's table by redeclaring it and rewriting one element per map. That fails if a map was emptied. */
   async #verifyTable(): Promise<void> {
     this.#isCheckDue = false;
-    const adds = this.#ledger.samples(["pods", "egress", "ingress"]);
+    const adds = this.#ledger.sampleElements(["pods", "egress", "ingress"]);
     await this.#options.policyTable.apply({ shape: this.#buildShape(), removes: Array.from(adds.keys()), adds });
   }
 
@@ -320,7 +320,7 @@ export class PolicyRules {
     return { maps: [...maps, ...this.#sets.values()], chains: [...chains, ...this.#chains.all] };
   }
 
-  #cutForbidden(): void {
+  #closeForbiddenConnections(): void {
     this.#cutter.cut(() => ({ pods: this.#pods, held: this.#ledger.held }));
   }
 

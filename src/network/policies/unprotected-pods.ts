@@ -23,7 +23,7 @@ export class UnprotectedPods {
   }
 
   /** Records that the policies of all isolated pods are now in the kernel. */
-  async written(pods: readonly IsolatedPod[]): Promise<void> {
+  async recordWritten(pods: readonly IsolatedPod[]): Promise<void> {
     this.#protected = pods;
     if (this.#cutOff === "none") return;
     await this.#options.cutoff.set([]).catch((error: unknown) => {
@@ -34,7 +34,7 @@ export class UnprotectedPods {
   }
 
   /** Call it when the policies of `pods` could not be written. Pods whose earlier rules still apply stay connected. */
-  async refused(pods: readonly IsolatedPod[], cause: string): Promise<void> {
+  async handleWriteFailure(pods: readonly IsolatedPod[], cause: string): Promise<void> {
     const { cutoff, hasTable, onRefusal } = this.#options;
     if (!(await hasTable())) this.#protected = [];
     const open = pods.filter((pod) => !this.#protected.some((other) => sameJson(other, pod)));

@@ -98,7 +98,7 @@ export function awaitsFirstPacket(path: PathState | undefined, nowMs: number): b
 }
 
 /** Whether the peer is silent at its current endpoint. The endpoint on its Node may then be better. */
-export function isLost(path: PathState | undefined, nowMs: number): boolean {
+export function isPathLost(path: PathState | undefined, nowMs: number): boolean {
   return path?.isSilent === true && !isNewPath(path, nowMs);
 }
 

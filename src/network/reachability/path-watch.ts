@@ -2,10 +2,17 @@
 import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { TunnelPeer } from "../ports.ts";
-import { type Mesh, type MeshNode, pathReportOf } from "../render/mesh.ts";
+import { type Mesh, type MeshNode, reportingBoardOf } from "../render/mesh.ts";
 import { defaultKeepaliveSeconds } from "../render/peer-changes.ts";
 import type { PathReport } from "../render/relays.ts";
-import { awaitsFirstPacket, isLost, judgePaths, type PathSight, type PathStates, reportPaths } from "./judge-paths.ts";
+import {
+  awaitsFirstPacket,
+  isPathLost,
+  judgePaths,
+  type PathSight,
+  type PathStates,
+  reportPaths,
+} from "./judge-paths.ts";
 
 export interface PathCheck {
   readonly mesh: Mesh;
@@ -45,7 +52,7 @@ export class PathWatch {
     const ownEndpoint = ownNode?.metadata.annotations?.[endpointAnnotation];
     const sights = mesh.peers.map(({ node, publicKey, endpoint, via }): PathSight => {
       return {
-        ...pathReportOf(node, nodes),
+        ...reportingBoardOf(node, nodes),
         place: [publicKey, endpoint, ownEndpoint].join(),
         handshakeSeconds: byKey.get(publicKey)?.handshakeSeconds,
         receivedBytes: byKey.get(publicKey)?.receivedBytes ?? 0,
@@ -54,7 +61,7 @@ export class PathWatch {
       };
     });
     this.#paths = judgePaths(this.#paths, sights, { nowMs, keepaliveMs: this.#keepaliveMs });
-    const { node, ...published } = pathReportOf(this.#self, nodes);
+    const { node, ...published } = reportingBoardOf(this.#self, nodes);
     const report = reportPaths({ paths: this.#paths, sights, own: { node, ...published }, voters, nowMs });
     return {
       report: sameJson(report, published) ? undefined : report,
@@ -66,6 +73,6 @@ export class PathWatch {
 
   /** Whether nothing has come from the board for a while, as of the last check. */
   isLost(node: string, nowMs: number): boolean {
-    return isLost(this.#paths.get(node), nowMs);
+    return isPathLost(this.#paths.get(node), nowMs);
   }
 }

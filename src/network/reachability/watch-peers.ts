@@ -2,7 +2,7 @@
  * Reads the tunnel's counters while packets are sent through it, and reports which boards are unreachable. On an idle
  * board it only reads one file from time to time.
  */
-import { type Clock, pulseMs, untilNext } from "../../lib/clock.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
@@ -90,7 +90,7 @@ export function peersPart(options: WatchPeersOptions): Part {
       await check();
       const nowMs = clock.monotonicMs();
       const everyMs = nowMs < busyUntilMs ? pulseMs / 2 : pulseMs;
-      return { againMs: Math.min(untilNext(clock, everyMs), Math.max(pauseMsMin, dueMs - nowMs)) };
+      return { againMs: Math.min(msUntilNextInterval(clock, everyMs), Math.max(pauseMsMin, dueMs - nowMs)) };
     },
   };
 }

@@ -75,7 +75,7 @@ export function planMesh({ self, ownPublicKey, fleetCidr, nodes }: MeshRequest):
   if (typeof ownPrefix === "object") claims.set(self, ownPrefix);
   const keys = new Map([[ownPublicKey, self]]);
   const peers: MeshPeer[] = [];
-  for (const node of nodes.filter((each) => each !== own).sort(byAge)) {
+  for (const node of nodes.filter((each) => each !== own).sort(compareByAge)) {
     const candidate = parsePeerCandidate(node, fleetCidr);
     if (candidate === undefined) continue;
     const { name } = node.metadata;
@@ -101,15 +101,15 @@ export function planMesh({ self, ownPublicKey, fleetCidr, nodes }: MeshRequest):
 }
 
 /** The board's report about its paths, as its Node shows it. */
-export function pathReportOf(node: string, nodes: readonly MeshNode[]): ReportingBoard {
+export function reportingBoardOf(node: string, nodes: readonly MeshNode[]): ReportingBoard {
   return { node, ...readPathReport(nodes.find(({ metadata }) => metadata.name === node)?.metadata.annotations) };
 }
 
 function withRelays(self: string, peers: readonly MeshPeer[], nodes: readonly MeshNode[]): MeshPeer[] {
   const names = new Set(peers.map(({ node }) => node));
-  const own = pathReportOf(self, nodes);
+  const own = reportingBoardOf(self, nodes);
   return peers.map((peer) => {
-    const via = relayBetween(own, pathReportOf(peer.node, nodes));
+    const via = relayBetween(own, reportingBoardOf(peer.node, nodes));
     return via !== undefined && names.has(via) ? { ...peer, via } : peer;
   });
 }
@@ -166,7 +166,7 @@ function isEndpoint(text: string): boolean {
   return parseAddress(match?.[1] ?? "") !== undefined && port > 0 && port < 65536;
 }
 
-function byAge(a: MeshNode, b: MeshNode): number {
+function compareByAge(a: MeshNode, b: MeshNode): number {
   const [aged, bged] = [a, b].map(({ metadata }) => `${metadata.creationTimestamp ?? "~"} ${metadata.name}`);
   return (aged ?? "") < (bged ?? "") ? -1 : 1;
 }

@@ -27,7 +27,7 @@ export interface MarkedPool {
 
 export function connectionMark({ clusterAddress, protocol, index, isLocal }: MarkedPool): string {
   const pool = (isLocal ? localBit : 0) + (protocol === "UDP" ? udpBit : 0) + index;
-  return `0xb7${hex(pool, 2)}${hex(clusterAddress % 65_536, 4)}`;
+  return `0xb7${formatHex(pool, 2)}${formatHex(clusterAddress % 65_536, 4)}`;
 }
 
 /** The largest number of host ports for one pod. */
@@ -46,6 +46,6 @@ export function isMarkOfUdp(mark: string): boolean {
   return (Number.parseInt(mark.slice(4, 6), 16) & udpBit) !== 0;
 }
 
-function hex(value: number, digits: number): string {
+function formatHex(value: number, digits: number): string {
   return value.toString(16).padStart(digits, "0");
 }

@@ -72,7 +72,7 @@ export class FeatureUse {
    * To be called when the kernel has refused a change. Leaves out the features that it refuses, and returns whether there
    * are any. Throws `RulesRefused` if it also refuses the table without features.
    */
-  async leaveOutRefused(): Promise<boolean> {
+  async omitRefusedFeatures(): Promise<boolean> {
     const { checkRules, log } = this.#options;
     const { active } = this;
     if ((await checkRules(sampleServiceRules(active))) === undefined) return false;
@@ -84,7 +84,7 @@ export class FeatureUse {
       log.warn("a feature of Services is disabled on this board", { cause: message });
       this.#refused.set(feature, message);
     }
-    this.renew();
+    this.recomputeElements();
     return refused.size > 0;
   }
 
@@ -97,7 +97,7 @@ export class FeatureUse {
       const trial = sampleServiceRules(new Set([...this.active, feature]));
       if (!isUsed || (await this.#options.checkRules(trial)) === undefined) this.#refused.delete(feature);
     }
-    this.renew();
+    this.recomputeElements();
   }
 
   /** Keeps the rule for exposed objects in Docker's filter while there are any. Never throws. */
@@ -119,7 +119,7 @@ export class FeatureUse {
   }
 
   /** Recomputes the nftables elements of all objects that use optional features or are exposed. */
-  renew(): void {
+  recomputeElements(): void {
     for (const [owner, user] of this.#users) this.set(owner, user);
   }
 

@@ -55,7 +55,7 @@ describe("the rules of Services", () => {
   it("are changed element by element, in one transaction for each change", async () => {
     const table = new FakeServiceTable();
     const { rules } = boardWith(table);
-    rules.check(ranges);
+    rules.checkAndRepair(ranges);
     rules.update(upsert(web([7])));
     await eventually("the Service is led", () => holds(table, "pools 0xb7000014", "goto pick-1"));
     const before = table.changes.length;
@@ -71,14 +71,14 @@ describe("the rules of Services", () => {
   it("wait for the first change after a restart, and then only what differs is changed", async () => {
     const table = new FakeServiceTable();
     const first = boardWith(table);
-    first.rules.check(ranges);
+    first.rules.checkAndRepair(ranges);
     first.rules.update(upsert(web([7, 8])));
     await eventually("the Service is led", () => holds(table, "pools 0xb7000014", "goto pick-2"));
     await first.rules.stop();
 
     const next = boardWith(table);
     const before = table.changes.length;
-    next.rules.check(ranges);
+    next.rules.checkAndRepair(ranges);
     expect(table.changes.length).toBe(before);
     next.rules.update(upsert(web([7, 9])));
     await eventually("the change is made", () => holds(table, "endpoint-1 0xb7000014", "10.42.1.9 . 8080"));
@@ -95,14 +95,14 @@ describe("the rules of Services", () => {
   it("are made again with all their chains where somebody removed the table", async () => {
     const table = new FakeServiceTable();
     const { rules, clock } = boardWith(table);
-    rules.check(ranges);
+    rules.checkAndRepair(ranges);
     // Chains for one and for two endpoints have been written when the table goes; only one of them is needed then.
     rules.update(upsert(web([7, 8])));
     await eventually("two are led to", () => holds(table, "pools 0xb7000014", "goto pick-2"));
     rules.update(upsert(web([7])));
     await eventually("one is led to", () => holds(table, "pools 0xb7000014", "goto pick-1"));
     await table.remove();
-    rules.check(ranges);
+    rules.checkAndRepair(ranges);
     await eventually("the table is back", () => {
       clock.advance(1_000);
       return holds(table, "pools 0xb7000014", "goto pick-1");
@@ -118,7 +118,7 @@ describe("the rules of Services", () => {
     const table = new FakeServiceTable();
     const { promise: mayCut, resolve: letCut } = Promise.withResolvers<void>();
     const { rules, cut } = boardWith(table, () => mayCut);
-    rules.check(ranges);
+    rules.checkAndRepair(ranges);
     rules.update(upsert(web([7, 8])));
     await eventually("two are led to", () => holds(table, "pools 0xb7000014", "goto pick-2"));
     rules.update(upsert(web([])));
@@ -144,7 +144,7 @@ describe("the rules of Services", () => {
     rules.update(upsert(readService("grab", ["ip=10.43.0.20", `ports=:${port}`, option], [])));
     // That board joins after the Service was created.
     rules.setBoardAddresses(new Set(["10.99.0.1", "10.99.0.2"]));
-    rules.check(ranges);
+    rules.checkAndRepair(ranges);
     const held = await eventually("the rules are written", () => table.read());
     const outside = Array.from(held.keys()).filter((id) => /^(addresses|ports) (?!10.43.0.20 )/.test(id));
     expect([outside.length, refusals.at(-1)?.split(",")[0]]).toEqual([refusal === undefined ? 1 : 0, refusal]);
@@ -161,7 +161,7 @@ describe("the rules of Services", () => {
       const kept = { ...port, port: 22, address: undefined };
       expect(rules.forwardHostPorts("b", "10.42.1.8", [{ ...port, address: "10.99.0.2" }, kept])).toEqual([22]);
       rules.update(upsert());
-      rules.check(ranges);
+      rules.checkAndRepair(ranges);
     };
     lead(first);
     await eventually("both are led to", async () => ((await table.read())?.size ?? 0) > 0);
@@ -187,7 +187,7 @@ describe("the rules of Services", () => {
   it("release what the kernel remembers of an endpoint that is gone", async () => {
     const table = new FakeServiceTable();
     const { rules, cut } = boardWith(table);
-    rules.check(ranges);
+    rules.checkAndRepair(ranges);
     rules.update(upsert(web([7, 8], ["affinity=60"])));
     await eventually("the Service is led", () => holds(table, "pools 0xb7000014", "goto keep-2"));
     expect(cut.splice(0)).toEqual([{ type: "withoutService" }]);

@@ -59,7 +59,7 @@ export class ServiceRules {
   constructor(options: ServiceRulesOptions) {
     this.#options = options;
     this.#forwarding = options;
-    this.#features = new FeatureUse(options, (owner, elements) => this.#ledger.want(owner, elements));
+    this.#features = new FeatureUse(options, (owner, elements) => this.#ledger.setWanted(owner, elements));
     const removed = "another program removed the rules of Services";
     this.#loop = new PartLoop(
       {
@@ -85,7 +85,7 @@ export class ServiceRules {
         key,
         serviceFeatureUse(service, () => this.#forwarding),
       );
-      for (const [element, holder] of this.#ledger.conflicts(key)) {
+      for (const [element, holder] of this.#ledger.findConflicts(key)) {
         this.#options.log.warn("two Services ask for the same address and port", { service: key, holder, element });
       }
     }
@@ -97,7 +97,7 @@ export class ServiceRules {
   setBoardAddresses(boardAddresses: ReadonlySet<string>): void {
     if (boardAddresses.symmetricDifference(this.#forwarding.boardAddresses).size === 0) return;
     this.#forwarding = { ...this.#forwarding, boardAddresses };
-    this.#features.renew();
+    this.#features.recomputeElements();
     this.#loop.wake();
   }
 
@@ -109,7 +109,7 @@ export class ServiceRules {
     const owner = `pod ${podUid}`;
     const routed = ports.filter(({ port }) => !this.#options.keptPorts.has(port)).slice(0, hostPortsMax);
     this.#features.set(owner, hostPortFeatureUse(podUid, podAddress, routed));
-    for (const [element, holder] of this.#ledger.conflicts(owner)) {
+    for (const [element, holder] of this.#ledger.findConflicts(owner)) {
       this.#options.log.warn("two pods ask for the same host port", { pod: podUid, holder, element });
     }
     this.#loop.wake();
@@ -117,7 +117,7 @@ export class ServiceRules {
   }
 
   /** Repairs changes by other programs. To be called once a minute, and when the board's ranges change. */
-  check(ranges: ShapeRequest): void {
+  checkAndRepair(ranges: ShapeRequest): void {
     this.#ranges = ranges;
     this.#refusal = undefined;
     this.#isCheckDue = true;
@@ -153,12 +153,12 @@ export class ServiceRules {
     const hasSameFeatures = this.#features.active.symmetricDifference(this.#declared).size === 0;
     if (this.#isCompared && hasSameFeatures && !isDamaged && (await tryTableChange(this.#applyDifference()))) return;
     await this.#resyncTable(ranges);
-    if (isDamaged) this.#options.health.repaired("services", "another program changed the rules of Services");
+    if (isDamaged) this.#options.health.recordRepair("services", "another program changed the rules of Services");
   }
 
   /** Replaces one element of each map with itself. This changes nothing, but fails if the map was emptied. */
   async #verifyTable(ranges: ShapeRequest): Promise<void> {
-    const adds = this.#ledger.samples(mapsInUse);
+    const adds = this.#ledger.sampleElements(mapsInUse);
     const shape = fullTableShape(ranges, this.#declared, this.#written);
     await this.#options.table.apply({ shape, removes: Array.from(adds.keys()), adds });
   }
@@ -194,7 +194,7 @@ export class ServiceRules {
   /** Writes the table as a difference from `held`, the kernel's elements. Without `held`, replaces the whole table. */
   async #writeTable(ranges: ShapeRequest, held: Elements | undefined): Promise<Difference> {
     const { table, log } = this.#options;
-    this.#ledger.hold(held ?? new Map());
+    this.#ledger.setKernelElements(held ?? new Map());
     const difference = this.#ledger.takeDifference();
     this.#declared = this.#features.active;
     this.#written = new Set(neededChainNames(this.#ledger.held.values()));
@@ -203,7 +203,7 @@ export class ServiceRules {
       await table.apply({ ...(held === undefined && { isAnew: true }), shape, ...difference });
     } catch (error) {
       if (!(error instanceof TableMismatch)) throw error;
-      if (await this.#features.leaveOutRefused()) return this.#writeTable(ranges, held);
+      if (await this.#features.omitRefusedFeatures()) return this.#writeTable(ranges, held);
       if (held === undefined) throw error;
       log.info("recreating the rules of Services", { cause: error.message });
       await table.apply({ isAnew: true, shape, removes: [], adds: this.#ledger.held });
@@ -215,13 +215,13 @@ export class ServiceRules {
   async #clearStaleConnections(difference: Difference, flows: readonly StaleFlow[]): Promise<void> {
     const kept = goneEndpoints(difference).filter(({ mark }) => this.#ledger.held.has(`kept ${mark}`));
     for (const flow of flows) this.#stale.set(JSON.stringify(flow), flow);
-    this.#cutting ??= this.#cutStale().finally(() => {
+    this.#cutting ??= this.#closeStaleConnections().finally(() => {
       this.#cutting = undefined;
     });
     if (kept.length > 0) await this.#options.table.releaseClients(kept);
   }
 
-  async #cutStale(): Promise<void> {
+  async #closeStaleConnections(): Promise<void> {
     const { connections, log } = this.#options;
     for (const [key, flow] of this.#stale) {
       this.#stale.delete(key);

@@ -33,7 +33,7 @@ export class BoardCredentials {
     return this.#superseded.signal;
   }
 
-  supersede(): void {
+  markSuperseded(): void {
     this.#superseded.abort(new Error("the fleet has a new CA"));
   }
 

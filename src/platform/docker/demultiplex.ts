@@ -14,7 +14,7 @@ export class FrameReader {
   #pending: Uint8Array = new Uint8Array(0);
 
   /** Adds a chunk, and returns the frames that are now complete. */
-  take(chunk: Uint8Array): EngineFrame[] {
+  addChunk(chunk: Uint8Array): EngineFrame[] {
     const bytes = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const frames: EngineFrame[] = [];
@@ -36,5 +36,5 @@ export class FrameReader {
 
 export async function* demultiplex(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<EngineFrame> {
   const reader = new FrameReader();
-  for await (const chunk of chunks) yield* reader.take(chunk);
+  for await (const chunk of chunks) yield* reader.addChunk(chunk);
 }

@@ -45,7 +45,7 @@ async function* decodeLogLines(
   const reader = new FrameReader();
   const lines = new LogLines(options);
   for await (const chunk of answer) {
-    const parts = reader.take(chunk).flatMap((frame) => lines.take(frame));
+    const parts = reader.addChunk(chunk).flatMap((frame) => lines.convertFrame(frame));
     if (parts.length > 0) yield Buffer.concat(parts);
   }
 }

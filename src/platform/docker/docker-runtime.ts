@@ -79,7 +79,9 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   const abilities = boardAbilities();
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
-    callIgnoringStatuses([404], async () => oomKills.marked(parseInspected(await docker.getContainer(id).inspect())));
+    callIgnoringStatuses([404], async () =>
+      oomKills.withOomFlag(parseInspected(await docker.getContainer(id).inspect())),
+    );
 
   const usage = async (id: string) => {
     const container = await inspect(id);
@@ -89,7 +91,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   /** Pauses or resumes. Errors are ignored if the container is in that state already; engines' statuses differ. */
   const setPaused = async (id: string, isPaused: boolean) => {
     try {
-      if (isPaused) await callEngine(() => starts.settled(id));
+      if (isPaused) await callEngine(() => starts.whenStarted(id));
       await callEngine(() => (isPaused ? docker.getContainer(id).pause() : docker.getContainer(id).unpause()));
     } catch (thrown) {
       const container = await inspect(id);
@@ -115,7 +117,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
 
     ping: (signal) => callEngine(() => pulse.ping(signal)),
 
-    revive: (silentMs) => pulse.revive(silentMs),
+    revive: (silentMs) => pulse.resumeOrKill(silentMs),
 
     keepsContainers: () => callEngine(async () => (await traits.currentInfo()).LiveRestoreEnabled),
 
@@ -205,7 +207,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
 
     events(label, onOpen, onChange, signal) {
       const onEvent = (change: ContainerChange, action: string) => {
-        if (action === "oom") oomKills.note(change.id);
+        if (action === "oom") oomKills.recordKill(change.id);
         onChange(change);
       };
       const filters = { label: [label], event: ["start", "die", "oom", "destroy"] };

@@ -34,7 +34,7 @@ export class EnginePulse {
    * Recovers the process that did not answer. Resumes it if a signal has stopped it. Kills it if it has slept for
    * minutes, so that its service manager restarts it. Does nothing if it waits for the CPU or the disk.
    */
-  revive(silentMs: number): void {
+  resumeOrKill(silentMs: number): void {
     if (this.#askedLast === undefined) return;
     for (const pid of findListeners(...this.#askedLast)) {
       const activity = readProcessActivity(pid);

@@ -5,7 +5,7 @@ import { type EngineName, engines, podmanSettingsPath } from "../../lib/engines.
 import { UsageError } from "../../lib/errors.ts";
 
 /** Returns the container engine that is configured for this board. `root` is `/` except in tests. */
-export function chosenEngine(root = "/"): EngineName {
+export function configuredEngine(root = "/"): EngineName {
   return existsSync(join(root, podmanSettingsPath)) ? "podman" : "docker";
 }
 
@@ -15,7 +15,7 @@ export function chosenEngine(root = "/"): EngineName {
  */
 export function engineSocketPath(env: Readonly<Record<string, string | undefined>>): string {
   const host = env["DOCKER_HOST"];
-  if (host === undefined || host === "") return engines[chosenEngine()].socket;
+  if (host === undefined || host === "") return engines[configuredEngine()].socket;
   if (host.startsWith("unix://")) return host.slice("unix://".length);
   throw new UsageError(`DOCKER_HOST is ${host}, but only a local engine can run pods: set it to unix:///<path>`);
 }

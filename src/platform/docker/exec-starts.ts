@@ -26,7 +26,7 @@ export class ExecStarts {
   }
 
   /** Resolves when the container's current execs have started, including those of other clients. */
-  async settled(id: string): Promise<void> {
+  async whenStarted(id: string): Promise<void> {
     await Promise.allSettled([...this.#creations].filter((one) => one.id === id).map(({ exec }) => exec));
     const { ExecIDs: execs } = await this.#docker.getContainer(id).inspect();
     await Promise.all((execs ?? []).map((exec) => waitForExecStart(this.#docker.getExec(exec))));

@@ -7,7 +7,7 @@ const entry = (at: string, text: string, channel: 1 | 2 = 1) => ({ channel, byte
 
 function read(entries: readonly ReturnType<typeof entry>[], options = { follow: true, timestamps: false }): string {
   const lines = new LogLines(options);
-  return Buffer.concat(entries.flatMap((each) => lines.take(each))).toString();
+  return Buffer.concat(entries.flatMap((each) => lines.convertFrame(each))).toString();
 }
 
 describe("the lines of a log", () => {

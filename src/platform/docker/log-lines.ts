@@ -68,7 +68,7 @@ export class LogLines {
   }
 
   /** Converts one log entry to the bytes to output. */
-  take({ channel, bytes: entry, isFailure }: EngineFrame): Uint8Array[] {
+  convertFrame({ channel, bytes: entry, isFailure }: EngineFrame): Uint8Array[] {
     if (isFailure) return this.#options.timestamps ? [this.#last.subarray(0, stampBytes), damaged] : [damaged];
     const place = this.#places[channel];
     const bytes = withTimeInUtc(entry);

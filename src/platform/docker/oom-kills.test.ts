@@ -23,7 +23,7 @@ describe("a container that its engine does not show as out of memory", () => {
       `6,812,282471,-;oom-kill:constraint=CONSTRAINT_NONE,nodemask=(null),cpuset=${other},mems_allowed=0,global_oom,task_memcg=${group},task=dd,pid=2465,uid=0\n`,
     );
   const isMarked = (id: string, exitCode = 137) =>
-    kills.marked({ id, state: "exited", exitCode, outOfMemory: false }).outOfMemory;
+    kills.withOomFlag({ id, state: "exited", exitCode, outOfMemory: false }).outOfMemory;
 
   it.each([
     ["Docker", `/docker/${greedy}`],
@@ -48,15 +48,15 @@ describe("a container that its engine does not show as out of memory", () => {
   });
 
   it("is marked only if it was noted, where the log cannot be read", () => {
-    kills.note(greedy);
+    kills.recordKill(greedy);
     expect([isMarked(other), isMarked(greedy)]).toEqual([false, true]);
   });
 
   it("is forgotten after many other kills, unless it is still asked for", () => {
-    kills.note(greedy);
-    kills.note(other);
+    kills.recordKill(greedy);
+    kills.recordKill(other);
     for (let count = 0; count < killsKeptMax; count += 1) {
-      kills.note(`crashing-${count}`);
+      kills.recordKill(`crashing-${count}`);
       isMarked(greedy);
     }
     expect([isMarked(other), isMarked(greedy)]).toEqual([false, true]);

@@ -25,21 +25,21 @@ export class OomKills {
     this.#kernelLogPath = kernelLogPath;
   }
 
-  note(id: string): void {
+  recordKill(id: string): void {
     this.#ids.delete(id);
     this.#ids.add(id);
     forgetOldest(this.#ids, killsKeptMax);
   }
 
   /** Returns `container`, with `outOfMemory` set if it ended by SIGKILL and an OOM kill was noted or logged. */
-  marked<Container extends Pick<RuntimeContainer, "id" | "state" | "exitCode" | "outOfMemory">>(
+  withOomFlag<Container extends Pick<RuntimeContainer, "id" | "state" | "exitCode" | "outOfMemory">>(
     container: Container,
   ): Container {
     if (container.outOfMemory || container.state !== "exited" || container.exitCode !== killedExitCode)
       return container;
-    for (const record of this.#newRecords()) for (const id of oomKilledIds(record)) this.note(id);
+    for (const record of this.#newRecords()) for (const id of oomKilledIds(record)) this.recordKill(id);
     if (!this.#ids.has(container.id)) return container;
-    this.note(container.id);
+    this.recordKill(container.id);
     return { ...container, outOfMemory: true };
   }
 

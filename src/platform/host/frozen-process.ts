@@ -43,7 +43,7 @@ export class FreezeDetector {
   }
 
   /** Records that the request sent at `askedMs` got no answer. Returns whether the server is frozen. */
-  miss(pids: readonly number[], askedMs: number, nowMs: number): boolean {
+  recordTimeout(pids: readonly number[], askedMs: number, nowMs: number): boolean {
     if (this.#misses === 0) this.#sinceMs = askedMs;
     this.#misses += 1;
     return isFrozen(pids, this.#misses < missesMin ? 0 : nowMs - this.#sinceMs);

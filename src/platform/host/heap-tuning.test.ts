@@ -18,14 +18,14 @@ beforeEach(() => {
 
 const collections = (generation: "minor" | "major", count: number, everyMs: number) => {
   for (let at = 0; at < count; at += 1) {
-    tuner.collected(generation);
+    tuner.recordCollection(generation);
     clock.advance(everyMs);
   }
 };
 
 describe("a heap", () => {
   it("is tightened once there is nothing more to do, and then nobody looks at it", () => {
-    tuner.loosen();
+    tuner.useLargeHeap();
     collections("minor", 30, 1_000);
     expect(taken).toEqual(["large"]);
     clock.advance(20_000);
@@ -35,7 +35,7 @@ describe("a heap", () => {
 
   it("keeps the code of functions after the start", () => {
     for (let busy = 0; busy < 2; busy += 1) {
-      tuner.loosen();
+      tuner.useLargeHeap();
       clock.advance(20_000);
     }
     expect(taken).toEqual(["large", "tight, without code", "large", "tight"]);
@@ -67,7 +67,7 @@ describe("a heap", () => {
     tuner = new HeapTuner({ loosen() {}, tighten() {} }, clock, () => {
       busyCount += 1;
     });
-    tuner.loosen();
+    tuner.useLargeHeap();
     collections("minor", 25, 1_000);
     expect(busyCount).toBe(0);
     collections("minor", 10, 1_000);
@@ -79,7 +79,7 @@ describe("a heap", () => {
     tuner = new HeapTuner({ loosen() {}, tighten() {} }, clock, () => {
       busyCount += 1;
     });
-    tuner.loosen();
+    tuner.useLargeHeap();
     collections("minor", 80, 100);
     collections("minor", 30, 2_000);
     expect(busyCount).toBe(0);
@@ -88,13 +88,13 @@ describe("a heap", () => {
   it("tells of heavy work at once", () => {
     const told: string[] = [];
     tuner = new HeapTuner({ loosen() {}, tighten() {} }, clock, (work) => told.push(work));
-    tuner.loosen();
+    tuner.useLargeHeap();
     collections("minor", 150, 10);
     expect(told).toEqual(["heavy"]);
   });
 
   it("is not looked at any more when its process stops", () => {
-    tuner.loosen();
+    tuner.useLargeHeap();
     tuner.stop();
     expect(clock.pending).toBe(0);
   });

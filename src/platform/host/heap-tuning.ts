@@ -65,7 +65,7 @@ export class HeapTuner {
     this.#onWork = onWork;
   }
 
-  loosen(): void {
+  useLargeHeap(): void {
     if (this.#isLarge) return;
     this.#isLarge = true;
     this.#majorsAtMs = [];
@@ -74,7 +74,7 @@ export class HeapTuner {
   }
 
   /** Records a finished garbage collection: of the young generation (`minor`) or of the whole heap (`major`). */
-  collected(generation: "minor" | "major"): void {
+  recordCollection(generation: "minor" | "major"): void {
     this.#collections += 1;
     if (this.#isBeingChecked && this.#collections === heavyCollectionsMin) this.#onWork("heavy");
     if (this.#isLarge) return;
@@ -82,7 +82,7 @@ export class HeapTuner {
     const withNow = (timesMs: readonly number[]) => [...timesMs.filter((atMs) => nowMs - atMs < busyWindowMs), nowMs];
     if (generation === "major") {
       this.#majorsAtMs = withNow(this.#majorsAtMs);
-      if (this.#majorsAtMs.length >= majorsMin) this.loosen();
+      if (this.#majorsAtMs.length >= majorsMin) this.useLargeHeap();
     } else if (!this.#isBeingChecked) {
       this.#minorsAtMs = withNow(this.#minorsAtMs);
       if (this.#minorsAtMs.length >= minorsMin) this.#checkLater();
@@ -143,10 +143,10 @@ export const v8Heap: Heap = {
 const bufferPoolBytes = 8 * 1024;
 
 /**
- * Tunes this process's heap until stopped. Call `loosen` for the busy startup, but only after the program is loaded: V8
+ * Tunes this process's heap until stopped. Call `useLargeHeap` for the busy startup, but only after the program is loaded: V8
  * rejects the code cache while its flags differ from those at compile time.
  */
-export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
+export function tuneHeap(clock: Clock): Pick<HeapTuner, "useLargeHeap" | "stop"> {
   Buffer.poolSize = bufferPoolBytes;
   const tuner = new HeapTuner(v8Heap, clock, (work) =>
     work === "heavy" ? useOptimizingCompilers() : useQuickCompilers(),
@@ -155,13 +155,13 @@ export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
     for (const entry of list.getEntries()) {
       const kind = readEntryDetail(entry, "kind");
       if (kind === constants.NODE_PERFORMANCE_GC_MINOR && isForcedCollection(entry)) continue;
-      if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) tuner.collected("major");
-      else if (kind === constants.NODE_PERFORMANCE_GC_MINOR) tuner.collected("minor");
+      if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) tuner.recordCollection("major");
+      else if (kind === constants.NODE_PERFORMANCE_GC_MINOR) tuner.recordCollection("minor");
     }
   });
   observer.observe({ entryTypes: ["gc"] });
   return {
-    loosen: () => tuner.loosen(),
+    useLargeHeap: () => tuner.useLargeHeap(),
     stop() {
       observer.disconnect();
       tuner.stop();

@@ -6,11 +6,11 @@ import { bufferCollector } from "./heap-tuning.ts";
 const chunkBytes = 256 * 1024;
 
 export async function* readLargeFile(path: string, signal?: AbortSignal): AsyncGenerator<Buffer> {
-  yield* freeingBuffers<Buffer>(createReadStream(path, { signal, highWaterMark: chunkBytes }));
+  yield* withFreedBuffers<Buffer>(createReadStream(path, { signal, highWaterMark: chunkBytes }));
 }
 
 /** Passes the chunks on, and frees those that the reader no longer holds. */
-export async function* freeingBuffers<Chunk extends Uint8Array>(chunks: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
+export async function* withFreedBuffers<Chunk extends Uint8Array>(chunks: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
   const free = bufferCollector();
   for await (const chunk of chunks) {
     yield chunk;

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { countBytes } from "../../lib/counted.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 import { download, downloadFailure } from "../http/download.ts";
-import { freeingBuffers, readLargeFile } from "./large-files.ts";
+import { readLargeFile, withFreedBuffers } from "./large-files.ts";
 
 export interface ReleaseSource {
   /** The file's location for messages, without a URL's password or query. */
@@ -107,7 +107,7 @@ function webSource(text: string): ReleaseSource {
       if (status === 404) return undefined;
       if (body === undefined)
         throw unreadableError(displayLocation(name), new Error(`the server answers with the status ${status}`));
-      return withExplainedErrors(freeingBuffers(body), displayLocation(name));
+      return withExplainedErrors(withFreedBuffers(body), displayLocation(name));
     },
   };
 }

@@ -42,7 +42,7 @@ export const runCommand: RunCommand = (command, input = "") => runWithPrefix([],
 export const runLongCommand: RunCommand = (command, input = "") => runWithPrefix([], command, input, longTimeoutMs);
 
 /** Runs each command with a `prefix` such as `nsenter --target 42 --net`, to act as another board. */
-export function runCommandBehind(...prefix: string[]): RunCommand {
+export function runCommandWithPrefix(...prefix: string[]): RunCommand {
   return (command, input = "") => runWithPrefix(prefix, command, input);
 }
 

@@ -54,12 +54,12 @@ export function downloadFailure(thrown: unknown): string {
 }
 
 function decodeBody(response: IncomingMessage, options: Exchange): AsyncIterable<Uint8Array> {
-  async function* copies(): AsyncGenerator<Buffer> {
+  async function* copyChunks(): AsyncGenerator<Buffer> {
     for await (const chunk of streamBody(response, options)) yield Buffer.from(chunk);
   }
   // Decompress if needed: an object store sends a file in its upload encoding, whatever the request accepts.
   const encoding = response.headers["content-encoding"]?.toLowerCase() ?? "";
-  if (!["gzip", "x-gzip", "deflate", "br"].includes(encoding)) return copies();
+  if (!["gzip", "x-gzip", "deflate", "br"].includes(encoding)) return copyChunks();
   // The pipeline's reader receives any error.
-  return pipeline(copies, encoding === "br" ? createBrotliDecompress() : createUnzip(), () => {});
+  return pipeline(copyChunks, encoding === "br" ? createBrotliDecompress() : createUnzip(), () => {});
 }

@@ -3,7 +3,7 @@ import { type ClientRequest, type IncomingMessage, request as plainRequest } fro
 import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
 import { FetchError, trickleBytes } from "../../agent/ports/images.ts";
-import { deadline } from "../../lib/clock.ts";
+import { startDeadline } from "../../lib/clock.ts";
 import { messageOf, mostSpecificError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { systemClock } from "../host/system-clock.ts";
@@ -48,7 +48,7 @@ export function sendHttpRequest(url: URL, { who, stallMs, ...options }: Exchange
       reject(options.signal.aborted ? options.signal.reason : toFetchError(who, thrown));
       sent.destroy();
     };
-    const cancel = deadline(systemClock, stallMs, () => fail(timeoutError(who)));
+    const cancel = startDeadline(systemClock, stallMs, () => fail(timeoutError(who)));
     sent.on("error", fail).once("response", (response) => {
       cancel();
       // Errors are ignored here, because the reader of the response receives them too.

@@ -4,7 +4,7 @@
  */
 import { connect, type TcpNetConnectOpts } from "node:net";
 import { trickleBytes } from "../../agent/ports/images.ts";
-import { deadline, delay } from "../../lib/clock.ts";
+import { delay, startDeadline } from "../../lib/clock.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { type Exchange, timeoutError, toFetchError } from "./http-exchange.ts";
 
@@ -38,7 +38,7 @@ export async function* readSocket(
   try {
     for (;;) {
       const startMs = performance.now();
-      const cancel = deadline(systemClock, Math.max(0, stallMs - waitedMs), () => finish(timeoutError(who)));
+      const cancel = startDeadline(systemClock, Math.max(0, stallMs - waitedMs), () => finish(timeoutError(who)));
       const bytes = end === undefined ? await read.promise : 0;
       cancel();
       if (bytes === 0) break;

@@ -3,7 +3,7 @@
  * identity with its certificate, as at any other address.
  */
 import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
-import { type Clock, delay, pulseMs, untilNext } from "../../lib/clock.ts";
+import { type Clock, delay, msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Random } from "../../lib/random.ts";
@@ -47,9 +47,9 @@ export async function seekVoters(options: SeekingOptions, signal: AbortSignal): 
       search.end();
     } else {
       lostSinceMs ??= clock.monotonicMs();
-      if (clock.monotonicMs() - lostSinceMs >= timeoutMs) await search.goOn();
+      if (clock.monotonicMs() - lostSinceMs >= timeoutMs) await search.queryIfDue();
     }
-    await delay(clock, untilNext(clock, pulseMs), signal).catch(() => {});
+    await delay(clock, msUntilNextInterval(clock, pulseMs), signal).catch(() => {});
   }
   search.end();
 }
@@ -69,7 +69,7 @@ class Search {
   }
 
   /** Sends a query if one is due. Between queries, the socket still receives answers to other boards and announcements. */
-  async goOn(): Promise<void> {
+  async queryIfDue(): Promise<void> {
     if (this.#options.clock.monotonicMs() < this.#nextMs) return;
     if (this.#lan === undefined) {
       this.#lan = await this.#openSocket();

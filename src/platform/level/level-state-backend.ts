@@ -1,7 +1,7 @@
 /** A voter's state in LevelDB, written synchronously and with little memory. */
 import type { Level } from "level";
 import { messageOf } from "../../lib/errors.ts";
-import { damagedState } from "../../store/layout.ts";
+import { damagedStateError } from "../../store/layout.ts";
 import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "../../store/state-backend.ts";
 import { compactRange, isDamaged, leastOpenFiles, openLevel } from "./open-level.ts";
 
@@ -26,7 +26,7 @@ export class LevelStateBackend implements StateBackend {
     try {
       return new LevelStateBackend(await openLevel(directory, settings));
     } catch (error) {
-      throw isDamaged(error) ? damagedState(messageOf(error)) : error;
+      throw isDamaged(error) ? damagedStateError(messageOf(error)) : error;
     }
   }
 

@@ -82,7 +82,7 @@ export class ConnectedBoards {
   }
 
   /** Disconnects a board whose machine has not answered since `sinceMs`. */
-  giveUp(node: string, sinceMs: number): void {
+  disconnectSilent(node: string, sinceMs: number): void {
     const client = this.#clients.get(node);
     if (client === undefined) return;
     this.#logger.info("board does not answer, disconnecting it", { node });

@@ -81,7 +81,7 @@ describe("voters", () => {
       { ...three.member, address: two.member.address },
     ]);
     await eventually(() => expect(ended).toContain(two.voter.id));
-    one.transport.setFound([two.member.address, three.member.address]);
+    one.transport.setDiscoveredAddresses([two.member.address, three.member.address]);
     await eventually(() => {
       for (const { voter } of [two, three]) one.transport.send(voter.id, "raft", bytes(voter.node));
       expect([two.heard.at(-1), three.heard.at(-1)]).toEqual([`raft ${one.voter.id} b2`, `raft ${one.voter.id} b3`]);

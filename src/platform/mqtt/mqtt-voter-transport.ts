@@ -29,7 +29,7 @@ export class MqttVoterTransport implements VoterTransport {
   constructor(options: MqttVoterTransportOptions) {
     this.#options = options;
     // A voter that has connected here can be reached, so the back-off may end early.
-    options.broker.onVoterConnected((id) => this.#links.get(id)?.link.hurry());
+    options.broker.onVoterConnected((id) => this.#links.get(id)?.link.retryNow());
   }
 
   send(to: VoterId, channel: VoterChannel, payload: Uint8Array): void {
@@ -74,7 +74,7 @@ export class MqttVoterTransport implements VoterTransport {
   }
 
   /** Sets additional addresses, such as `10.99.0.1:8883`, to try for a voter that does not answer at its known one. */
-  setFound(addresses: readonly string[]): void {
+  setDiscoveredAddresses(addresses: readonly string[]): void {
     this.#found = addresses;
     for (const [id, link] of this.#links) this.#updateTargets(id, link);
   }

@@ -1,8 +1,8 @@
 /**
  * The ping timer for one mqtt.js connection. After the first ping, pings are aligned with those of the board's other
- * connections and its other periodic work (`untilNext`).
+ * connections and its other periodic work (`msUntilNextInterval`).
  */
-import { type Clock, untilNext } from "../../lib/clock.ts";
+import { type Clock, msUntilNextInterval } from "../../lib/clock.ts";
 
 export interface PingTimer {
   /** Calls `action` every `everyMs`. mqtt.js clears the previous action first. */
@@ -16,7 +16,7 @@ export function createPingTimer(clock: Clock): PingTimer {
   return {
     set(action, everyMs) {
       // A new connection may have much to send, so its first ping waits a full interval.
-      const waitMs = isNew ? () => everyMs : () => untilNext(clock, everyMs);
+      const waitMs = isNew ? () => everyMs : () => msUntilNextInterval(clock, everyMs);
       isNew = false;
       const wait = () => {
         cancel = clock.after(waitMs(), () => {

@@ -75,7 +75,7 @@ export class ReconnectingLink {
   }
 
   /** Connects at once if the link is waiting for its next attempt. */
-  hurry(): void {
+  retryNow(): void {
     if (this.#cancelRetry !== undefined) this.#connectToTarget();
   }
 

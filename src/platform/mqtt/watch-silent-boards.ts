@@ -16,13 +16,13 @@ export function watchSilentBoards(broker: ControlBroker, clock: Clock): () => vo
     probe: (node) => broker.boards.send(node, probeKind, nothing),
     repeats: (nodes) => countRetransmissions(nodes, (node) => sockets.get(node)),
     onSilent(nodes, sinceMs) {
-      for (const node of nodes) broker.boards.giveUp(node, sinceMs);
+      for (const node of nodes) broker.boards.disconnectSilent(node, sinceMs);
     },
     clock,
   });
   broker.onBoardPing((node, socket) => {
     sockets.set(node, socket);
-    silent.heard(node);
+    silent.recordHeard(node);
   });
   broker.boards.onPresence((node, connected) => {
     if (connected) return;

@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
 import { TerminalError } from "../../lib/errors.ts";
-import { remembered } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/remembered.ts";
 import { exportKeyPem } from "./board-key.ts";
 import {
   type AlternativeName,
@@ -154,7 +154,7 @@ export function openFleetAuthority(
 }
 
 /** The issuer fields from the CA certificate. They are cached, because parsing takes a third of the signing time. */
-const readIssuerFields = remembered(
+const readIssuerFields = memoizeByText(
   async (caPem, x509: X509) => {
     const ca = new x509.X509Certificate(caPem);
     const keyIdentifier = await x509.AuthorityKeyIdentifierExtension.create(ca);

@@ -22,7 +22,7 @@ export async function* readPodmanLog(
   if (file === undefined) return;
   const first = file;
 
-  async function* followed(current: FileHandle): AsyncGenerator<Uint8Array> {
+  async function* followFile(current: FileHandle): AsyncGenerator<Uint8Array> {
     for (let position = 0; !signal.aborted; ) {
       // Both checks come before the read, so that no later write is missed.
       const isLast = await hasEnded();
@@ -42,7 +42,7 @@ export async function* readPodmanLog(
 
   try {
     const written = () => readChunksFrom(first, 0);
-    yield* readLog(written, options, options.follow ? followed(first) : written());
+    yield* readLog(written, options, options.follow ? followFile(first) : written());
   } finally {
     await file.close();
   }

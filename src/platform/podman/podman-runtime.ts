@@ -45,7 +45,7 @@ export function podmanRuntime(socketPath: string): Runtime {
 
   const inspectOnce = (id: string) =>
     callIgnoringStatuses([404], async () =>
-      oomKills.marked(parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs)),
+      oomKills.withOomFlag(parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs)),
     );
   const inspect = (id: string) => retryOnRemoval(() => inspectOnce(id));
 

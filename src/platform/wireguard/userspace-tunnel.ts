@@ -13,7 +13,7 @@ const silence = new FreezeDetector();
 export async function isUserspaceTunnelFrozen(): Promise<boolean> {
   const askedMs = performance.now();
   if (existsSync(socketPath) && !(await isTunnelResponsive()))
-    return silence.miss(tunnelProcesses(), askedMs, performance.now());
+    return silence.recordTimeout(tunnelProcesses(), askedMs, performance.now());
   silence.end();
   return false;
 }

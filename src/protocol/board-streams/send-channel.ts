@@ -47,7 +47,7 @@ export class SendChannel {
   }
 
   /** Adds credit from the other end. Returns false if the total exceeds the window. */
-  grant(cost: number): boolean {
+  addCredit(cost: number): boolean {
     this.#credit += cost;
     return this.#credit <= windowCost;
   }

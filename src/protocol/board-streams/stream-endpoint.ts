@@ -184,7 +184,7 @@ export class StreamEndpoint implements BoardStream {
         return true;
       case "credit":
         this.#options.onReady();
-        return this.#outgoing.channels[frame.channel].grant(frame.cost);
+        return this.#outgoing.channels[frame.channel].addCredit(frame.cost);
       case "alive":
         return true;
       case "opened":

@@ -8,7 +8,7 @@ export const upgradeSummarySchema = z.object({
     .string()
     .meta({ description: "Checking, Refused, Running, Paused, Stopped, Complete, GoingBack or Undone." }),
   done: z.int().nonnegative().meta({ description: "The number of boards that have finished." }),
-  total: z.int().nonnegative().meta({ description: "Without boards that are skipped." }),
+  total: z.int().nonnegative().meta({ description: "The number of boards, not counting skipped ones." }),
   message: z.string().meta({ description: "What it waits for, or why it has ended." }),
 });
 export type UpgradeSummary = z.infer<typeof upgradeSummarySchema>;

@@ -5,7 +5,7 @@ import { verdictSchema } from "./verdict.ts";
 export const downloadSchema = z.object({
   image: z.string().max(512),
   bytes: z.number().nonnegative(),
-  totalBytes: z.number().nonnegative().meta({ description: "Of the layers that the board lacks, compressed." }),
+  totalBytes: z.number().nonnegative().meta({ description: "The compressed size of the layers that the board lacks." }),
   source: z.string().max(253).meta({ description: "A registry, or another board." }),
   problem: z.string().max(1_024).optional().meta({ description: "Why no bytes arrive at the moment." }),
 });

@@ -6,7 +6,7 @@ import type { Entry, EntryPosition, HardState, Message, Peer, PeerId } from "../
 import { createRaft, defaultRaftTuning, peersOf, type Raft, type RaftTuning } from "../raft.ts";
 import {
   compactLog,
-  persisted,
+  markPersisted,
   takeCommitted,
   takeReads,
   takeReady,
@@ -121,7 +121,7 @@ export class ScenarioCluster {
       if (first !== undefined) disk.entries.length = first.index - disk.base.index - 1;
       disk.entries.push(...ready.entries);
       this.#post(ready.messages);
-      persisted(raft, ready);
+      markPersisted(raft, ready);
       this.#post(takeUrgent(raft));
     }
     const committed = takeCommitted(raft);

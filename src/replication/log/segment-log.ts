@@ -62,7 +62,7 @@ export class SegmentLog {
       if (segment.unfinishedBytes > 0) await eraseUnfinished(disk, segment);
     }
     const log = new SegmentLog(disk, tuning, recovery, mark);
-    await log.#supply.adopt(recovery.segments.slice(log.#segments.length));
+    await log.#supply.adoptSpares(recovery.segments.slice(log.#segments.length));
     return { log, replayed: recovery.log };
   }
 
@@ -122,7 +122,7 @@ export class SegmentLog {
    * Writes the durable mark, which reveals later damage at the end of the log. This is one more write, so call it when
    * the log has come to rest. Does nothing if the mark is current.
    */
-  mark(): Promise<void> {
+  writeDurableMark(): Promise<void> {
     if (this.#failure !== undefined || this.isMarked) return Promise.resolve();
     this.#marking ??= this.#mark.write(this.#nextSequence - 1).finally(() => {
       this.#marking = undefined;
@@ -132,7 +132,7 @@ export class SegmentLog {
 
   /** Waits for writes in progress. */
   async close(): Promise<void> {
-    await this.#supply.settled();
+    await this.#supply.whenIdle();
     await this.#marking?.catch(() => undefined);
     await this.#mark.close();
     await this.#writer?.close();

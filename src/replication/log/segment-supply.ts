@@ -48,7 +48,7 @@ export class SegmentSupply {
   }
 
   /** Takes over the spare segments found at a start, in order. Removes the first incomplete one and all after it. */
-  async adopt(found: readonly FoundSegment[]): Promise<void> {
+  async adoptSpares(found: readonly FoundSegment[]): Promise<void> {
     const cutShort = found.findIndex(({ ordinal, byteCount }) => byteCount < this.#usualBytes(ordinal));
     const kept = cutShort < 0 ? found : found.slice(0, cutShort);
     for (const { ordinal } of found.slice(kept.length).reverse()) await this.#disk.remove(segmentName(ordinal));
@@ -87,7 +87,7 @@ export class SegmentSupply {
   }
 
   /** Resolves when no file operation is in progress, failed or not. */
-  settled(): Promise<void> {
+  whenIdle(): Promise<void> {
     return this.#changes.catch(() => undefined);
   }
 

@@ -37,7 +37,7 @@ function requireEmptyDomains(places: DomainCounts, name: string, reason: string)
   if (places.isEmpty) return undefined;
   return {
     name,
-    check: (_, { node }) => places.around(node) === 0,
-    explain: (_, { node }) => (places.around(node) === 0 ? [] : [reason]),
+    check: (_, { node }) => places.sumOfDomains(node) === 0,
+    explain: (_, { node }) => (places.sumOfDomains(node) === 0 ? [] : [reason]),
   };
 }

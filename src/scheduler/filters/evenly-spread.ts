@@ -15,7 +15,7 @@ export const topologySpreadFilter: FleetRule<Filter> = ({ pod }, fleet) => {
   const rules = constraints.map((constraint) => {
     const { topologyKey, maxSkew, minDomains = 1 } = constraint;
     const counts = countPodsByDomain(constraint, constraints, pod, fleet);
-    const all = counts.all(topologyKey);
+    const all = counts.allCounts(topologyKey);
     // With fewer domains than `minDomains`, the missing ones count as empty.
     const fewest = all.length < minDomains ? 0 : Math.min(...all);
     const itself = countsForSpread(constraint, pod, pod) ? 1 : 0;
@@ -26,7 +26,7 @@ export const topologySpreadFilter: FleetRule<Filter> = ({ pod }, fleet) => {
     check: (placement, candidate) => filter.explain(placement, candidate).length === 0,
     explain(_, { node }) {
       if (!hasTopologyLabels(node, constraints)) return [`${uneven} (missing required label)`];
-      const isUneven = rules.some(({ topologyKey, counts, countMax }) => counts.at(node, topologyKey) > countMax);
+      const isUneven = rules.some(({ topologyKey, counts, countMax }) => counts.countFor(node, topologyKey) > countMax);
       return isUneven ? [uneven] : [];
     },
   };

@@ -20,7 +20,7 @@ export const podAffinityFilter: FleetRule<Filter> = ({ pod, namespaceLabels }, f
     name: "near-pods",
     check: (_, { node }) =>
       terms.every(({ topologyKey }) =>
-        isFirst ? ownValue(node.metadata.labels, topologyKey) !== undefined : wanted.at(node, topologyKey) > 0,
+        isFirst ? ownValue(node.metadata.labels, topologyKey) !== undefined : wanted.countFor(node, topologyKey) > 0,
       ),
     explain: (placement, candidate) =>
       filter.check(placement, candidate) ? [] : ["node(s) didn't match pod affinity rules"],

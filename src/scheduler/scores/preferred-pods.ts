@@ -40,6 +40,6 @@ export const podAffinityScore: FleetRule<Score> = ({ pod, namespaceLabels }, fle
     for (const other of podsWithPreferences(pods)) add(weightedAffinityTerms(other.spec.affinity), other, pod);
   }
   if (weights.isEmpty) return undefined;
-  const rate = normalizeScores(fleet, ({ node }) => weights.around(node));
+  const rate = normalizeScores(fleet, ({ node }) => weights.sumOfDomains(node));
   return { name: "preferred-pods", weight: 2, rate: (_, candidate) => rate(candidate) };
 };

@@ -15,7 +15,7 @@ export const topologySpreadScore: FleetRule<Score> = ({ pod }, fleet) => {
   const placed = fleet.filter(({ node }) => hasTopologyLabels(node, constraints));
   const rate = normalizeScores(
     placed,
-    ({ node }) => -rules.reduce((sum, { topologyKey, counts }) => sum + counts.at(node, topologyKey), 0),
+    ({ node }) => -rules.reduce((sum, { topologyKey, counts }) => sum + counts.countFor(node, topologyKey), 0),
   );
   return {
     name: "preferred-spread",

@@ -180,7 +180,7 @@ class ModelRun {
   }
 
   async #crash(kept: number): Promise<void> {
-    const before = await this.#machine.hash();
+    const before = await this.#machine.computeHash();
     const { digest } = this.#machine;
     await this.#endWatch();
     await this.#storage.crash(kept);
@@ -188,7 +188,7 @@ class ModelRun {
     for (const { index, term, command } of this.#log.slice(this.#machine.appliedIndex)) {
       this.#machine.apply(index, term, command);
     }
-    expect(await this.#machine.hash()).toBe(before);
+    expect(await this.#machine.computeHash()).toBe(before);
     expect(this.#machine.digest).toBe(digest);
     this.#watch = new WatchCollector(this.#machine.reader, "a/", this.#machine.revision);
   }
@@ -202,7 +202,7 @@ class ModelRun {
     await replica.restore(bytes, this.#meta ?? "transferred");
     expect(replica.meta).toBe(this.#meta ?? "transferred");
     expect(replica.durableIndex).toBe(appliedIndex);
-    expect(await replica.hash()).toBe(await this.#machine.hash());
+    expect(await replica.computeHash()).toBe(await this.#machine.computeHash());
     expect(replica.digest).toBe(this.#machine.digest);
     await this.#endWatch();
     await this.#machine.close();

@@ -39,11 +39,11 @@ export class AttentionWatch {
   }
 
   /** Schedules a check after a change. */
-  touch(): void {
-    this.#cancel ??= this.#options.clock.after(gatherMs, () => this.look());
+  scheduleCheck(): void {
+    this.#cancel ??= this.#options.clock.after(gatherMs, () => this.check());
   }
 
-  look(): void {
+  check(): void {
     const { clock, sources, onCheck } = this.#options;
     this.#cancelTimers();
     const view = this.#options.view();
@@ -52,11 +52,11 @@ export class AttentionWatch {
     this.#isCurrent = true;
     this.#attentions = attentions;
     if (recheckMs !== undefined)
-      this.#cancelRecheck = clock.after(Math.min(recheckMs, recheckMsMax), () => this.look());
+      this.#cancelRecheck = clock.after(Math.min(recheckMs, recheckMsMax), () => this.check());
     onCheck(view, before);
   }
 
-  /** Stops checking for problems until `touch` or `look` is called again. */
+  /** Stops checking for problems until `scheduleCheck` or `check` is called again. */
   stop(): void {
     this.#cancelTimers();
     this.#isCurrent = false;

@@ -70,7 +70,8 @@ export function planAttention(
   before: ReadonlyMap<string, Attention>,
 ): AttentionPlan {
   const found = new Findings(before, view.nowMs);
-  for (const find of [findInBoards, findInPods, findInWorkloads, findInOtherObjects]) find(view, sources, found);
+  for (const find of [findBoardProblems, findPodProblems, findWorkloadProblems, findOtherObjectProblems])
+    find(view, sources, found);
   const applications = new Map(view.applications.map((each) => [workloadKey(each.namespace, each), each]));
   const applicationOf = ({ namespace, workload }: Trouble) => {
     const own = workload && applications.get(workloadKey(namespace, workload));
@@ -79,7 +80,7 @@ export function planAttention(
   const explained = new Set(found.troubles.values().map((each) => (each.isPast ? undefined : applicationOf(each))));
   const failing = view.applications.filter((each) => isOwnApplication(each) && isFailingVerdict(each.verdict));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
-    found.note(`application.${workloadKey(each.namespace, each)}`, verdictTrouble(each));
+    found.add(`application.${workloadKey(each.namespace, each)}`, verdictTrouble(each));
 
   const now = new Date(view.nowMs).toISOString();
   const attentions = Array.from(found.troubles, ([id, trouble]): [string, Attention] => {
@@ -99,7 +100,7 @@ export function planAttention(
   return { attentions: new Map(attentions), recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined };
 }
 
-function findInBoards(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
+function findBoardProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
   for (const node of view.nodes) {
     const { name } = node.metadata;
     const { troubles, recheckMs } = boardTroubles({
@@ -108,45 +109,45 @@ function findInBoards(view: TroubleView, sources: readonly TroubleSource[], foun
       metrics: view.metrics(name),
       isVoter: view.isVoter(name),
       nowMs: view.nowMs,
-      lasts: (kind) => found.lasts(boardTroubleId(name, kind)),
+      lasts: (kind) => found.wasFoundBefore(boardTroubleId(name, kind)),
     });
-    for (const [kind, trouble] of troubles) found.note(boardTroubleId(name, kind), trouble);
+    for (const [kind, trouble] of troubles) found.add(boardTroubleId(name, kind), trouble);
     for (const source of sources) source.findInBoard?.(found, node, view);
-    found.recheck(recheckMs);
+    found.scheduleRecheck(recheckMs);
   }
   for (const voter of view.voterOnly ?? []) {
     const { troubles, recheckMs } = voterOnlyTroubles(voter, view.nowMs);
-    for (const [kind, trouble] of troubles) found.note(`voter.${voter.node}.${kind}`, trouble);
-    found.recheck(recheckMs);
+    for (const [kind, trouble] of troubles) found.add(`voter.${voter.node}.${kind}`, trouble);
+    found.scheduleRecheck(recheckMs);
   }
 }
 
-function findInPods(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
+function findPodProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
   const waiting = waitingPods(view.pods, isOfflineIn(view), view.nowMs);
-  for (const [id, trouble] of waiting.troubles) found.note(id, trouble);
-  found.recheck(waiting.recheckMs);
+  for (const [id, trouble] of waiting.troubles) found.add(id, trouble);
+  found.scheduleRecheck(waiting.recheckMs);
   for (const pod of view.pods) {
     for (const source of sources) source.findInPod?.(found, pod);
     const failure = containerFailure(pod, view.nowMs);
     if (failure === undefined) continue;
-    found.note(`pod.${pod.metadata.namespace ?? ""}.${pod.metadata.name}`, podTrouble(pod, failure));
-    found.recheck(failure.untilMs && failure.untilMs - view.nowMs);
+    found.add(`pod.${pod.metadata.namespace ?? ""}.${pod.metadata.name}`, podTrouble(pod, failure));
+    found.scheduleRecheck(failure.untilMs && failure.untilMs - view.nowMs);
   }
 }
 
-function findInWorkloads(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
+function findWorkloadProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
   for (const application of view.applications) {
     const { namespace, name, untilMs } = application;
-    found.note(`rollout.${workloadKey(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
+    found.add(`rollout.${workloadKey(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
     for (const source of sources) source.findInApplication?.(found, application);
-    found.note(`schedule.${namespace}.${name}`, scheduleTrouble(application));
-    found.recheck(untilMs && untilMs - view.nowMs);
+    found.add(`schedule.${namespace}.${name}`, scheduleTrouble(application));
+    found.scheduleRecheck(untilMs && untilMs - view.nowMs);
   }
 }
 
-function findInOtherObjects(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
+function findOtherObjectProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
   for (const { trouble, fromMs } of emptyServices(view.services, view.pods, view.applications))
-    found.noteFrom(`service.${trouble.namespace}.${trouble.name}`, trouble, fromMs);
+    found.addFrom(`service.${trouble.namespace}.${trouble.name}`, trouble, fromMs);
   for (const source of sources) source.findInFleet?.(found, view);
 }
 

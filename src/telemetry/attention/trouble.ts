@@ -26,21 +26,21 @@ export class Findings {
   }
 
   /** Whether the previous check found this problem. */
-  lasts(id: string): boolean {
+  wasFoundBefore(id: string): boolean {
     return this.#before.has(id);
   }
 
-  note(id: string, trouble: Trouble | undefined): void {
+  add(id: string, trouble: Trouble | undefined): void {
     if (trouble !== undefined) this.troubles.set(id, trouble);
   }
 
   /** Records the problem if `fromMs` has passed. Otherwise schedules another check for that time. */
-  noteFrom(id: string, trouble: Trouble, fromMs: number): void {
-    if (fromMs > this.#nowMs) this.recheck(fromMs - this.#nowMs);
-    else this.note(id, trouble);
+  addFrom(id: string, trouble: Trouble, fromMs: number): void {
+    if (fromMs > this.#nowMs) this.scheduleRecheck(fromMs - this.#nowMs);
+    else this.add(id, trouble);
   }
 
-  recheck(delayMs = Number.POSITIVE_INFINITY): void {
+  scheduleRecheck(delayMs = Number.POSITIVE_INFINITY): void {
     this.recheckMs = Math.min(this.recheckMs, delayMs);
   }
 }

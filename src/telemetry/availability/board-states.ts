@@ -118,12 +118,12 @@ export class BoardStates {
     this.#copies.delete(board);
   }
 
-  presence(board: string): BoardPresence {
+  presenceOf(board: string): BoardPresence {
     return this.#known.get(board)?.presence ?? { state: "offline" };
   }
 
   /** The board's latest measurements that this voter has received. */
-  telemetry(board: string): HeardTelemetry | undefined {
+  telemetryOf(board: string): HeardTelemetry | undefined {
     return this.#telemetry.get(board);
   }
 
@@ -190,7 +190,7 @@ export class BoardStates {
     const touched = before === undefined ? boards : before.symmetricDifference(boards);
     for (const board of touched) this.#updatePresence(board);
     // Even an unchanged report can bring back online a board whose Ready condition marks it as lost.
-    for (const board of boards) if (this.presence(board).state === "offline") this.#updatePresence(board);
+    for (const board of boards) if (this.presenceOf(board).state === "offline") this.#updatePresence(board);
     this.#scheduleExpiryCheck();
   }
 

@@ -23,7 +23,7 @@ import { readKeptKeys } from "../../../src/capabilities/upgrades/linux/kept-keys
 import { readPublicKey, readSecretKey, writeNewKey } from "../../../src/capabilities/upgrades/linux/key-files.ts";
 import { writeReleaseLists } from "../../../src/capabilities/upgrades/linux/list-release.ts";
 import { openRelease } from "../../../src/capabilities/upgrades/linux/open-release.ts";
-import { keepKeys, signKeyList } from "../../../src/capabilities/upgrades/linux/trusted-keys.ts";
+import { saveTrustedKeys, signKeyList } from "../../../src/capabilities/upgrades/linux/trusted-keys.ts";
 import { brambleCommand, connectionTo } from "../../../src/cli/testing/bramble-command.ts";
 
 const group = "/apis/bramble.io/v1";
@@ -47,7 +47,7 @@ function bramble(line: string | readonly string[], nowMs = Date.now()) {
     openRelease: openRelease.bind(undefined, uploadFile),
     readPublicKey,
     signKeyList,
-    keepKeys,
+    keepKeys: saveTrustedKeys,
   };
   return brambleCommand(line, { actions, nowMs, meanwhile: passChecks });
 }

@@ -164,8 +164,8 @@ export class SimulatedBoard {
         const { trial } = this.installed;
         return { ...this.installed, ...(trial && { trial: { ...trial, time: time() } }) };
       },
-      space: async ({ size }) => ({ needed: size, free: this.freeBytes }),
-      obstacle: async ([data]) => data && `${data.path} would stay behind`,
+      measureSpace: async ({ size }) => ({ needed: size, free: this.freeBytes }),
+      findObstacle: async ([data]) => data && `${data.path} would stay behind`,
       stage: async (version) => {
         const { previous: _, ...rest } = this.installed;
         if (this.#fleet.flawOf(version) === "doesNotRun") throw new Error("it does not run on this board");
@@ -179,11 +179,11 @@ export class SimulatedBoard {
         this.installed = { running: version, previous: running, trial: { note } };
         this.#goDown(this.target);
       },
-      confirm: async () => {
+      confirmTrial: async () => {
         const { trial: _, ...confirmed } = this.installed;
         this.installed = confirmed;
       },
-      giveUp: async (cause) => {
+      abortTrial: async (cause) => {
         this.#cause = cause;
       },
     };

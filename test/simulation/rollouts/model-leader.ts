@@ -56,7 +56,7 @@ export class ModelLeader {
     const terms = readRolloutSettings(set, () => stored.policy);
     const closedFor = createHoursCheck(terms.hours, nowMs, this.#zones);
     const view = daemonSetView(set, stored.revisions, { nodes, podsOf: () => pods });
-    const { status } = this.#judge.plan(
+    const { status } = this.#judge.planFromCase(
       { previous: stored.status, view, terms, closedFor },
       { monotonicMs: nowMs, nowMs },
     );
@@ -66,7 +66,7 @@ export class ModelLeader {
     const good = find(status.good);
     if (status.phase === "Stopped" && good !== undefined) stored.set = rolledBackWorkload(set, good, status);
 
-    for (const [name, node] of nodes) this.#away.note(name, node, nowMs);
+    for (const [name, node] of nodes) this.#away.recordBoard(name, node, nowMs);
     const gate = { ...buildGate(status, terms), closedFor };
     const plan = planDaemonSet({
       set,

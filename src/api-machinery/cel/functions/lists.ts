@@ -10,7 +10,7 @@ export function addListFunctions(environment: Environment): void {
   environment
     .registerFunction(
       "list.isSorted(): bool",
-      (list: List) => list.every((item, at) => at === 0 || compare(list[at - 1], item) <= 0),
+      (list: List) => list.every((item, at) => at === 0 || compareValues(list[at - 1], item) <= 0),
       sync,
     )
     .registerFunction("list.sum(): dyn", sum, sync)
@@ -73,7 +73,7 @@ function isNumber(value: unknown): value is number | bigint {
   return typeof value === "number" || typeof value === "bigint";
 }
 
-function compare(one: unknown, other: unknown): number {
+function compareValues(one: unknown, other: unknown): number {
   chargeCost(1);
   const [a, b] = [one, other].map(plainValue);
   if ((isNumber(a) && isNumber(b)) || (typeof a === "string" && typeof b === "string") || typeof a === typeof b)
@@ -83,7 +83,7 @@ function compare(one: unknown, other: unknown): number {
 
 function findMinOrMax(list: List, name: string, sign: number): unknown {
   if (list.length === 0) throw new Error(`${name} called on empty list`);
-  return list.reduce((best, item) => (compare(item, best) === sign ? item : best));
+  return list.reduce((best, item) => (compareValues(item, best) === sign ? item : best));
 }
 
 function sum(list: List): unknown {

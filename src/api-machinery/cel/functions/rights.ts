@@ -34,7 +34,7 @@ export class CelAuthorizer {
   }
 
   /** Looks up the permissions that the last evaluation needed. Returns false if there were none. */
-  async answer(find: (right: AskedRight) => Promise<RightAnswer>): Promise<boolean> {
+  async lookUpPending(find: (right: AskedRight) => Promise<RightAnswer>): Promise<boolean> {
     const asked = [...this.#asked];
     this.#asked.clear();
     for (const [key, right] of asked) this.#known.set(key, await find(right));

@@ -3,7 +3,7 @@
 import type { Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
 import { checkPatternSize, patternSize } from "../../../api/validation/pattern-size.ts";
-import { remembered } from "../../../lib/remembered.ts";
+import { memoizeByText } from "../../../lib/remembered.ts";
 import { chargeCost } from "../metered.ts";
 
 const sync = { async: false } as const;
@@ -55,7 +55,7 @@ function compilePattern(pattern: string): { readonly expression: RE2JS; readonly
   return { expression: RE2JS.compile(pattern), size };
 }
 
-const compiledPattern = remembered(compilePattern, { keptMax: 200 });
+const compiledPattern = memoizeByText(compilePattern, { keptMax: 200 });
 /** Matching one character against this many pattern characters takes about as long as evaluating one node. */
 const patternPart = 4;
 

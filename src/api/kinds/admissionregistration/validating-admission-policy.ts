@@ -92,7 +92,7 @@ const policySchema = define(
               { fieldRef: requiredText, warning: requiredText },
               {
                 fieldRef: "The expression: `spec.validations[0].expression`.",
-                warning: "For which kind, and what it is.",
+                warning: "The kind that the warning applies to, and its text.",
               },
             ),
           )

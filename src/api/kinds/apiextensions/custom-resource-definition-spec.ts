@@ -30,7 +30,7 @@ const customNamesSchema = define(
   },
   {
     plural: "As in paths: `greetings`.",
-    singular: "As people type it; the kind in small letters where absent.",
+    singular: "The singular name; by default the kind in lower case.",
     kind: "As in manifests: `Greeting`.",
     categories: "Groups of kinds that `kubectl get` lists together, such as `all`.",
   },
@@ -95,14 +95,14 @@ export const customVersionSchema = define(
     schema: define(`${prefix}.CustomResourceValidation`, "The shape of the objects.", {
       openAPIV3Schema: jsonSchemaSchema.optional(),
     }).optional(),
-    subresources: define(`${prefix}.CustomResourceSubresources`, "What objects have beside themselves.", {
+    subresources: define(`${prefix}.CustomResourceSubresources`, "The subresources of the objects.", {
       status: annotate(mapOf(z.unknown()), {
         definition: `${prefix}.CustomResourceSubresourceStatus`,
         description: "The status has a path of its own.",
         openapi: { type: "object" },
         values: z.unknown(),
       }).optional(),
-      scale: define(`${prefix}.CustomResourceSubresourceScale`, "Where the objects keep how many they are.", {
+      scale: define(`${prefix}.CustomResourceSubresourceScale`, "The fields that hold an object's replica counts.", {
         specReplicasPath: requiredText,
         statusReplicasPath: requiredText,
         labelSelectorPath: pointerText,
@@ -135,7 +135,7 @@ export const customResourceDefinitionSpecSchema = define(
     conversion: z
       .preprocess(
         clearUnusedWebhook,
-        define(`${prefix}.CustomResourceConversion`, "How objects change their version.", {
+        define(`${prefix}.CustomResourceConversion`, "How objects are converted between versions.", {
           strategy: requiredText,
           webhook: webhookConversionSchema.optional(),
         }),

@@ -23,7 +23,7 @@ export const customResourceDefinitionStatusSchema = define(
   "Whether the kind is served.",
   {
     conditions: mapList(
-      define(`${prefix}.CustomResourceDefinitionCondition`, "A fact about the definition.", {
+      define(`${prefix}.CustomResourceDefinitionCondition`, "A condition of the definition.", {
         // Lenient, because Kubernetes does not validate these conditions.
         type: z.string().default(""),
         status: conditionStatusSchema.catch("Unknown"),

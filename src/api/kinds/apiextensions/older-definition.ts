@@ -54,7 +54,7 @@ const specSchema = define(`${prefix}.CustomResourceDefinitionSpec`, "What the ki
       }),
     )
     .optional(),
-  conversion: define(`${prefix}.CustomResourceConversion`, "How objects change their version.", {
+  conversion: define(`${prefix}.CustomResourceConversion`, "How objects are converted between versions.", {
     strategy: requiredText,
     webhookClientConfig: webhookClientConfigIn(prefix).optional(),
     conversionReviewVersions: textList,

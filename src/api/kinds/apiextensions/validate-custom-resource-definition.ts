@@ -6,7 +6,7 @@ import { type Condition, isConditionTrue } from "../../meta/condition.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { type Cause, duplicate, forbidden, invalid, notSupported, required } from "../../validation/cause.ts";
 import { dns1035Label, dnsSubdomain, type TextRule } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { validateKnownVersions, validateReviewVersions } from "../admissionregistration/review-versions.ts";
 import { validateWebhookClientConfig } from "../admissionregistration/webhook-client-config.ts";
 import type { CustomResourceDefinitionSpec, CustomVersion } from "./custom-resource-definition-spec.ts";
@@ -130,13 +130,13 @@ export function validateCustomResourceDefinitionUpdate(
   current: CustomResourceDefinition,
 ): Cause[] {
   const lasting = [
-    ...immutable("spec.group", next.spec.group, current.spec.group),
-    ...immutable("spec.names.plural", next.spec.names.plural, current.spec.names.plural),
+    ...validateUnchanged("spec.group", next.spec.group, current.spec.group),
+    ...validateUnchanged("spec.names.plural", next.spec.names.plural, current.spec.names.plural),
   ];
   if (!isConditionTrue(current.status.conditions, "Established")) return lasting;
   return [
     ...lasting,
-    ...immutable("spec.scope", next.spec.scope, current.spec.scope),
-    ...immutable("spec.names.kind", next.spec.names.kind, current.spec.names.kind),
+    ...validateUnchanged("spec.scope", next.spec.scope, current.spec.scope),
+    ...validateUnchanged("spec.names.kind", next.spec.names.kind, current.spec.names.kind),
   ];
 }

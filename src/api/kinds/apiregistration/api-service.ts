@@ -12,7 +12,7 @@ import { validateApiService } from "./validate-api-service.ts";
 
 const prefix = definitionPrefix.apiregistration;
 
-const apiServiceConditionSchema = define(`${prefix}.APIServiceCondition`, "A fact about the API.", {
+const apiServiceConditionSchema = define(`${prefix}.APIServiceCondition`, "A condition of the API.", {
   type: requiredText,
   status: conditionStatusSchema,
   lastTransitionTime: time,

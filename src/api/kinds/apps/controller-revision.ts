@@ -7,14 +7,14 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, required } from "../../validation/cause.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { validateNonnegative } from "../../validation/share.ts";
 
 const anything = mapOf(z.unknown());
 
 const controllerRevisionSchema = define(
   `${definitionPrefix.apps}.ControllerRevision`,
-  "What a workload once was, so that it can be so again.",
+  "An earlier revision of a workload, kept for rollbacks.",
   {
     ...typeMeta("apps/v1", "ControllerRevision"),
     metadata: objectMetaSchema,
@@ -48,7 +48,7 @@ export const controllerRevisionResource: Resource<ControllerRevision> = defineRe
     ...(data === undefined ? [required("data", "data is mandatory")] : []),
     ...validateNonnegative(revision, "revision"),
   ],
-  validateUpdate: (next, current) => immutable("data", next.data, current.data),
+  validateUpdate: (next, current) => validateUnchanged("data", next.data, current.data),
 });
 
 /** Formats the owning controller, for example as `daemonset.apps/web`. */

@@ -47,7 +47,7 @@ const updateStrategySchema = define(
 
 export const daemonSetSpecSchema = define(
   `${prefix}.DaemonSetSpec`,
-  "Which pod shall run on which boards.",
+  "Which pod runs on which boards.",
   {
     selector: labelSelectorSchema,
     template: podTemplateSpecSchema,
@@ -66,7 +66,7 @@ export const daemonSetSpecSchema = define(
 
 export const daemonSetStatusSchema = define(
   `${prefix}.DaemonSetStatus`,
-  "How far the boards have come.",
+  "The current state of the pods on the boards.",
   {
     currentNumberScheduled: count,
     numberMisscheduled: count,
@@ -78,7 +78,7 @@ export const daemonSetStatusSchema = define(
     numberUnavailable: int32,
     collisionCount: int32,
     conditions: mergeList(
-      define(`${prefix}.DaemonSetCondition`, "A fact about a DaemonSet.", {
+      define(`${prefix}.DaemonSetCondition`, "A condition of a DaemonSet.", {
         type: requiredText,
         status: conditionStatusSchema,
         lastTransitionTime: time,
@@ -90,7 +90,7 @@ export const daemonSetStatusSchema = define(
   },
   {
     desiredNumberScheduled: "How many boards should run the pod.",
-    currentNumberScheduled: "How many of them do.",
+    currentNumberScheduled: "How many boards should run the pod and do.",
     numberMisscheduled: "How many boards run the pod though they should not.",
     numberReady: "How many boards have a ready pod.",
     updatedNumberScheduled: "How many boards run the pod of the current template.",

@@ -7,7 +7,7 @@ import { ageColumn, labelsText, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { rolloutWaitMessage } from "../../rules/daemon-set/boards-reached.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { isZeroAmount, validateCountOrPercent, validateNonnegative } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
@@ -39,7 +39,7 @@ const daemonSetColumns: readonly Column<DaemonSet>[] = [
   {
     name: "Current",
     type: "integer",
-    description: "How many of them do.",
+    description: "How many boards should run the pod and do.",
     cell: ({ status }) => status.currentNumberScheduled,
   },
   {
@@ -119,5 +119,5 @@ function validateRollingUpdate(rollingUpdate: RollingUpdate | undefined): Cause[
 }
 
 function validateDaemonSetUpdate(next: DaemonSet, current: DaemonSet): Cause[] {
-  return immutable("spec.selector", next.spec.selector, current.spec.selector);
+  return validateUnchanged("spec.selector", next.spec.selector, current.spec.selector);
 }

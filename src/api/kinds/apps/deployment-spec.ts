@@ -35,7 +35,7 @@ const strategySchema = define(
 
 export const deploymentSpecSchema = define(
   `${prefix}.DeploymentSpec`,
-  "What a Deployment shall be.",
+  "The desired state of a Deployment.",
   {
     replicas: int32Value.default(1),
     selector: labelSelectorSchema,
@@ -47,7 +47,7 @@ export const deploymentSpecSchema = define(
     progressDeadlineSeconds: int32Value.default(600),
   },
   {
-    replicas: "How many pods there shall be.",
+    replicas: "The desired number of pods.",
     selector: "Selects the pods of this Deployment; must match the template's labels. Cannot be changed.",
     template: "What the pods are made from.",
     strategy: "How pods are replaced when the template changes.",

@@ -9,7 +9,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { isZeroAmount, validateCountOrPercent, validateNonnegative, validateSurge } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
@@ -21,7 +21,7 @@ const prefix = definitionPrefix.apps;
 
 const deploymentStatusSchema = define(
   `${prefix}.DeploymentStatus`,
-  "How far the pods have come.",
+  "The current state of the pods.",
   {
     observedGeneration: int64,
     replicas: int32,
@@ -31,7 +31,7 @@ const deploymentStatusSchema = define(
     unavailableReplicas: int32,
     terminatingReplicas: int32,
     conditions: mergeList(
-      define(`${prefix}.DeploymentCondition`, "A fact about a Deployment.", {
+      define(`${prefix}.DeploymentCondition`, "A condition of a Deployment.", {
         type: requiredText,
         status: conditionStatusSchema,
         lastUpdateTime: time,
@@ -55,7 +55,7 @@ export type DeploymentStatus = z.infer<typeof deploymentStatusSchema>;
 
 const deploymentSchema = define(
   `${prefix}.Deployment`,
-  "Keeps a number of like pods running, and replaces them a few at a time when their template changes.",
+  "Keeps a number of identical pods running, and replaces them a few at a time when their template changes.",
   {
     ...typeMeta("apps/v1", "Deployment"),
     metadata: objectMetaSchema,
@@ -141,5 +141,5 @@ function validateStrategy({ strategy: { type, rollingUpdate } }: DeploymentSpec)
 }
 
 function validateDeploymentUpdate(next: Deployment, current: Deployment): Cause[] {
-  return immutable("spec.selector", next.spec.selector, current.spec.selector);
+  return validateUnchanged("spec.selector", next.spec.selector, current.spec.selector);
 }

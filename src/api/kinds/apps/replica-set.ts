@@ -7,7 +7,7 @@ import { count, define, definitionPrefix, int32, int32Value, int64 } from "../..
 import { typeMeta } from "../../meta/type-meta.ts";
 import type { Resource } from "../../resource.ts";
 import type { Cause } from "../../validation/cause.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { validateNonnegative } from "../../validation/share.ts";
 import { podTemplateSpecSchema } from "../pod-template.ts";
 import { replicaColumns } from "../replica-columns.ts";
@@ -20,7 +20,7 @@ const prefix = definitionPrefix.apps;
 
 const replicaSetSchema = define(
   `${prefix}.ReplicaSet`,
-  "Keeps a number of like pods running; Deployments make one for each of their templates.",
+  "Keeps a number of identical pods running; Deployments make one for each of their templates.",
   {
     ...typeMeta("apps/v1", "ReplicaSet"),
     metadata: objectMetaSchema,
@@ -34,13 +34,13 @@ const replicaSetSchema = define(
         template: podTemplateSpecSchema,
       },
       {
-        replicas: "How many pods there shall be.",
+        replicas: "The desired number of pods.",
         minReadySeconds: "How long a new pod must be ready to count as available.",
         selector: "Selects the pods of this ReplicaSet; must match the template's labels. Cannot be changed.",
         template: "What the pods are made from.",
       },
     ),
-    status: define(`${prefix}.ReplicaSetStatus`, "How far the pods have come.", {
+    status: define(`${prefix}.ReplicaSetStatus`, "The current state of the pods.", {
       replicas: count,
       fullyLabeledReplicas: int32,
       readyReplicas: int32,
@@ -70,7 +70,7 @@ export const replicaSetResource: Resource<ReplicaSet> = defineResource<ReplicaSe
   initialStatus: () => ({ replicas: 0 }),
   warnings: hostnameWarnings,
   validate: validateReplicaSet,
-  validateUpdate: (next, current) => immutable("spec.selector", next.spec.selector, current.spec.selector),
+  validateUpdate: (next, current) => validateUnchanged("spec.selector", next.spec.selector, current.spec.selector),
 });
 
 function validateReplicaSet({ spec }: ReplicaSet): Cause[] {

@@ -65,14 +65,14 @@ export const statefulSetSpecSchema = define(
       `${prefix}.StatefulSetPersistentVolumeClaimRetentionPolicy`,
       "What becomes of the claims of pods that are gone.",
       { whenDeleted: retention, whenScaled: retention },
-      { whenDeleted: "When the StatefulSet is deleted.", whenScaled: "When there shall be fewer pods." },
+      { whenDeleted: "When the StatefulSet is deleted.", whenScaled: "When the StatefulSet is scaled down." },
     ).prefault({}),
     ordinals: define(`${prefix}.StatefulSetOrdinals`, "How pods are numbered.", {
       start: int32Value.default(0),
     }).optional(),
   },
   {
-    replicas: "How many pods there shall be.",
+    replicas: "The desired number of pods.",
     selector: "Selects the pods of this StatefulSet; must match the template's labels. Cannot be changed.",
     template: "What the pods are made from.",
     volumeClaimTemplates: "Claims that every pod gets for itself, and finds again after it was replaced.",

@@ -30,7 +30,7 @@ const statefulSetSchema = define(
     spec: statefulSetSpecSchema,
     status: define(
       `${prefix}.StatefulSetStatus`,
-      "How far the pods have come.",
+      "The current state of the pods.",
       {
         observedGeneration: int64,
         replicas: count,

@@ -5,7 +5,7 @@ import { time } from "../../meta/time.ts";
 
 /** Builds the schema of a workload's conditions under an OpenAPI name: `io.k8s.api.apps.v1.ReplicaSetCondition`. */
 export function workloadConditions(definition: string) {
-  const condition = define(definition, "A fact about a workload.", {
+  const condition = define(definition, "A condition of a workload.", {
     type: requiredText,
     status: conditionStatusSchema,
     lastTransitionTime: time,

@@ -17,7 +17,7 @@ function buildReviewSchema(version: string) {
   const prefix = `io.k8s.api.authentication.${version}`;
   return define(
     `${prefix}.SelfSubjectReview`,
-    "Asks who the asker is.",
+    "Returns the identity of the caller.",
     {
       ...typeMeta(`${group}/${version}`, "SelfSubjectReview"),
       metadata: objectMetaSchema,

@@ -16,12 +16,16 @@ const tokenRequestSpecSchema = define(
   {
     audiences: z.array(z.string()).default([]),
     expirationSeconds: int64Value.default(3600),
-    boundObjectRef: define(`${prefix}.BoundObjectReference`, "A Pod, a Secret or a Node that the token lives with.", {
-      kind: text,
-      apiVersion: text,
-      name: text,
-      uid: text,
-    }).optional(),
+    boundObjectRef: define(
+      `${prefix}.BoundObjectReference`,
+      "A Pod, Secret or Node whose deletion invalidates the token.",
+      {
+        kind: text,
+        apiVersion: text,
+        name: text,
+        uid: text,
+      },
+    ).optional(),
   },
   {
     audiences: "Who is to accept the token; the API itself where empty.",

@@ -10,7 +10,7 @@ const prefix = definitionPrefix.authentication;
 
 const tokenReviewSchema = define(
   `${prefix}.TokenReview`,
-  "Asks whose a token is.",
+  "Returns the user that a token belongs to.",
   {
     ...typeMeta("authentication.k8s.io/v1", "TokenReview"),
     metadata: objectMetaSchema,

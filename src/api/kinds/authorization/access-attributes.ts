@@ -47,7 +47,7 @@ export type ResourceAttributes = z.infer<typeof resourceAttributesSchema>;
 
 export const nonResourceAttributesSchema = define(
   `${prefix}.NonResourceAttributes`,
-  "A verb on a path that is no resource.",
+  "A verb on a path that is not a resource.",
   { path: text, verb: text },
 );
 export type NonResourceAttributes = z.infer<typeof nonResourceAttributesSchema>;

@@ -15,7 +15,7 @@ const prefix = definitionPrefix.authorization;
 
 const selfSubjectAccessReviewSchema = define(
   `${prefix}.SelfSubjectAccessReview`,
-  "Asks whether the asker may do something; `kubectl auth can-i` sends it.",
+  "Asks whether the caller may do something; `kubectl auth can-i` sends it.",
   {
     ...typeMeta("authorization.k8s.io/v1", "SelfSubjectAccessReview"),
     metadata: objectMetaSchema,

@@ -24,7 +24,7 @@ const rulesStatusSchema = define(
       .default([]),
     nonResourceRules: z
       .array(
-        define(`${prefix}.NonResourceRule`, "Verbs on paths that are no resources.", {
+        define(`${prefix}.NonResourceRule`, "Verbs on paths that are not resources.", {
           verbs: z.array(z.string()),
           nonResourceURLs: textList,
         }),
@@ -38,7 +38,7 @@ const rulesStatusSchema = define(
 
 const selfSubjectRulesReviewSchema = define(
   `${prefix}.SelfSubjectRulesReview`,
-  "Asks for all that the asker may do in a namespace; `kubectl auth can-i --list` sends it.",
+  "Lists what the caller may do in a namespace; `kubectl auth can-i --list` sends it.",
   {
     ...typeMeta("authorization.k8s.io/v1", "SelfSubjectRulesReview"),
     metadata: objectMetaSchema,

@@ -29,7 +29,7 @@ const specSchema = define(
   },
   {
     resourceAttributes: "A verb on a resource.",
-    nonResourceAttributes: "A verb on a path that is no resource.",
+    nonResourceAttributes: "A verb on a path that is not a resource.",
     user: "The user that is asked about.",
     groups: "The groups that are asked about.",
   },

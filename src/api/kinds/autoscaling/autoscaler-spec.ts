@@ -41,14 +41,14 @@ export const autoscalerSpecSchema = define(
     scaleTargetRef: "The workload.",
     minReplicas: "The fewest pods.",
     maxReplicas: "The most pods.",
-    metrics: "What it goes by; 80% of the requested processor time where absent.",
+    metrics: "The metrics to scale by; by default 80% of the requested CPU.",
     behavior: "How fast pods may be added and removed.",
   },
 ).overwrite(withDefaultMetric);
 export type AutoscalerSpec = z.infer<typeof autoscalerSpecSchema>;
 
 export const autoscalerConditionsSchema = mergeList(
-  define(`${prefix}.HorizontalPodAutoscalerCondition`, "A fact about the autoscaler.", {
+  define(`${prefix}.HorizontalPodAutoscalerCondition`, "A condition of the autoscaler.", {
     type: requiredText,
     status: conditionStatusSchema,
     lastTransitionTime: time,
@@ -61,7 +61,7 @@ export const autoscalerConditionsSchema = mergeList(
 
 export const autoscalerStatusSchema = define(
   `${prefix}.HorizontalPodAutoscalerStatus`,
-  "What is seen and done.",
+  "The current state of the autoscaler.",
   {
     observedGeneration: int64,
     lastScaleTime: time,

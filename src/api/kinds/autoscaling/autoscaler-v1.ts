@@ -47,7 +47,7 @@ const autoscalerV1Schema = define(
         targetCPUUtilizationPercentage: "How much of the processor time that they request the pods should use.",
       },
     ),
-    status: define(`${prefix}.HorizontalPodAutoscalerStatus`, "What is seen and done.", {
+    status: define(`${prefix}.HorizontalPodAutoscalerStatus`, "The current state of the autoscaler.", {
       observedGeneration: int64,
       lastScaleTime: time,
       currentReplicas: int32,

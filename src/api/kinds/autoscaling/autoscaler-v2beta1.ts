@@ -22,7 +22,7 @@ const annotation = "autoscaling.alpha.kubernetes.io/metrics";
 const quantity = quantitySchema.optional();
 const selector = labelSelectorSchema.optional();
 
-const olderMetricSchema = define(`${prefix}.MetricSpec`, "One metric, and what it shall be.", {
+const olderMetricSchema = define(`${prefix}.MetricSpec`, "One metric and its target value.", {
   type: metricSpecSchema.shape.type,
   resource: define(`${prefix}.ResourceMetricSource`, "What the pods use.", {
     name: requiredText,

@@ -30,7 +30,7 @@ const autoscalerColumns: readonly Column<HorizontalPodAutoscaler>[] = [
     description: "The workload.",
     cell: ({ spec }) => `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,
   },
-  { name: "Targets", description: "What the metrics are, and what they shall be.", cell: targetsText },
+  { name: "Targets", description: "The current and target values of the metrics.", cell: targetsText },
   { name: "MinPods", description: "The fewest pods.", cell: ({ spec }) => `${spec.minReplicas}` },
   { name: "MaxPods", description: "The most pods.", cell: ({ spec }) => spec.maxReplicas },
   { name: "Replicas", description: "How many there are.", cell: ({ status }) => status.currentReplicas ?? 0 },

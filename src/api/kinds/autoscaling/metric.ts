@@ -15,7 +15,7 @@ export const scaleTargetSchema = define(
 
 const targetSchema = define(
   `${prefix}.MetricTarget`,
-  "What a metric shall be.",
+  "The target value of a metric.",
   {
     type: z.enum(["Utilization", "Value", "AverageValue"]),
     value: quantity,
@@ -41,7 +41,7 @@ const type = z.enum(["Object", "Pods", "Resource", "ContainerResource", "Externa
 
 export const metricSpecSchema = define(
   `${prefix}.MetricSpec`,
-  "One metric, and what it shall be.",
+  "One metric and its target value.",
   {
     type,
     object: define(`${prefix}.ObjectMetricSource`, "A metric of one object.", {
@@ -68,7 +68,7 @@ export const metricSpecSchema = define(
 );
 export type MetricSpec = z.infer<typeof metricSpecSchema>;
 
-export const metricStatusSchema = define(`${prefix}.MetricStatus`, "One metric, and what it is.", {
+export const metricStatusSchema = define(`${prefix}.MetricStatus`, "One metric and its current value.", {
   type,
   object: define(`${prefix}.ObjectMetricStatus`, "A metric of one object.", {
     metric,

@@ -12,11 +12,11 @@ const prefix = "io.k8s.api.autoscaling.v1";
 
 export const scaleSchema = define(
   `${prefix}.Scale`,
-  "How many replicas a workload has and shall have.",
+  "The current and desired number of a workload's replicas.",
   {
     ...typeMeta("autoscaling/v1", "Scale"),
     metadata: objectMetaSchema.prefault({}),
-    spec: define(`${prefix}.ScaleSpec`, "How many replicas there shall be.", { replicas: count }).prefault({}),
+    spec: define(`${prefix}.ScaleSpec`, "The desired number of replicas.", { replicas: count }).prefault({}),
     status: define(
       `${prefix}.ScaleStatus`,
       "How many replicas there are.",
@@ -24,7 +24,7 @@ export const scaleSchema = define(
       { selector: "Selects the pods of the workload, as text for queries." },
     ).prefault({}),
   },
-  { spec: "How many there shall be.", status: "How many there are." },
+  { spec: "The desired number of replicas.", status: "How many there are." },
 );
 export type Scale = z.infer<typeof scaleSchema>;
 
@@ -53,7 +53,7 @@ export const scaleResource: Resource<Scale> = defineResource<Scale>({
     {
       name: "Desired",
       type: "integer",
-      description: "How many replicas there shall be.",
+      description: "The desired number of replicas.",
       cell: ({ spec }) => spec.replicas,
     },
     { name: "Available", type: "integer", description: "How many there are.", cell: ({ status }) => status.replicas },

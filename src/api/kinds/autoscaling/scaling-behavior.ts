@@ -14,7 +14,7 @@ const policySchema = define(`${prefix}.HPAScalingPolicy`, "How many pods, or how
 
 const rulesSchema = define(
   `${prefix}.HPAScalingRules`,
-  "How fast it may go one way.",
+  "How fast the workload may scale in one direction.",
   {
     stabilizationWindowSeconds: int32,
     selectPolicy: z.enum(["Max", "Min", "Disabled"]).optional(),
@@ -22,9 +22,9 @@ const rulesSchema = define(
     tolerance: quantitySchema.optional(),
   },
   {
-    stabilizationWindowSeconds: "How far it looks back, to do no more than was right all that time.",
-    selectPolicy: "Max lets the policy count that allows most, Min the one that allows least.",
-    tolerance: "How far a metric may be off before anything is done.",
+    stabilizationWindowSeconds: "The time window of past recommendations, of which the most cautious one applies.",
+    selectPolicy: "Max uses the policy that allows the largest change, Min the smallest.",
+    tolerance: "How far a metric may differ from its target before scaling begins.",
   },
 );
 export type ScalingRules = z.infer<typeof rulesSchema>;

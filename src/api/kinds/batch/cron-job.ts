@@ -34,7 +34,7 @@ const cronJobSpecSchema = define(
       `${prefix}.JobTemplateSpec`,
       "What Jobs are made from.",
       { metadata: templateMetaSchema.default({}), spec: jobSpecSchema },
-      { metadata: "Labels and annotations of the Jobs.", spec: "What the Jobs shall be." },
+      { metadata: "Labels and annotations of the Jobs.", spec: "The desired state of the Jobs." },
     ),
     successfulJobsHistoryLimit: int32Value.default(3),
     failedJobsHistoryLimit: int32Value.default(1),
@@ -43,10 +43,10 @@ const cronJobSpecSchema = define(
     schedule: "Minute, hour, day, month and weekday as for cron: `*/5 * * * *`.",
     timeZone: "The zone that the schedule is in: `Europe/Berlin`.",
     startingDeadlineSeconds: "How late a Job may start before it is left out.",
-    concurrencyPolicy: "What happens where the last Job still runs: Allow, Forbid or Replace.",
+    concurrencyPolicy: "What happens if the previous Job is still running: Allow, Forbid or Replace.",
     suspend: "Makes no further Jobs.",
     jobTemplate: "What Jobs are made from.",
-    successfulJobsHistoryLimit: "How many Jobs that ended well are kept.",
+    successfulJobsHistoryLimit: "How many successful Jobs are kept.",
     failedJobsHistoryLimit: "How many failed Jobs are kept.",
   },
 );
@@ -60,7 +60,7 @@ const cronJobStatusSchema = define(`${prefix}.CronJobStatus`, "The Jobs that wer
 
 const cronJobSchema = define(
   `${prefix}.CronJob`,
-  "Makes Jobs by the clock.",
+  "Creates Jobs on a schedule.",
   {
     ...typeMeta("batch/v1", "CronJob"),
     metadata: objectMetaSchema,
@@ -151,7 +151,7 @@ function checkTimeZoneSpelling(name: string): string | undefined {
 
 const olderCronJobSchema = define(
   "io.k8s.api.batch.v1beta1.CronJob",
-  "Makes Jobs by the clock.",
+  "Creates Jobs on a schedule.",
   {
     ...typeMeta("batch/v1beta1", "CronJob"),
     metadata: objectMetaSchema,

@@ -19,7 +19,7 @@ const prefix = definitionPrefix.batch;
 
 const failureRuleSchema = define(
   `${prefix}.PodFailurePolicyRule`,
-  "What is done about a pod that failed in one way.",
+  "A rule for one kind of pod failure.",
   {
     action: z.enum(["Count", "FailIndex", "FailJob", "Ignore"]),
     onExitCodes: define(`${prefix}.PodFailurePolicyOnExitCodesRequirement`, "Exit codes of containers.", {
@@ -42,7 +42,7 @@ export type PodFailurePolicyRule = z.infer<typeof failureRuleSchema>;
 
 const successRuleSchema = define(
   `${prefix}.SuccessPolicyRule`,
-  "Which pods must have ended well for the Job to be done.",
+  "Which pods must succeed for the Job to be complete.",
   { succeededIndexes: pointerText, succeededCount: int32 },
   { succeededIndexes: "Numbers of pods: `1,3-5`.", succeededCount: "How many of them." },
 );
@@ -50,7 +50,7 @@ const successRuleSchema = define(
 /** The Job spec without defaults, for a CronJob's template. Defaults are applied to the Jobs created from it. */
 export const jobSpecSchema = define(
   `${prefix}.JobSpec`,
-  "What a Job shall be.",
+  "The desired state of a Job.",
   {
     parallelism: int32,
     completions: int32,
@@ -75,19 +75,19 @@ export const jobSpecSchema = define(
   },
   {
     parallelism: "How many pods may run at once.",
-    completions: "How many pods must end well; one where absent and parallelism too.",
+    completions: "How many pods must succeed; 1 if both this and parallelism are absent.",
     activeDeadlineSeconds: "How long the Job may take before it is ended as failed.",
     backoffLimit: "How many pods may fail before the Job does.",
-    backoffLimitPerIndex: "How many pods of one number may fail before that number does.",
-    maxFailedIndexes: "How many numbers may fail before the Job does.",
+    backoffLimitPerIndex: "How many pods of one index may fail before that index fails.",
+    maxFailedIndexes: "How many indexes may fail before the Job fails.",
     selector: "Selects the Job's pods; made by the fleet.",
     manualSelector: "Leaves the selector to whoever writes the Job.",
     template: "What the pods are made from.",
     ttlSecondsAfterFinished: "How long the Job is kept after it ended.",
-    completionMode: "Indexed numbers the pods; each number must end well once.",
+    completionMode: "Indexed gives each pod an index; one pod must succeed for each index.",
     suspend: "Keeps pods from running.",
     podReplacementPolicy: "When a pod is replaced: once it is ending, or once it has failed.",
-    managedBy: "Who looks after the Job in place of the fleet.",
+    managedBy: "The controller that manages the Job instead of the built-in one.",
   },
 );
 export type JobSpec = z.infer<typeof jobSpecSchema>;

@@ -30,10 +30,10 @@ const uids = setOf(requiredText).optional();
 
 const jobStatusSchema = define(
   `${prefix}.JobStatus`,
-  "How far the pods have come.",
+  "The current state of the pods.",
   {
     conditions: mergeList(
-      define(`${prefix}.JobCondition`, "A fact about a Job.", {
+      define(`${prefix}.JobCondition`, "A condition of a Job.", {
         type: requiredText,
         status: conditionStatusSchema,
         lastProbeTime: time,
@@ -54,7 +54,7 @@ const jobStatusSchema = define(
     failedIndexes: pointerText,
     uncountedTerminatedPods: define(
       `${prefix}.UncountedTerminatedPods`,
-      "Pods that have ended and are not in the figures yet.",
+      "Pods that have ended and are not counted yet.",
       { succeeded: uids, failed: uids },
     ).optional(),
     ready: int32,
@@ -65,7 +65,7 @@ export type JobStatus = z.infer<typeof jobStatusSchema>;
 
 const jobSchema = define(
   `${prefix}.Job`,
-  "Runs pods until enough of them have ended well.",
+  "Runs pods until enough of them have succeeded.",
   {
     ...typeMeta("batch/v1", "Job"),
     metadata: objectMetaSchema,
@@ -79,7 +79,7 @@ export type Job = z.infer<typeof jobSchema>;
 const jobColumns: readonly Column<Job>[] = [
   nameColumn,
   { name: "Status", description: "Whether the Job runs, waits or has ended.", cell: formatJobStatus },
-  { name: "Completions", description: "Pods that ended well, of those that must.", cell: completionsText },
+  { name: "Completions", description: "Succeeded pods, out of the required number.", cell: completionsText },
   { name: "Duration", description: "How long the Job has taken.", cell: durationText },
   ageColumn,
   containersColumn(({ spec }) => spec.template),

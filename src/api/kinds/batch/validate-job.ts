@@ -8,7 +8,7 @@ import { type Cause, invalid, required, tooLong } from "../../validation/cause.t
 import { validateAtMost, validateEach, validateText } from "../../validation/checks.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
 import { dnsLabel, domainPath } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { validateNonnegative } from "../../validation/share.ts";
 import type { PodTemplateSpec } from "../pod-template.ts";
 import { validateTemplate } from "../validate-selected-template.ts";
@@ -133,12 +133,12 @@ const lasting = [
 ] as const;
 
 export function validateJobUpdate(next: Job, current: Job): Cause[] {
-  const causes = lasting.flatMap((field) => immutable(`spec.${field}`, next.spec[field], current.spec[field]));
+  const causes = lasting.flatMap((field) => validateUnchanged(`spec.${field}`, next.spec[field], current.spec[field]));
   if (!mayChangeCompletions(next.spec))
-    causes.push(...immutable("spec.completions", next.spec.completions, current.spec.completions));
+    causes.push(...validateUnchanged("spec.completions", next.spec.completions, current.spec.completions));
   const isWaiting = current.spec.suspend === true && current.status.startTime === undefined;
   const seen = (template: PodTemplateSpec) => (isWaiting ? withoutPlacement(template) : template);
-  return [...causes, ...immutable("spec.template", seen(next.spec.template), seen(current.spec.template))];
+  return [...causes, ...validateUnchanged("spec.template", seen(next.spec.template), seen(current.spec.template))];
 }
 
 /** Whether `completions` may change: only in an Indexed Job where it equals `parallelism`. */

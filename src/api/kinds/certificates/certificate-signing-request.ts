@@ -53,7 +53,7 @@ const usages = [
 
 const specSchema = define(
   `${prefix}.CertificateSigningRequestSpec`,
-  "What shall be certified, and who asks.",
+  "The certificate request, and the user who made it.",
   {
     request: bytes,
     signerName: requiredText,
@@ -70,18 +70,18 @@ const specSchema = define(
     expirationSeconds: "How long the certificate should be valid.",
     usages: "What the certificate is for.",
     username: "Who asks; set by the server.",
-    groups: "The groups of who asks; set by the server.",
+    groups: "The groups of the requesting user; set by the server.",
   },
 );
 
 const statusSchema = define(
   `${prefix}.CertificateSigningRequestStatus`,
-  "What has become of the request.",
+  "The current state of the request.",
   {
     conditions: mapList(
       define(
         `${prefix}.CertificateSigningRequestCondition`,
-        "A fact about the request.",
+        "A condition of the request.",
         {
           type: requiredText,
           status: conditionStatusSchema.default("True"),
@@ -108,7 +108,7 @@ const certificateSigningRequestSchema = define(
     spec: specSchema,
     status: statusSchema.default({}),
   },
-  { spec: "What shall be certified.", status: "What has become of it." },
+  { spec: "What shall be certified.", status: "The current state of the request." },
 );
 export type CertificateSigningRequest = z.infer<typeof certificateSigningRequestSchema>;
 
@@ -134,7 +134,7 @@ export const certificateSigningRequestResource: Resource<CertificateSigningReque
         cell: ({ spec: { expirationSeconds: seconds } }) =>
           seconds === undefined ? "<none>" : shortDuration(seconds * 1_000),
       },
-      { name: "Condition", description: "What has become of it.", cell: conditionText },
+      { name: "Condition", description: "The current state of the request.", cell: conditionText },
     ],
     fields: { "spec.signerName": ({ spec }) => spec.signerName },
     initialStatus: () => ({}),

@@ -18,7 +18,7 @@ const leaseSchema = define(
     metadata: objectMetaSchema,
     spec: define(
       `${prefix}.LeaseSpec`,
-      "Who holds it, and until when.",
+      "Who holds the lease, and until when.",
       {
         holderIdentity: pointerText,
         leaseDurationSeconds: int32,
@@ -37,7 +37,7 @@ const leaseSchema = define(
       },
     ).default({}),
   },
-  { spec: "Who holds it, and until when." },
+  { spec: "Who holds the lease, and until when." },
 );
 export type Lease = z.infer<typeof leaseSchema>;
 

@@ -12,7 +12,7 @@ const zoneLabel = "topology.kubernetes.io/zone";
 
 const olderEndpointSliceSchema = define(
   "io.k8s.api.discovery.v1beta1.EndpointSlice",
-  "Some of the places behind a service.",
+  "A subset of a service's endpoints.",
   {
     ...typeMeta("discovery.k8s.io/v1beta1", "EndpointSlice"),
     metadata: objectMetaSchema,

@@ -9,14 +9,14 @@ import { type Cause, duplicate, invalid, required, tooMany } from "../../validat
 import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain, labelKey, labelValue } from "../../validation/names.ts";
 import { isIpAddress, validatePortNumber, validateTargetAddress } from "../../validation/network.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { type Endpoint, endpointPortSchema, endpointSchema } from "./endpoint.ts";
 
 const prefix = definitionPrefix.discovery;
 
 const endpointSliceSchema = define(
   `${prefix}.EndpointSlice`,
-  "Some of the places behind a service.",
+  "A subset of a service's endpoints.",
   {
     ...typeMeta("discovery.k8s.io/v1", "EndpointSlice"),
     metadata: objectMetaSchema,
@@ -130,5 +130,5 @@ function validatePorts(ports: EndpointSlice["ports"]): Cause[] {
 }
 
 function validateEndpointSliceUpdate(next: EndpointSlice, current: EndpointSlice): Cause[] {
-  return immutable("addressType", next.addressType, current.addressType);
+  return validateUnchanged("addressType", next.addressType, current.addressType);
 }

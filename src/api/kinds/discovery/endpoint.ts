@@ -34,7 +34,7 @@ const shared = {
     forNodes: hintListSchema("ForNode", "A board."),
   }).optional(),
 };
-const description = "One place behind a service.";
+const description = "One endpoint of a service.";
 const fields = {
   addresses: "Addresses of one kind; all belong to the same endpoint.",
   targetRef: "The pod that has the addresses.",

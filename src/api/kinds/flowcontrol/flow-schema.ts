@@ -67,7 +67,7 @@ const specSchema = define(
 
 /** Builds the status schema for FlowSchema or PriorityLevelConfiguration, each with its own OpenAPI names. */
 export function flowControlStatusSchema(kind: string) {
-  const condition = define(`${prefix}.${kind}Condition`, "A fact about the object.", {
+  const condition = define(`${prefix}.${kind}Condition`, "A condition of the object.", {
     type: requiredText,
     status: conditionStatusSchema,
     lastTransitionTime: time,

@@ -8,7 +8,7 @@ import type { Resource } from "../../resource.ts";
 import { type Cause, forbidden, invalid, required } from "../../validation/cause.ts";
 import { validateText } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain, domainPath } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 
 const prefix = definitionPrefix.networking;
 const controllerLengthMax = 250;
@@ -58,7 +58,8 @@ export const ingressClassResource: Resource<IngressClass> = defineResource<Ingre
     ...validateText(parameters?.apiGroup, dnsSubdomain, "spec.parameters.apiGroup"),
     ...validateText(parameters?.namespace, dnsLabel, "spec.parameters.namespace"),
   ],
-  validateUpdate: (next, current) => immutable("spec.controller", next.spec.controller, current.spec.controller),
+  validateUpdate: (next, current) =>
+    validateUnchanged("spec.controller", next.spec.controller, current.spec.controller),
 });
 
 /** Formats the parameters reference as `Kind.group/name`. */

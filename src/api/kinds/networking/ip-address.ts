@@ -6,22 +6,26 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { isIpAddress } from "../../validation/network.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 
 const prefix = definitionPrefix.networking;
 
-const ipAddressSchema = define(`${prefix}.IPAddress`, "Says which object has an address, which is its name.", {
-  ...typeMeta("networking.k8s.io/v1", "IPAddress"),
-  metadata: objectMetaSchema,
-  spec: define(`${prefix}.IPAddressSpec`, "Who has the address.", {
-    parentRef: define(`${prefix}.ParentReference`, "Points at the object.", {
-      group: text,
-      resource: requiredText,
-      namespace: text,
-      name: requiredText,
+const ipAddressSchema = define(
+  `${prefix}.IPAddress`,
+  "Records which object has an IP address. Its name is that address.",
+  {
+    ...typeMeta("networking.k8s.io/v1", "IPAddress"),
+    metadata: objectMetaSchema,
+    spec: define(`${prefix}.IPAddressSpec`, "Who has the address.", {
+      parentRef: define(`${prefix}.ParentReference`, "Points at the object.", {
+        group: text,
+        resource: requiredText,
+        namespace: text,
+        name: requiredText,
+      }),
     }),
-  }),
-});
+  },
+);
 type IpAddress = z.infer<typeof ipAddressSchema>;
 
 export const ipAddressResource: Resource<IpAddress> = defineResource<IpAddress>({
@@ -34,7 +38,7 @@ export const ipAddressResource: Resource<IpAddress> = defineResource<IpAddress>(
   schema: ipAddressSchema,
   nameRule: (name) => (isIpAddress(name) ? undefined : "must be a valid IP address"),
   columns: [nameColumn, { name: "ParentRef", description: "Who has the address.", cell: parentText }],
-  validateUpdate: (next, current) => immutable("spec.parentRef", next.spec.parentRef, current.spec.parentRef),
+  validateUpdate: (next, current) => validateUnchanged("spec.parentRef", next.spec.parentRef, current.spec.parentRef),
 });
 
 /** Formats the parent reference, such as `services/default/web`. */

@@ -35,7 +35,7 @@ const peerSchema = define(
   },
   {
     podSelector: "Pods of the policy's namespace, or of those that `namespaceSelector` selects.",
-    namespaceSelector: "Namespaces, whose pods are meant.",
+    namespaceSelector: "Selects the namespaces whose pods match.",
     ipBlock: "A range of addresses.",
   },
 );
@@ -57,7 +57,7 @@ function withDefaultPolicyTypes<S extends Directions>(spec: S): S {
 
 const specSchema = define(
   `${prefix}.NetworkPolicySpec`,
-  "Which pods, and what they may exchange with whom.",
+  "The selected pods and their allowed traffic.",
   {
     podSelector: labelSelectorSchema.default({}),
     ingress: z
@@ -67,17 +67,17 @@ const specSchema = define(
     policyTypes: z.array(z.enum(["Ingress", "Egress"])).optional(),
   },
   {
-    podSelector: "The pods that the policy is about; all of the namespace where empty.",
+    podSelector: "The pods that the policy applies to; if empty, all pods of the namespace.",
     ingress: "What may come in; nothing where empty.",
     egress: "What may go out; nothing where empty.",
-    policyTypes: "Which ways the policy bounds: Ingress, Egress.",
+    policyTypes: "The directions that the policy restricts: Ingress, Egress.",
   },
 ).overwrite(withDefaultPolicyTypes);
 export type NetworkPolicySpec = z.infer<typeof specSchema>;
 
 const networkPolicySchema = define(
   `${prefix}.NetworkPolicy`,
-  "Bounds whom pods may exchange packets with.",
+  "Restricts the network traffic to and from pods.",
   {
     ...typeMeta("networking.k8s.io/v1", "NetworkPolicy"),
     metadata: objectMetaSchema,

@@ -9,7 +9,7 @@ import type { Resource } from "../../resource.ts";
 import { invalid, required } from "../../validation/cause.ts";
 import { validateEach } from "../../validation/checks.ts";
 import { validateCidr } from "../../validation/network.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 
 const prefix = definitionPrefix.networking;
 
@@ -42,5 +42,5 @@ export const serviceCidrResource: Resource<ServiceCidr> = defineResource<Service
       ? [invalid("spec.cidrs", cidrs, "may only hold up to 2 values")]
       : validateEach(cidrs, "spec.cidrs", validateCidr);
   },
-  validateUpdate: (next, current) => immutable("spec.cidrs[0]", next.spec.cidrs?.[0], current.spec.cidrs?.[0]),
+  validateUpdate: (next, current) => validateUnchanged("spec.cidrs[0]", next.spec.cidrs?.[0], current.spec.cidrs?.[0]),
 });

@@ -7,7 +7,7 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, invalid } from "../../validation/cause.ts";
 import { dnsLabel } from "../../validation/names.ts";
-import { immutable, validateLabels } from "../../validation/object-meta.ts";
+import { validateLabels, validateUnchanged } from "../../validation/object-meta.ts";
 import { tolerationSchema } from "../affinity.ts";
 import { resourceList } from "../resource-requirements.ts";
 import { validateTolerations } from "../validate-affinity.ts";
@@ -53,7 +53,7 @@ export const runtimeClassResource: Resource<RuntimeClass> = defineResource<Runti
   ],
   validate: validateRuntimeClass,
   validateSubmitted: ({ overhead }) => validateResources({ limits: overhead?.podFixed }, "overhead"),
-  validateUpdate: (next, current) => immutable("handler", next.handler, current.handler),
+  validateUpdate: (next, current) => validateUnchanged("handler", next.handler, current.handler),
 });
 
 function validateRuntimeClass({ handler, scheduling }: RuntimeClass): Cause[] {

@@ -6,7 +6,7 @@ import { define } from "../../meta/schema.ts";
 /** The body of `POST …/pods/<name>/eviction`. */
 export const evictionSchema = define(
   "io.k8s.api.policy.v1.Eviction",
-  "Asks a pod to leave its node, as far as disruption budgets let it.",
+  "Evicts a pod from its node, if its disruption budgets allow it.",
   {
     // Clients before 1.22 send v1beta1, which means the same.
     apiVersion: z.enum(["policy/v1", "policy/v1beta1"]),

@@ -23,7 +23,7 @@ const allPods: LabelSelector = { matchExpressions: [{ key, operator: "DoesNotExi
 
 const olderBudgetSchema = define(
   "io.k8s.api.policy.v1beta1.PodDisruptionBudget",
-  "Bounds how many pods may be missing at once because somebody wants it, such as `kubectl drain`.",
+  "Limits how many pods may be unavailable at once through voluntary disruptions, such as `kubectl drain`.",
   {
     ...typeMeta("policy/v1beta1", "PodDisruptionBudget"),
     metadata: objectMetaSchema,

@@ -18,7 +18,7 @@ const prefix = definitionPrefix.policy;
 
 export const disruptionBudgetSpecSchema = define(
   `${prefix}.PodDisruptionBudgetSpec`,
-  "How many pods may be missing because somebody wants it.",
+  "How many pods may be unavailable through voluntary disruptions.",
   {
     minAvailable: intOrStringSchema.optional(),
     selector: withPatchStrategy(labelSelectorSchema, "replace").optional(),
@@ -28,14 +28,14 @@ export const disruptionBudgetSpecSchema = define(
   {
     minAvailable: "How many pods, or how many percent of them, must stay.",
     maxUnavailable: "How many pods, or how many percent of them, may be missing.",
-    selector: "The pods that the budget is about; all of the namespace where empty.",
-    unhealthyPodEvictionPolicy: "AlwaysAllow lets pods go that are not ready anyway.",
+    selector: "The pods that the budget covers; if empty, all pods of the namespace.",
+    unhealthyPodEvictionPolicy: "AlwaysAllow lets pods that are not ready be evicted at any time.",
   },
 );
 
 export const disruptionBudgetStatusSchema = define(
   `${prefix}.PodDisruptionBudgetStatus`,
-  "How many pods may go at the moment.",
+  "How many pods may be evicted at the moment.",
   {
     observedGeneration: int64,
     disruptedPods: mapOf(timeValue).optional(),
@@ -45,12 +45,15 @@ export const disruptionBudgetStatusSchema = define(
     expectedPods: count,
     conditions: mergeList(conditionSchema, "type").optional(),
   },
-  { disruptionsAllowed: "How many pods may go at the moment.", disruptedPods: "Pods that are about to go." },
+  {
+    disruptionsAllowed: "How many pods may be evicted at the moment.",
+    disruptedPods: "Pods that are about to be evicted.",
+  },
 );
 
 const podDisruptionBudgetSchema = define(
   `${prefix}.PodDisruptionBudget`,
-  "Bounds how many pods may be missing at once because somebody wants it, such as `kubectl drain`.",
+  "Limits how many pods may be unavailable at once through voluntary disruptions, such as `kubectl drain`.",
   {
     ...typeMeta("policy/v1", "PodDisruptionBudget"),
     metadata: objectMetaSchema,
@@ -85,7 +88,7 @@ export const podDisruptionBudgetResource: Resource<PodDisruptionBudget> = define
     {
       name: "Allowed Disruptions",
       type: "integer",
-      description: "How many pods may go at the moment.",
+      description: "How many pods may be evicted at the moment.",
       cell: ({ status }) => status.disruptionsAllowed,
     },
     ageColumn,

@@ -22,7 +22,7 @@ const clusterRoleSchema = define(
     rules: z.array(policyRuleSchema).optional(),
     aggregationRule: define(
       `${prefix}.AggregationRule`,
-      "Makes a role of the rules of others.",
+      "Builds a role from the rules of other roles.",
       { clusterRoleSelectors: z.array(labelSelectorSchema).optional() },
       { clusterRoleSelectors: "Select the roles whose rules are taken over." },
     ).optional(),

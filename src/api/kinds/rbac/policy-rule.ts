@@ -5,7 +5,7 @@ import { type Cause, invalid, required } from "../../validation/cause.ts";
 
 export const policyRuleSchema = define(
   `${definitionPrefix.rbac}.PolicyRule`,
-  "Allows verbs on resources, or on paths that are no resources.",
+  "Allows verbs on resources, or on paths that are not resources.",
   {
     verbs: z.array(z.string()),
     apiGroups: textList,

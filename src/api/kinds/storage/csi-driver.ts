@@ -8,7 +8,7 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { validateChoice } from "../../validation/checks.ts";
 import { driverName } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 
 const prefix = definitionPrefix.storage;
 
@@ -69,7 +69,11 @@ export const csiDriverResource: Resource<CsiDriver> = defineResource<CsiDriver>(
       description: "The audiences of the driver's tokens.",
       cell: ({ spec }) => spec.tokenRequests?.map(({ audience }) => audience).join(",") ?? "<unset>",
     },
-    flagColumn("RequiresRepublish", "Whether volumes are mounted again and again.", (spec) => spec.requiresRepublish),
+    flagColumn(
+      "RequiresRepublish",
+      "Whether volumes are mounted again at intervals.",
+      (spec) => spec.requiresRepublish,
+    ),
     {
       name: "Modes",
       description: "The kinds of its volumes.",
@@ -86,6 +90,6 @@ export const csiDriverResource: Resource<CsiDriver> = defineResource<CsiDriver>(
   ],
   validateUpdate: (next, current) =>
     (["attachRequired", "volumeLifecycleModes"] as const).flatMap((name) =>
-      immutable(`spec.${name}`, next.spec[name], current.spec[name]),
+      validateUnchanged(`spec.${name}`, next.spec[name], current.spec[name]),
     ),
 });

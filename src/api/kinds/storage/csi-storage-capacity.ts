@@ -10,7 +10,7 @@ import type { Resource } from "../../resource.ts";
 import { validateText } from "../../validation/checks.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
 import { dnsSubdomain } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 
 const capacitySchema = define(
   `${definitionPrefix.storage}.CSIStorageCapacity`,
@@ -47,5 +47,7 @@ export const csiStorageCapacityResource: Resource<CsiStorageCapacity> = defineRe
     ...validateText(storageClassName, dnsSubdomain, "storageClassName"),
   ],
   validateUpdate: (next, current) =>
-    (["nodeTopology", "storageClassName"] as const).flatMap((name) => immutable(name, next[name], current[name])),
+    (["nodeTopology", "storageClassName"] as const).flatMap((name) =>
+      validateUnchanged(name, next[name], current[name]),
+    ),
 });

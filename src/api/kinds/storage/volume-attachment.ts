@@ -9,7 +9,7 @@ import type { Resource } from "../../resource.ts";
 import { required } from "../../validation/cause.ts";
 import { validateText } from "../../validation/checks.ts";
 import { dnsSubdomain, driverName } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 import { persistentVolumeSpecSchema } from "../persistent-volume-spec.ts";
 
 const prefix = definitionPrefix.storage;
@@ -23,7 +23,7 @@ const volumeErrorSchema = define(`${prefix}.VolumeError`, "Why a step has failed
 const attachmentSchema = define(`${prefix}.VolumeAttachment`, "Asks a driver to attach a volume to a node.", {
   ...typeMeta("storage.k8s.io/v1", "VolumeAttachment"),
   metadata: objectMetaSchema,
-  spec: define(`${prefix}.VolumeAttachmentSpec`, "Who attaches which volume where.", {
+  spec: define(`${prefix}.VolumeAttachmentSpec`, "The volume, the node, and the driver that attaches it.", {
     attacher: requiredText,
     source: define(`${prefix}.VolumeAttachmentSource`, "The volume; exactly one of its fields.", {
       persistentVolumeName: pointerText,
@@ -64,5 +64,5 @@ export const volumeAttachmentResource: Resource<VolumeAttachment> = defineResour
       ? [required("spec.source", "must specify exactly one of inlineVolumeSpec and persistentVolumeName")]
       : []),
   ],
-  validateUpdate: (next, current) => immutable("spec", next.spec, current.spec),
+  validateUpdate: (next, current) => validateUnchanged("spec", next.spec, current.spec),
 });

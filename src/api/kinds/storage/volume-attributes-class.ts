@@ -6,7 +6,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { required } from "../../validation/cause.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { validateUnchanged } from "../../validation/object-meta.ts";
 
 const attributesClassSchema = define(
   `${definitionPrefix.storage}.VolumeAttributesClass`,
@@ -37,5 +37,5 @@ export const volumeAttributesClassResource: Resource<VolumeAttributesClass> = de
   validate: ({ parameters }) =>
     parameters === undefined ? [required("parameters", "must contain at least one key/value pair")] : [],
   validateUpdate: (next, current) =>
-    (["driverName", "parameters"] as const).flatMap((name) => immutable(name, next[name], current[name])),
+    (["driverName", "parameters"] as const).flatMap((name) => validateUnchanged(name, next[name], current[name])),
 });

@@ -14,5 +14,5 @@ function describeBadCharacter(character: string): string {
   if (/[\u2018-\u201F\u00AB\u00BB]/.test(character)) return "curly quotes do not quote: remove them, or use \" or '";
   if (/["'`]/.test(character)) return "must not contain quotes: remove them";
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
-  return `must not contain the character U+${code}, which may be invisible or look like another one: type the name anew`;
+  return `must not contain the character U+${code}, which may be invisible or look like another one: retype the name`;
 }

@@ -1,5 +1,5 @@
 /** The type of time zones, and an implementation that uses the JavaScript runtime's tables. */
-import { remembered } from "../../../lib/remembered.ts";
+import { memoizeByText } from "../../../lib/remembered.ts";
 
 /** How far the zone is ahead of UTC at that moment, in milliseconds. */
 export type TimeZone = (atMs: number) => number;
@@ -7,7 +7,7 @@ export type TimeZone = (atMs: number) => number;
 /** Finds a zone by its name, `Europe/Berlin`. */
 export type TimeZones = (name: string) => TimeZone;
 
-const cachedDateFormat = remembered(createDateFormat, { keptMax: 100 });
+const cachedDateFormat = memoizeByText(createDateFormat, { keptMax: 100 });
 
 /** Returns a time zone from the JavaScript runtime's tables. Using it throws `RangeError` if the name is unknown. */
 export function runtimeTimeZone(name: string): TimeZone {

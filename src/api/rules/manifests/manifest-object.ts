@@ -51,7 +51,7 @@ export function manifestObjects(document: unknown, where: string): PlainObject[]
  */
 function parseManifestObject(document: unknown, where: string): PlainObject {
   if (!isPlainObject(document))
-    throw new UsageError(`${where} is no Kubernetes object: write apiVersion, kind and metadata, one a line`);
+    throw new UsageError(`${where} is no Kubernetes object: write apiVersion, kind and metadata, each on its own line`);
   const fields = withoutNullFields(document);
   const parsed = plainObjectSchema.safeParse(
     isPlainObject(fields["metadata"]) ? { ...fields, metadata: withoutNullFields(fields["metadata"]) } : fields,

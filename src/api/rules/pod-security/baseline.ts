@@ -3,12 +3,12 @@ import { appArmorAnnotation } from "../../kinds/security-context.ts";
 import { allowedCapabilities, allowedSeLinuxTypes, allowedSysctls } from "./allowed-values.ts";
 import {
   allContainers,
+  buildViolation,
   type Check,
   containersText,
   formatMustNotSet,
   formatQuotedList,
   matchingContainerNames,
-  violation,
 } from "./check.ts";
 
 /** Container engines switch AppArmor off for a local profile with this name. */
@@ -25,7 +25,7 @@ const appArmor: Check = {
       profile?.type === "Unconfined" || profile?.localhostProfile === noProfile;
     const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.appArmorProfile));
     const ofPod = isOpen(pod.spec.securityContext.appArmorProfile);
-    return violation("forbidden AppArmor profile", [
+    return buildViolation("forbidden AppArmor profile", [
       ofPod ? `pod must not set AppArmor profile type to "Unconfined"` : undefined,
       names.length > 0 ? `${containersText(names)} must not set AppArmor profile type to "Unconfined"` : undefined,
       ...annotations,
@@ -48,7 +48,7 @@ const capabilities: Check = {
     if (offenders.length === 0) return undefined;
     const names = [...new Set(offenders.flatMap(added))].sort();
     const who = containersText(offenders.map(({ name }) => name));
-    return violation("non-default capabilities", [
+    return buildViolation("non-default capabilities", [
       `${who} must not include ${formatQuotedList(names)} in securityContext.capabilities.add`,
     ]);
   },
@@ -70,7 +70,7 @@ const hostPathVolumes: Check = {
   find({ spec }) {
     const names = (spec.volumes ?? []).filter(({ hostPath }) => hostPath !== undefined).map(({ name }) => name);
     const word = names.length === 1 ? "volume" : "volumes";
-    return violation("hostPath volumes", [names.length > 0 ? `${word} ${formatQuotedList(names)}` : undefined]);
+    return buildViolation("hostPath volumes", [names.length > 0 ? `${word} ${formatQuotedList(names)}` : undefined]);
   },
 };
 
@@ -86,7 +86,7 @@ const hostPorts: Check = {
     const uses = offenders.length === 1 ? "uses" : "use";
     const word = ports.length === 1 ? "hostPort" : "hostPorts";
     const who = containersText(offenders.map(({ name }) => name));
-    return violation("hostPort", [`${who} ${uses} ${word} ${ports.join(", ")}`]);
+    return buildViolation("hostPort", [`${who} ${uses} ${word} ${ports.join(", ")}`]);
   },
 };
 
@@ -99,7 +99,7 @@ const hostProbes: Check = {
         (action) => isHostSet(action?.httpGet?.host) || isHostSet(action?.tcpSocket?.host),
       ),
     );
-    return violation("probe or lifecycle host", [formatMustNotSet(names, "host in a probe or a lifecycle hook")]);
+    return buildViolation("probe or lifecycle host", [formatMustNotSet(names, "host in a probe or a lifecycle hook")]);
   },
 };
 
@@ -114,7 +114,10 @@ const hostProcess: Check = {
     const names = matchingContainerNames(pod, ({ securityContext }) => securityContext?.windowsOptions?.hostProcess);
     const ofPod = pod.spec.securityContext.windowsOptions?.hostProcess === true;
     const what = "securityContext.windowsOptions.hostProcess=true";
-    return violation("hostProcess", [ofPod ? `pod must not set ${what}` : undefined, formatMustNotSet(names, what)]);
+    return buildViolation("hostProcess", [
+      ofPod ? `pod must not set ${what}` : undefined,
+      formatMustNotSet(names, what),
+    ]);
   },
 };
 
@@ -123,7 +126,7 @@ const privileged: Check = {
   since: 0,
   find(pod) {
     const names = matchingContainerNames(pod, ({ securityContext }) => securityContext?.privileged);
-    return violation("privileged", [formatMustNotSet(names, "securityContext.privileged=true")]);
+    return buildViolation("privileged", [formatMustNotSet(names, "securityContext.privileged=true")]);
   },
 };
 
@@ -133,7 +136,9 @@ const procMount: Check = {
   find(pod) {
     const isOpen = (type: string | undefined) => type !== undefined && type !== "" && type !== "Default";
     const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.procMount));
-    return violation("procMount", [formatMustNotSet(names, 'securityContext.procMount to anything but "Default"')]);
+    return buildViolation("procMount", [
+      formatMustNotSet(names, 'securityContext.procMount to anything but "Default"'),
+    ]);
   },
 };
 
@@ -146,7 +151,7 @@ const seLinux: Check = {
       (!allowedSeLinuxTypes.has(options.type ?? "") || (options.user ?? "") !== "" || (options.role ?? "") !== "");
     const names = matchingContainerNames(pod, ({ securityContext }) => isOdd(securityContext?.seLinuxOptions));
     const set = "set forbidden securityContext.seLinuxOptions: type, user or role";
-    return violation("seLinuxOptions", [
+    return buildViolation("seLinuxOptions", [
       isOdd(pod.spec.securityContext.seLinuxOptions) ? `pod ${set}` : undefined,
       names.length > 0 ? `${containersText(names)} ${set}` : undefined,
     ]);
@@ -161,7 +166,10 @@ const seccomp: Check = {
     const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.seccompProfile?.type));
     const what = 'securityContext.seccompProfile.type to "Unconfined"';
     const ofPod = isOpen(pod.spec.securityContext.seccompProfile?.type);
-    return violation("seccompProfile", [ofPod ? `pod must not set ${what}` : undefined, formatMustNotSet(names, what)]);
+    return buildViolation("seccompProfile", [
+      ofPod ? `pod must not set ${what}` : undefined,
+      formatMustNotSet(names, what),
+    ]);
   },
 };
 
@@ -172,7 +180,7 @@ const sysctls: Check = {
     const forbidden = (spec.securityContext.sysctls ?? [])
       .map(({ name }) => name)
       .filter((name) => !allowedSysctls.has(name));
-    return violation("forbidden sysctls", [forbidden.length > 0 ? forbidden.join(", ") : undefined]);
+    return buildViolation("forbidden sysctls", [forbidden.length > 0 ? forbidden.join(", ") : undefined]);
   },
 };
 

@@ -53,7 +53,7 @@ export function formatQuotedList(texts: readonly string[]): string {
 }
 
 /** Builds a violation, joining the details with "and". Returns undefined if there are no details. */
-export function violation(reason: string, found: readonly (string | undefined)[]): Violation | undefined {
+export function buildViolation(reason: string, found: readonly (string | undefined)[]): Violation | undefined {
   const details = found.filter((detail) => detail !== undefined);
   return details.length === 0 ? undefined : { reason, detail: details.join(" and ") };
 }

@@ -2,13 +2,13 @@
 import { allowedVolumes } from "./allowed-values.ts";
 import {
   allContainers,
+  buildViolation,
   type Check,
   type CheckedPod,
   containersText,
   formatMustNotSet,
   formatQuotedList,
   matchingContainerNames,
-  violation,
 } from "./check.ts";
 
 const escalation: Check = {
@@ -21,7 +21,7 @@ const escalation: Check = {
       ({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false,
     );
     const detail = `${containersText(names)} must set securityContext.allowPrivilegeEscalation=false`;
-    return violation("allowPrivilegeEscalation != false", [names.length > 0 ? detail : undefined]);
+    return buildViolation("allowPrivilegeEscalation != false", [names.length > 0 ? detail : undefined]);
   },
 };
 
@@ -65,7 +65,7 @@ const volumes: Check = {
     const [word, uses] = offenders.length === 1 ? ["volume", "uses"] : ["volumes", "use"];
     const types = sources.length === 1 ? "type" : "types";
     const who = `${word} ${formatQuotedList(offenders.map(({ name }) => name))}`;
-    return violation("restricted volume types", [
+    return buildViolation("restricted volume types", [
       `${who} ${uses} restricted volume ${types} ${formatQuotedList(sources)}`,
     ]);
   },
@@ -78,7 +78,7 @@ const nonRoot: Check = {
     const desired = pod.spec.securityContext.runAsNonRoot;
     const rebels = matchingContainerNames(pod, ({ securityContext }) => securityContext?.runAsNonRoot === false);
     const silent = matchingContainerNames(pod, ({ securityContext }) => securityContext?.runAsNonRoot === undefined);
-    return violation("runAsNonRoot != true", [
+    return buildViolation("runAsNonRoot != true", [
       desired === false && silent.length > 0 ? "pod must not set securityContext.runAsNonRoot=false" : undefined,
       formatMustNotSet(rebels, "securityContext.runAsNonRoot=false"),
       desired === undefined && silent.length > 0
@@ -94,7 +94,7 @@ const notRoot: Check = {
   find(pod) {
     const names = matchingContainerNames(pod, ({ securityContext }) => securityContext?.runAsUser === 0);
     const ofPod = pod.spec.securityContext.runAsUser === 0;
-    return violation("runAsUser=0", [
+    return buildViolation("runAsUser=0", [
       ofPod ? "pod must not set runAsUser=0" : undefined,
       formatMustNotSet(names, "runAsUser=0"),
     ]);
@@ -115,7 +115,7 @@ const seccomp: Check = {
       ({ securityContext }) => securityContext?.seccompProfile?.type === undefined,
     );
     const what = "securityContext.seccompProfile.type to";
-    return violation("seccompProfile", [
+    return buildViolation("seccompProfile", [
       isOpen(type) ? `pod must not set ${what} "Unconfined"` : undefined,
       formatMustNotSet(rebels, `${what} "Unconfined"`),
       type === undefined && silent.length > 0

@@ -19,7 +19,7 @@ import {
   toResourceList,
 } from "./amounts.ts";
 import { isInScope } from "./scopes.ts";
-import { countsAgainst, quotaUsageOf } from "./usage.ts";
+import { countsAgainstQuota, quotaUsageOf } from "./usage.ts";
 
 export type Charge =
   | { readonly type: "unaffected" }
@@ -35,7 +35,7 @@ export function chargeQuota(
   before: ApiObject | undefined,
 ): Charge {
   const hard = parseAmounts(quota.spec.hard);
-  const bounded = new Set([...hard.keys()].filter((name) => countsAgainst(resource, name)));
+  const bounded = new Set([...hard.keys()].filter((name) => countsAgainstQuota(resource, name)));
   if (bounded.size === 0 || !isInScope(quota, next)) return { type: "unaffected" };
   const { name } = quota.metadata;
   if (before === undefined) {

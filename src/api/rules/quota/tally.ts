@@ -12,13 +12,13 @@ import {
   toResourceList,
 } from "./amounts.ts";
 import { isInScope } from "./scopes.ts";
-import { countsAgainst, quotaUsageOf } from "./usage.ts";
+import { countsAgainstQuota, quotaUsageOf } from "./usage.ts";
 
 /** Returns the kinds whose objects can count against the quota. */
 export function countedKinds({ spec }: Pick<ResourceQuota, "spec">, kinds: readonly AnyResource[]): AnyResource[] {
   const names = Object.keys(spec.hard ?? {});
   return kinds.filter(
-    (kind) => kind.namespaced && kind.backing === "store" && names.some((name) => countsAgainst(kind, name)),
+    (kind) => kind.namespaced && kind.backing === "store" && names.some((name) => countsAgainstQuota(kind, name)),
   );
 }
 

@@ -64,7 +64,7 @@ function addClaimUsage(usage: Map<string, Quantity>, { spec }: PersistentVolumeC
 }
 
 /** Whether objects of `resource` can ever count against the quota entry `name`. */
-export function countsAgainst(resource: AnyResource, name: string): boolean {
+export function countsAgainstQuota(resource: AnyResource, name: string): boolean {
   if (name === `count/${qualifiedPlural(resource)}`) return true;
   if (resource.group !== "") return false;
   if (name === resource.plural) return plainlyCounted.has(name);

@@ -120,7 +120,7 @@ function allocateHealthPort(planning: Planning, spec: ServiceSpec): ServiceSpec 
   const isOwn = (spec.ports ?? []).some(({ nodePort }) => nodePort === healthCheckNodePort);
   const why = isOwn ? formatPortError(alreadyAllocated) : tryReservePort(planning, healthCheckNodePort);
   if (why === undefined) return spec;
-  throw invalidPort(
+  throw invalidPortError(
     planning,
     "spec.healthCheckNodePort",
     healthCheckNodePort,
@@ -130,7 +130,7 @@ function allocateHealthPort(planning: Planning, spec: ServiceSpec): ServiceSpec 
 
 function reserveNodePort(planning: Planning, nodePort: number, field: string): void {
   const why = tryReservePort(planning, nodePort);
-  if (why !== undefined) throw invalidPort(planning, field, nodePort, why);
+  if (why !== undefined) throw invalidPortError(planning, field, nodePort, why);
 }
 
 /** Reserves a node port for the Service. Returns the reason if the port is not available. */
@@ -154,6 +154,6 @@ function chooseNodePort({ taken, random, ports }: Planning, what: string): numbe
   return chosen;
 }
 
-function invalidPort({ next }: Planning, field: string, port: number, why: string): ApiError {
+function invalidPortError({ next }: Planning, field: string, port: number, why: string): ApiError {
   return ApiError.invalid(serviceResource, next.metadata.name, [invalid(field, port, why)]);
 }

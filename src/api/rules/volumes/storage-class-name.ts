@@ -15,5 +15,5 @@ export function storageClassNamed(name: string, classes: readonly StorageClass[]
 }
 
 export function missingStorageClassMessage(name: string): string {
-  return `storageclass.storage.k8s.io "${name}" not found: create that class with the provisioner bramble.io/local, or a volume of that class, or create the claim anew with storageClassName: ${localClassName}`;
+  return `storageclass.storage.k8s.io "${name}" not found: create that class with the provisioner bramble.io/local, or a volume of that class, or create the claim again with storageClassName: ${localClassName}`;
 }

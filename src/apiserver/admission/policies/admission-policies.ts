@@ -44,7 +44,7 @@ export class AdmissionPolicies {
 
   /** Throws `ApiError` where a policy refuses the request. */
   async validate(submitted: Submitted): Promise<void> {
-    const policies = await this.#configured.matching(submitted);
+    const policies = await this.#configured.findMatching(submitted);
     if (policies.length === 0) return;
     const request = reviewedRequest(submitted, this.#services.convert);
     const refusals: Refusal[] = [];

@@ -52,8 +52,8 @@ export class ConfiguredPolicies<Policy extends AnyPolicy, Binding extends AnyBin
     return this.#policies.isEmpty;
   }
 
-  matching(asked: AskedAbout): ReturnType<RuleIndex<ConfiguredPolicy<Policy>>["matching"]> {
-    return this.#policies.matching(asked);
+  findMatching(asked: AskedAbout): ReturnType<RuleIndex<ConfiguredPolicy<Policy>>["findMatching"]> {
+    return this.#policies.findMatching(asked);
   }
 
   /** Yields the policy's bindings that match the request; none if the policy itself does not match. */

@@ -54,8 +54,8 @@ export class MutatingPolicies {
     return this.#configured.isEmpty;
   }
 
-  matching(asked: AskedAbout): readonly MutatingPolicy[] | Promise<readonly MutatingPolicy[]> {
-    return this.#configured.matching(asked);
+  findMatching(asked: AskedAbout): readonly MutatingPolicy[] | Promise<readonly MutatingPolicy[]> {
+    return this.#configured.findMatching(asked);
   }
 
   /** Applies the policies to the object; in the second round, only those to be reinvoked. Throws `ApiError`. */
@@ -70,13 +70,13 @@ export class MutatingPolicies {
       for await (const invocation of this.#invocations(policy, { ...request, object })) {
         const { binding, param } = invocation;
         const key = JSON.stringify([policy.name, binding, param?.metadata.namespace, param?.metadata.name]);
-        if (round > 0 && !again.includes(key)) continue;
+        if (round > 0 && !again.needsReinvocation(key)) continue;
         const changed = await this.#applyPolicy(invocation, { ...request, object });
         const [fault] = changed.faults;
         if (fault !== undefined && policy.spec.failurePolicy === "Fail")
           throw policyDeniedError(policy, binding, fault);
-        if (!sameJson(changed.object, object)) again.changed();
-        if (policy.spec.reinvocationPolicy === "IfNeeded") again.asked(key);
+        if (!sameJson(changed.object, object)) again.recordChange();
+        if (policy.spec.reinvocationPolicy === "IfNeeded") again.recordCall(key);
         object = changed.object;
       }
     }

@@ -57,8 +57,8 @@ export class AdmissionWebhooks implements Webhooks {
     request: ObjectAdmissionRequest,
     complete: (object: ApiObject) => Promise<ApiObject>,
   ): Promise<ApiObject> {
-    const policies = await this.#mutatingPolicies.matching(request);
-    const candidates = await this.#configured.mutating.matching(request);
+    const policies = await this.#mutatingPolicies.findMatching(request);
+    const candidates = await this.#configured.mutating.findMatching(request);
     if (policies.length === 0 && candidates.length === 0) return request.object;
     const again = new Reinvocation<unknown>();
     const round = async (object: ApiObject, number: number) => {
@@ -68,13 +68,13 @@ export class AdmissionWebhooks implements Webhooks {
     const once = await round(request.object, 0);
     if (!again.isNeeded) return once;
     const completed = await complete(once);
-    if (!sameJson(completed, once)) again.changed();
+    if (!sameJson(completed, once)) again.recordChange();
     return round(completed, 1);
   }
 
   /** Calls mutating, then validating webhooks for a request without an object to change. Throws `ApiError`. */
-  async judge(request: Submitted): Promise<void> {
-    const candidates = await this.#configured.mutating.matching(withEvictionAsCreate(request));
+  async callAllWebhooks(request: Submitted): Promise<void> {
+    const candidates = await this.#configured.mutating.findMatching(withEvictionAsCreate(request));
     for (const [index, candidate] of candidates.entries()) {
       const reviewed = reviewedRequest(request, this.#options.convert);
       if (!(await this.#shouldCall(candidate, reviewed))) continue;
@@ -90,7 +90,7 @@ export class AdmissionWebhooks implements Webhooks {
   /** Checks the policies, then calls all validating webhooks in parallel. Throws `ApiError` to refuse the request. */
   async validate(request: Submitted): Promise<void> {
     await this.#policies.validate(withEvictionAsCreate(request));
-    const candidates = await this.#configured.validating.matching(withEvictionAsCreate(request));
+    const candidates = await this.#configured.validating.findMatching(withEvictionAsCreate(request));
     if (candidates.length === 0) return;
     const reviewed = reviewedRequest(request, this.#options.convert);
     const selected: Candidate[] = [];
@@ -118,7 +118,7 @@ export class AdmissionWebhooks implements Webhooks {
   ): Promise<ApiObject> {
     let { object } = request;
     for (const [index, candidate] of candidates.entries()) {
-      if (round > 0 && !again.includes(candidate)) continue;
+      if (round > 0 && !again.needsReinvocation(candidate)) continue;
       const reviewed = reviewedRequest({ ...request, object }, this.#options.convert);
       if (!(await this.#shouldCall(candidate, reviewed))) continue;
       const { configuration, webhook } = candidate;
@@ -130,10 +130,10 @@ export class AdmissionWebhooks implements Webhooks {
       const note = JSON.stringify({ configuration, webhook: webhook.name, mutated });
       request.note(`mutation.${auditPrefix}round_${place}`, note);
       if (mutated) {
-        again.changed();
+        again.recordChange();
         request.onChangedBy?.(webhook.name);
       }
-      if (webhook.reinvocationPolicy === "IfNeeded") again.asked(candidate);
+      if (webhook.reinvocationPolicy === "IfNeeded") again.recordCall(candidate);
       object = changed;
     }
     return object;

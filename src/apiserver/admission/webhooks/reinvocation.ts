@@ -5,17 +5,17 @@ export class Reinvocation<Asked> {
   readonly #asked = new Set<Asked>();
   readonly #outdated = new Set<Asked>();
 
-  asked(one: Asked): void {
+  recordCall(one: Asked): void {
     this.#asked.add(one);
   }
 
-  changed(): void {
+  recordChange(): void {
     this.isNeeded = true;
     for (const one of this.#asked) this.#outdated.add(one);
     this.#asked.clear();
   }
 
-  includes(one: Asked): boolean {
+  needsReinvocation(one: Asked): boolean {
     return this.#outdated.has(one);
   }
 }

@@ -61,14 +61,14 @@ export class RuleIndex<Entry> {
   }
 
   /** Returns the entries that match the request; synchronously if none is configured, as in most fleets. */
-  matching(asked: AskedAbout): readonly Matched<Entry>[] | Promise<readonly Matched<Entry>[]> {
+  findMatching(asked: AskedAbout): readonly Matched<Entry>[] | Promise<readonly Matched<Entry>[]> {
     if (asked.resource.group === exemptGroup || this.isEmpty) return [];
-    return this.#matching(asked);
+    return this.#findMatching(asked);
   }
 
-  async #matching(asked: AskedAbout): Promise<readonly Matched<Entry>[]> {
+  async #findMatching(asked: AskedAbout): Promise<readonly Matched<Entry>[]> {
     const entries = await this.#index.current();
-    return entries.isEmpty ? [] : entries.matching(asked, () => this.#listServedVersions(asked.resource));
+    return entries.isEmpty ? [] : entries.findMatching(asked, () => this.#listServedVersions(asked.resource));
   }
 
   /** All served versions of the kind, in any group. */
@@ -109,7 +109,7 @@ class Entries<Entry> implements Index {
     this.#found = new WeakMap();
   }
 
-  async matching(
+  async findMatching(
     { operation, resource, subresource = "" }: AskedAbout,
     versions: () => Promise<readonly AnyResource[]>,
   ): Promise<readonly Matched<Entry>[]> {

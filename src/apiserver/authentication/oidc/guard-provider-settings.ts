@@ -37,7 +37,7 @@ async function checkSettings(
   if (oldObject !== undefined && settingsText(oldObject) === text) return undefined;
   for (const right of everybody) {
     if ((await access.authorizer.authorize(identity, right)).type === "allowed") continue;
-    const why = `it decides who may sign in as whom, so its author needs the right to impersonate all users and groups`;
+    const why = `it decides which users the provider's tokens sign in as, so its author needs the right to impersonate all users and groups`;
     throw ApiError.forbidden(resource, name, why);
   }
   const parsed = await parseProviderSettings(text);

@@ -46,7 +46,7 @@ export async function verifyProviderToken(
   try {
     const claims = await verifyWithKeys(token, known, options).catch(async (thrown: unknown) => {
       if (!isUnknownKeyError(thrown)) throw thrown;
-      const renewed = await keys.renewed();
+      const renewed = await keys.refetchKeys();
       if (renewed === undefined || renewed === known) throw thrown;
       return verifyWithKeys(token, renewed, options);
     });

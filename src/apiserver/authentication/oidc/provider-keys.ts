@@ -53,7 +53,7 @@ export class ProviderKeys {
   }
 
   /** Fetches the keys again for a token with an unknown key, in case the provider has rotated them. */
-  async renewed(): Promise<KeyFinder | undefined> {
+  async refetchKeys(): Promise<KeyFinder | undefined> {
     await this.#fetch();
     return this.#keys;
   }

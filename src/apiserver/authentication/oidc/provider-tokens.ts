@@ -41,7 +41,7 @@ export class ProviderTokens {
   async read(token: string): Promise<Identity | undefined> {
     const issuer = readUnverifiedIssuer(token);
     if (issuer === undefined || issuer === fleetIssuer) return undefined;
-    const judgement = await (await this.#loadProviders())?.judge(token, issuer);
+    const judgement = await (await this.#loadProviders())?.verifyToken(token, issuer);
     if (judgement?.kind === "accepted") return judgement.identity;
     if (judgement !== undefined) this.#logRefusal(issuer, judgement);
     return undefined;
@@ -50,11 +50,11 @@ export class ProviderTokens {
   /** Reports the state of the providers and, if given, of a token. */
   async report(token: string | undefined): Promise<SignInReport> {
     const providers = await this.#loadProviders();
-    const examined = (await providers?.examine()) ?? [];
+    const examined = (await providers?.reportStates()) ?? [];
     if (token === undefined) return { providers: examined };
     const issuer = readUnverifiedIssuer(token);
     if (issuer === undefined) return { providers: examined, token: { refusal: "it is no JSON Web Token" } };
-    const judgement = await providers?.judge(token, issuer);
+    const judgement = await providers?.verifyToken(token, issuer);
     if (judgement?.kind !== "accepted") {
       return { providers: examined, token: { refusal: judgement?.why ?? "the fleet has no OpenID Connect provider" } };
     }

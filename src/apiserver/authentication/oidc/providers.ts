@@ -61,11 +61,11 @@ export class Providers {
   }
 
   /** Reports each provider's state. Fetches its keys first, unless they were fetched a moment ago. */
-  async examine(): Promise<SignInReport["providers"]> {
+  async reportStates(): Promise<SignInReport["providers"]> {
     const faultOfSettings = await this.#findSettingsProblem();
     return Promise.all(
       Array.from(this.#byIssuer.values(), async ({ provider: { issuer }, keys }) => {
-        if (faultOfSettings === undefined) await keys.renewed();
+        if (faultOfSettings === undefined) await keys.refetchKeys();
         const fault = faultOfSettings ?? keys.failure;
         return { issuer: issuer.url, audiences: issuer.audiences, ...(fault !== undefined && { fault }) };
       }),
@@ -73,7 +73,7 @@ export class Providers {
   }
 
   /** Verifies a token; `issuer` is its unverified `iss` claim. */
-  async judge(token: string, issuer: string): Promise<Judgement> {
+  async verifyToken(token: string, issuer: string): Promise<Judgement> {
     const fault = await this.#findSettingsProblem();
     if (fault !== undefined) return { kind: "refused", cause: "settings", why: fault };
     const found = this.#byIssuer.get(issuer);

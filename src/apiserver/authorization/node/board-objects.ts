@@ -31,11 +31,11 @@ export class BoardObjects {
 
   /** Whether the pod is bound to the board. */
   async hasPod(node: string, namespace: string, name: string): Promise<boolean> {
-    const pod = await this.pod(namespace, name);
+    const pod = await this.findPod(namespace, name);
     return pod?.spec.nodeName === node;
   }
 
-  async pod(namespace: string, name: string): Promise<Pod | undefined> {
+  async findPod(namespace: string, name: string): Promise<Pod | undefined> {
     const found = await this.#objects.get(objectKey(podResource, { namespace, name }));
     return found !== undefined && isPod(found.object) ? found.object : undefined;
   }

@@ -43,7 +43,7 @@ async function findRefusalReason(
   asked: ResourceAttributes,
 ): Promise<string | undefined> {
   const { group, resource } = asked;
-  if (withheldGroups.has(group) || resource === "events") return `node '${node}' has no use for ${resource}`;
+  if (withheldGroups.has(group) || resource === "events") return `node '${node}' may not access ${resource}`;
   if (group === "coordination.k8s.io" && resource === "leases") return checkLeaseAccess(node, asked);
   if (group !== "") return undefined;
   switch (resource) {

@@ -33,7 +33,7 @@ export function* grantsOf(policy: Policy, identity: Identity, namespace: string)
 
 function* grantsOfBinding(policy: Policy, binding: Binding, identity: Identity, namespace: string): Generator<Grant> {
   const { roleRef, subjects = [], kind, metadata } = binding;
-  const subject = subjects.find((candidate) => isSubject(candidate, identity, namespace));
+  const subject = subjects.find((candidate) => matchesSubject(candidate, identity, namespace));
   if (subject === undefined) return;
   const rules = rulesOf(policy, roleRef, namespace);
   // A binding grants nothing while its role does not exist.
@@ -51,7 +51,7 @@ export function rulesOf(policy: Policy, { kind, name }: RoleRef, namespace: stri
   return role === undefined ? undefined : (role.rules ?? []);
 }
 
-function isSubject({ kind, name, namespace }: Subject, identity: Identity, bindingNamespace: string): boolean {
+function matchesSubject({ kind, name, namespace }: Subject, identity: Identity, bindingNamespace: string): boolean {
   switch (kind) {
     case "User":
       return name === identity.user;

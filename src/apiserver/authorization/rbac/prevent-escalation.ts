@@ -22,7 +22,7 @@ const everyRight: readonly PolicyRule[] = [
 export const preventEscalation: ValidatingStep = (context, request) => {
   const { resource, operation, object, oldObject } = request;
   const isGrant = resource.group === rbacGroup && (operation === "CREATE" || operation === "UPDATE");
-  if (!isGrant || object === undefined || (oldObject !== undefined && grantsTheSame(object, oldObject))) {
+  if (!isGrant || object === undefined || (oldObject !== undefined && grantsSameRights(object, oldObject))) {
     return undefined;
   }
   return requireRightToGrant(context, request, object);
@@ -60,7 +60,7 @@ function isAggregatedRole(object: ApiObject | undefined): boolean {
 }
 
 /** Whether an update grants the same rights. Labels are compared too, because they control role aggregation. */
-function grantsTheSame(next: ApiObject, current: ApiObject): boolean {
+function grantsSameRights(next: ApiObject, current: ApiObject): boolean {
   const grant = ({ metadata, kind, apiVersion, ...rest }: ApiObject) => ({ ...rest, labels: metadata.labels });
   return sameJson(grant(next), grant(current));
 }

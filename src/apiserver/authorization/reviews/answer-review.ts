@@ -125,7 +125,7 @@ function reviewRules(policy: Policy, identity: Identity, namespace: string): Rul
       .filter((rule) => !isForResources(rule))
       .map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
     incomplete: isIncomplete,
-    ...(isIncomplete && { evaluationError: "what a board may do besides follows from the pods that are bound to it" }),
+    ...(isIncomplete && { evaluationError: "a board's other rights depend on the pods that are bound to it" }),
   };
 }
 

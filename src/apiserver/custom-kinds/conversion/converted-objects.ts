@@ -29,7 +29,7 @@ export function convertedObjects(
   return {
     reader,
     // Decode the object each time, because the shared cache is not separated by API version.
-    shared: { at: (_, revision, value) => objects.decode(value, revision) },
+    shared: { objectAt: (_, revision, value) => objects.decode(value, revision) },
     json: (_, revision, value) => jsonLine(objectText(value, revision)),
     decode: objects.decode,
     async get(key) {

@@ -37,7 +37,7 @@ export async function openLog(
   { namespace, pod: name, query, signal }: LogRequest,
 ): Promise<(client: LogClient) => Promise<void>> {
   const { container: asked, ...options } = parseLogOptions(query, clock.nowMs());
-  const pod = await objects.pod({ namespace, name }, signal);
+  const pod = await objects.getPod({ namespace, name }, signal);
   const board = requirePodBoard(pod);
   const container = findContainer(pod, asked);
   const why = explainMissingLog(pod, container, options.previous);

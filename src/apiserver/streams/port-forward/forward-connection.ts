@@ -29,7 +29,7 @@ interface ForwardedChannels {
  */
 export async function forwardConnection(pod: ForwardedPod, port: number, channels: ForwardedChannels): Promise<void> {
   const { data, error } = channels;
-  error.ignore();
+  error.discardInput();
   try {
     const { namespace, name, uid } = pod;
     const stream = await pod.open({ type: "connect", namespace, pod: name, uid, port }, data.gone);
@@ -38,7 +38,7 @@ export async function forwardConnection(pod: ForwardedPod, port: number, channel
   } catch (thrown) {
     if (!data.gone.aborted) await error.write(failureText(pod, port, messageOf(thrown))).catch(() => {});
   } finally {
-    data.ignore();
+    data.discardInput();
     data.finish();
     error.finish();
   }

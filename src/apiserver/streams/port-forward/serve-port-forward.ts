@@ -68,7 +68,7 @@ async function forwardedPod(
   { namespace, pod: name }: ForwardPlace,
   signal: AbortSignal,
 ): Promise<ForwardedPod> {
-  const pod = await objects.pod({ namespace, name }, signal);
+  const pod = await objects.getPod({ namespace, name }, signal);
   const board = requirePodBoard(pod);
   const { uid = "" } = pod.metadata;
   return { namespace, name, uid, open: (request, gone) => boards.open(board, request, gone) };

@@ -71,7 +71,7 @@ export class FleetProxy {
       this.#turns += 1;
       return serviceBackend(this.#objects, namespace, asked, this.#turns, signal);
     }
-    const pod = await this.#objects.pod({ namespace, name: asked.name }, signal);
+    const pod = await this.#objects.getPod({ namespace, name: asked.name }, signal);
     return podBackend(pod, asked.scheme, portOfPod(pod, asked.port, asked.scheme));
   }
 }

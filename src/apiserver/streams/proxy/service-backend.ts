@@ -92,7 +92,7 @@ async function findEndpointPod(
   signal: AbortSignal,
 ): Promise<Pod> {
   if (targetRef?.kind === "Pod" && targetRef.name !== undefined) {
-    return objects.pod({ namespace, name: targetRef.name }, signal);
+    return objects.getPod({ namespace, name: targetRef.name }, signal);
   }
   const fieldSelector = `status.podIP=${ip}`;
   const [pod] = podListSchema.parse(await objects.list(podResource, namespace, { fieldSelector }, signal)).items;

@@ -25,7 +25,7 @@ export async function openCommand(
 ): Promise<OpenCommand> {
   const options = parseCommandOptions(query);
   const command = type === "exec" ? parseCommand(query) : undefined;
-  const pod = await objects.pod({ namespace, name }, signal);
+  const pod = await objects.getPod({ namespace, name }, signal);
   const board = requirePodBoard(pod);
   const container = findContainer(pod, options.container);
   const { stdin, stdout, stderr, tty } = options;

@@ -29,7 +29,7 @@ export async function runRemoteCommand(stream: BoardStream, channels: CommandCha
   try {
     if (stdin !== undefined) void forwardToBoard(stream, stdin);
     if (resize !== undefined) void forwardTerminalSizes(stream, resize);
-    error.ignore();
+    error.discardInput();
     await Promise.all([forwardOutput(stream, 1, stdout), forwardOutput(stream, 2, stderr)]);
     const end = await stream.ended;
     // Finish the output first, because clients treat the end of the error stream as the end of the command.
@@ -42,8 +42,8 @@ export async function runRemoteCommand(stream: BoardStream, channels: CommandCha
     if (!gone.aborted && !(reason instanceof LinkClosedError)) throw reason;
   } finally {
     gone.removeEventListener("abort", abandon);
-    stdin?.ignore();
-    resize?.ignore();
+    stdin?.discardInput();
+    resize?.discardInput();
     stream.close();
   }
 }
@@ -54,6 +54,6 @@ async function forwardTerminalSizes(stream: BoardStream, resize: Channel): Promi
 
 async function forwardOutput(stream: BoardStream, channel: StreamChannel, output: Channel | undefined): Promise<void> {
   if (output === undefined) return;
-  output.ignore();
+  output.discardInput();
   for await (const bytes of stream.read(channel)) await output.write(bytes);
 }

@@ -66,9 +66,9 @@ export class SpdyStream implements Channel {
   }
 
   /** Discards the input without waiting for its end, so that a client that never ends it holds no memory. */
-  ignore(): void {
+  discardInput(): void {
     this.#isReceiving = false;
-    this.#inbox.ignore();
+    this.#inbox.discardInput();
     this.#closeWhenDone();
   }
 

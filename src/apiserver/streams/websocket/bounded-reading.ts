@@ -17,14 +17,14 @@ export class BoundedReading {
     socket.on("close", () => this.#endProbe?.());
   }
 
-  arrived(cost: number): void {
+  recordReceived(cost: number): void {
     this.#unreadBytes += cost;
     if (this.#unreadBytes < this.#bytesMax || this.#endProbe !== undefined) return;
     this.#socket.pause();
     this.#endProbe = startProbing(this.#clock, () => this.#socket.ping(undefined, undefined, this.#probed));
   }
 
-  taken(cost: number): void {
+  recordRead(cost: number): void {
     this.#unreadBytes -= cost;
     if (this.#unreadBytes >= this.#bytesMax || this.#endProbe === undefined) return;
     this.#endProbe();

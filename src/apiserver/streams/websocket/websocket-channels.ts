@@ -30,7 +30,7 @@ export class WebSocketChannels {
     this.#socket = socket;
     this.#form = form;
     this.#reading = new BoundedReading(socket, clock, unreadBytesMax);
-    this.#inboxes = Array.from({ length: count }, () => new Inbox((_, cost) => this.#reading.taken(cost)));
+    this.#inboxes = Array.from({ length: count }, () => new Inbox((_, cost) => this.#reading.recordRead(cost)));
     socket.on("message", (data) => this.#receive(messageBytes(data)));
     socket.on("close", () => this.#end());
     // Close the socket on any error, such as an invalid frame.
@@ -49,7 +49,7 @@ export class WebSocketChannels {
       write: (bytes) => this.#send(number, bytes),
       // Channels have no end message; the client sees the socket close.
       finish: () => {},
-      ignore: () => inbox.ignore(),
+      discardInput: () => inbox.discardInput(),
       gone: this.gone,
     };
   }
@@ -57,7 +57,7 @@ export class WebSocketChannels {
   close(): void {
     this.#socket.close(normalClosure);
     // Discard unread input, so that the client's close frame can be read.
-    for (const inbox of this.#inboxes) inbox.ignore();
+    for (const inbox of this.#inboxes) inbox.discardInput();
   }
 
   #receive(message: Uint8Array): void {
@@ -72,7 +72,7 @@ export class WebSocketChannels {
     const inbox = this.#inboxes[number];
     if (inbox === undefined) return;
     const bytes = this.#form.isBase64 ? Buffer.from(Buffer.from(rest).toString(), "base64") : rest;
-    this.#reading.arrived(inbox.put(bytes));
+    this.#reading.recordReceived(inbox.put(bytes));
   }
 
   #send(number: number, bytes: Uint8Array): Promise<void> {

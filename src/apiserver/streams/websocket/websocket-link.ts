@@ -11,8 +11,8 @@ const normalClosure = 1000;
 
 export function webSocketLink(socket: WebSocket, clock: Clock): ByteLink {
   const reading = new BoundedReading(socket, clock, unreadBytesMax);
-  const inbox = new Inbox((_, cost) => reading.taken(cost));
-  socket.on("message", (data) => reading.arrived(inbox.put(messageBytes(data))));
+  const inbox = new Inbox((_, cost) => reading.recordRead(cost));
+  socket.on("message", (data) => reading.recordReceived(inbox.put(messageBytes(data))));
   socket.on("close", () => inbox.end());
   socket.on("error", () => socket.terminate());
   return {

@@ -5,7 +5,7 @@ import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { textTable } from "../../../cli/output.ts";
 import { restoredKeysNotice } from "../../../cli/snapshot-commands.ts";
 import { byteText } from "../../../lib/byte-text.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import { parsePathKey } from "../contract/host-paths.ts";
 import type { FleetFromBackup } from "./backup-actions.ts";
@@ -19,7 +19,7 @@ export function formatBackupTable(backups: readonly Backup[]): string {
     const more = claims.length > claimsNamedMax ? ` and ${claims.length - claimsNamedMax} more` : "";
     const size = byteText(claims.reduce((sum, { bytes }) => sum + bytes, 0));
     const time = formatTime(timeMs) + (stateTimeMs === undefined ? "" : ` (state of ${formatTime(stateTimeMs)})`);
-    return [id, time, fleet, schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) => oneLine(cell));
+    return [id, time, fleet, schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) => toOneLine(cell));
   });
   return textTable([["BACKUP", "TIME", "FLEET", "SCHEDULE", "DATA", "CLAIMS"], ...rows]);
 }

@@ -261,7 +261,7 @@ async function fetchBackupObjects(
   namespace = session.namespace,
 ): Promise<readonly PlainObject[]> {
   const body = { ...request, namespace };
-  return parsePlainList(await session.ask({ method: "POST", path: backupObjectsPath, body })).items;
+  return parsePlainList(await session.request({ method: "POST", path: backupObjectsPath, body })).items;
 }
 
 /** Sets the backup to restore in a claim's manifest, but only if the claim already waits for a restore. */
@@ -277,9 +277,9 @@ function isClaim({ kind }: PlainObject): boolean {
 }
 
 async function createIfMissing(session: ObjectSession, object: PlainObject): Promise<void> {
-  const kind = session.kinds.ofObject(object.apiVersion, object.kind);
+  const kind = session.kinds.kindOfObject(object.apiVersion, object.kind);
   try {
-    await session.ask({ method: "POST", path: collectionPath(kind, object.metadata.namespace), body: object });
+    await session.request({ method: "POST", path: collectionPath(kind, object.metadata.namespace), body: object });
     session.io.out(`${formatObjectName(kind, object.metadata.name ?? "")} created\n`);
   } catch (thrown) {
     if (!isAlreadyExists(thrown)) throw thrown;

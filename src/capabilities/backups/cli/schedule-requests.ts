@@ -46,7 +46,7 @@ export async function listBackups(
   { metadata }: BackupSchedule,
 ): Promise<{ readonly backups: Backup[]; readonly authority: string }> {
   const body = { schedule: metadata.name };
-  const list = backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body }));
+  const list = backupListSchema.parse(await session.request({ method: "POST", path: backupListPath, body }));
   const { authority = toAuthorityId(session.fleet.caSha256) } = list;
   return { backups: warnOfUnreadableSnapshots(session.io, list), authority };
 }

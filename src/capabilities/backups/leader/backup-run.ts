@@ -168,7 +168,7 @@ export class BackupRun {
           ...computeOrderFields(earlier, this.#startMs),
         }),
       );
-      const { snapshot } = await session.use(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
+      const { snapshot } = await session.runJob(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
       this.#status = {
         ...this.#status,
         lastBackup: snapshot,

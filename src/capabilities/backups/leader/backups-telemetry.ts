@@ -44,8 +44,8 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
     findInFleet(found, { nowMs }) {
       for (const schedule of schedules.values()) {
         const { trouble, recheckMs } = findBackupProblem(schedule, nowMs);
-        found.note(`backup.${schedule.metadata.name}`, trouble);
-        found.recheck(recheckMs);
+        found.add(`backup.${schedule.metadata.name}`, trouble);
+        found.scheduleRecheck(recheckMs);
       }
     },
   };

@@ -30,7 +30,7 @@ export function pathRestoreController(context: ControllerContext, ports: JobPort
     };
     const patch = { metadata: { uid: schedule.metadata.uid, annotations } };
     const written = await client.mergePatch(backupScheduleResource, { name }, patch, signal);
-    await schedules.caughtUp(written.metadata.resourceVersion, signal);
+    await schedules.whenCaughtUp(written.metadata.resourceVersion, signal);
     const { message, failure } = outcome;
     if (failure === undefined) recorder.record(schedule, { type: "Normal", reason: "Restored", message });
     else recorder.record(schedule, { type: "Warning", reason: "RestoreFailed", message });

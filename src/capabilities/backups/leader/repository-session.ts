@@ -58,7 +58,7 @@ export class RepositorySession implements Disposable {
   }
 
   /** Runs a job on any board. A repository on a disk is reached through its board, which refuses deletions. */
-  async use<Type extends "saveClaim" | "saveGroup" | "restoreClaim" | "restorePaths" | "saveState">(
+  async runJob<Type extends "saveClaim" | "saveGroup" | "restoreClaim" | "restorePaths" | "saveState">(
     node: string,
     order: Order<Type>,
     input: readonly Uint8Array[] = [],

@@ -81,7 +81,7 @@ async function runClaimRestore(
     throw closedError("belongs to another fleet");
   const { snapshot, bytes } = found.saved;
   const aside = timestampNumber(order.nowMs);
-  const { hadData } = await session.use(board, {
+  const { hadData } = await session.runJob(board, {
     type: "restoreClaim",
     volume: metadata.name,
     path,

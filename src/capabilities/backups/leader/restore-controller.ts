@@ -72,7 +72,7 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
   ) {
     const patch = { metadata: { uid: metadata.uid, annotations } };
     const written = await client.mergePatch(persistentVolumeClaimResource, metadata, patch, signal);
-    await claims.caughtUp(written.metadata.resourceVersion, signal);
+    await claims.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   function cancelAndRequeue(key: string): string[] {

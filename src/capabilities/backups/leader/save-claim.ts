@@ -75,8 +75,8 @@ async function runSaveJob(
   const [first] = members;
   try {
     if (members.length > 1 || first?.type !== "claim")
-      return await session.use(board, { type: "saveGroup", members, needsAll, pauseMsMax });
-    const { pausedMs, ...taken } = await session.use(board, { ...first, type: "saveClaim", pauseMsMax });
+      return await session.runJob(board, { type: "saveGroup", members, needsAll, pauseMsMax });
+    const { pausedMs, ...taken } = await session.runJob(board, { ...first, type: "saveClaim", pauseMsMax });
     return { members: [{ type: "saved", ...taken }], pausedMs };
   } catch (thrown) {
     if (!(thrown instanceof BackupError)) throw thrown;

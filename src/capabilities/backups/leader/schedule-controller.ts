@@ -54,7 +54,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     const nowMs = shownMs !== undefined && shownMs >= earliestMs ? shownMs : undefined;
     const scope = nowMs === undefined ? undefined : findDueScope(schedule, nowMs);
     if (nowMs !== undefined && scope !== undefined)
-      await runs.run(name, signal, (ended) => run(schedule, scope, nowMs, ended));
+      await runs.run(name, signal, (ended) => runBackup(schedule, scope, nowMs, ended));
     else {
       const lacksTime = nowMs === undefined && clock.monotonicMs() - ledSinceMs > clockMsMax;
       await writeStatus(
@@ -78,7 +78,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     return planRun(schedule, failures.get(metadata.name), nowMs, scheduleTimeZone(schedule));
   }
 
-  async function run(schedule: BackupSchedule, scope: Scope, nowMs: number, signal: AbortSignal): Promise<void> {
+  async function runBackup(schedule: BackupSchedule, scope: Scope, nowMs: number, signal: AbortSignal): Promise<void> {
     const { name, generation, annotations } = schedule.metadata;
     const { BackupRun } = await import("./backup-run.ts");
     const report = (status: Status) => writeStatus(schedule, status, signal);
@@ -114,7 +114,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     // Patch the status instead of replacing it, because the schedule may be annotated during a run.
     const patch = { metadata: { uid }, status: Object.fromEntries(status.map(([key, value]) => [key, value ?? null])) };
     const written = await client.mergePatchStatus(backupScheduleResource, { name }, patch, signal);
-    await schedules.caughtUp(written.metadata.resourceVersion, signal);
+    await schedules.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   /** Clears the failure count of matching schedules and returns their names, so that they are retried at once. */

@@ -2,7 +2,7 @@
 
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
@@ -39,7 +39,7 @@ export async function saveGroup(
   const held = ready.flatMap(listDataToPause);
   const { outcomes, pausedMs } = await saveVolumes(restic, ready, {
     ...job,
-    holdStill: (lastPass) => volumes.holdStill(held, lastPass),
+    holdStill: (lastPass) => volumes.runWhilePaused(held, lastPass),
   });
   for (const [volume, outcome] of outcomes)
     members[volume.index] =
@@ -66,7 +66,7 @@ export function restorePaths(
         );
       const place = stagingDirectory(found);
       // Do not create a missing parent directory: the path may belong on a disk that is not mounted.
-      if (!(await isThere(dirname(place))))
+      if (!(await pathExists(dirname(place))))
         throw new BackupError(
           "DiskMissing",
           `${dirname(place)} does not exist on the board: mount the disk, or create it`,

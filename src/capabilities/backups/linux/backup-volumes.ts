@@ -2,7 +2,7 @@
 import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { oldDataName } from "../../volumes/contract/copy-plan.ts";
@@ -26,7 +26,10 @@ export async function saveClaim(
   volumes: VolumeAccess,
 ): Promise<JobResult<"saveClaim">> {
   const directory = await requireVolumeDirectory(job, volumes);
-  return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
+  return saveVolume(restic, directory, {
+    ...job,
+    holdStill: (lastPass) => volumes.runWhilePaused([job.claim], lastPass),
+  });
 }
 
 /** Returns the volume's directory. Throws `BackupError` if it does not exist. */
@@ -35,7 +38,7 @@ export async function requireVolumeDirectory(
   volumes: VolumeAccess,
 ): Promise<string> {
   const directory = await resolveVolumeDirectory(job, volumes);
-  if (!(await isThere(directory)))
+  if (!(await pathExists(directory)))
     throw new BackupError(
       "VolumeMissing",
       `its board has no directory ${directory}: start its pod if it is new, or else run \`bramble backup restore claim ${job.claim.name} -n ${job.claim.namespace}\``,
@@ -61,9 +64,9 @@ export async function restoreClaim(
     try {
       const fetched = await fetchVolume(restic, job.snapshot, place);
       // Waits for pods to end only if the directory exists. Otherwise no pod can have mounted it.
-      if (await isThere(directory)) await waitUntilUnused(job.volume, volumes, signal);
+      if (await pathExists(directory)) await waitUntilUnused(job.volume, volumes, signal);
       signal.throwIfAborted();
-      const hadData = (await isThere(directory)) && (await readdir(directory)).length > 0;
+      const hadData = (await pathExists(directory)) && (await readdir(directory)).length > 0;
       const aside = oldDataName(directory, { board: node, epoch: job.aside });
       await directories.replaceAside(directory, fetched, hadData ? aside : undefined);
       return { hadData };

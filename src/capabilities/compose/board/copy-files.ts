@@ -8,7 +8,7 @@ import { type FileHandle, open, readdir, readFile, readlink, rename, rm, stat, s
 import { basename, dirname, join, relative } from "node:path";
 import { descriptorPath } from "../../../agent/volumes/held-path.ts";
 import { openSubPath } from "../../../agent/volumes/open-sub-path.ts";
-import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 
@@ -26,7 +26,7 @@ export function copyFiles(source: string, claim: string): Promise<void> {
       for (const entry of await readdir(root, { recursive: true, withFileTypes: true }))
         if (entry.isFile()) await copyFile(root, relative(root, join(entry.parentPath, entry.name)), claim, records);
     } catch (thrown) {
-      throw failedMount(`cannot copy files into the claim: ${messageOf(thrown)}`, thrown);
+      throw failedMountError(`cannot copy files into the claim: ${messageOf(thrown)}`, thrown);
     }
   });
 }

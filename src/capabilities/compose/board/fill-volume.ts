@@ -4,9 +4,9 @@ import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "nod
 import { dirname, join } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
 import { NoSuchPathError } from "../../../agent/ports/runtime.ts";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
-import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
@@ -28,7 +28,7 @@ export function fillVolume(
   const complete = siblingPath(directory, ".filling-");
   return volumeLocks.run(directory, async () => {
     try {
-      if (!(await isThere(complete))) {
+      if (!(await pathExists(complete))) {
         if ((await readdir(directory)).length > 0) return;
         await rm(incoming, { recursive: true, force: true });
         await makeDirectory(incoming, 0o777);
@@ -50,7 +50,7 @@ export function fillVolume(
     } catch (thrown) {
       await rm(incoming, { recursive: true, force: true });
       if (!(thrown instanceof NoSuchPathError))
-        throw failedMount(`cannot fill the volume from the image: ${messageOf(thrown)}`, thrown);
+        throw failedMountError(`cannot fill the volume from the image: ${messageOf(thrown)}`, thrown);
     }
   });
 }

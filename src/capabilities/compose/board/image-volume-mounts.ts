@@ -7,7 +7,7 @@ import { volumeImageSource } from "../../../agent/pod/pod-image.ts";
 import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { EngineImage, RuntimeMount } from "../../../agent/ports/runtime.ts";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory } from "../../../agent/volumes/make-path.ts";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -56,7 +56,7 @@ export async function imageVolumeMounts(
     `${imageVolumePrefix}${contentVersion(`${container.name} ${path}`).slice(0, 12)}`;
   const hostDirectoryForPath = (path: string) => join(podDirectory(uid, context), "volumes", volumeNameForPath(path));
   const hasRun =
-    previous !== undefined || (await Promise.all(paths.map(hostDirectoryForPath).map(isThere))).includes(true);
+    previous !== undefined || (await Promise.all(paths.map(hostDirectoryForPath).map(pathExists))).includes(true);
   // The leader does not know a fallback pod that the board started, so it cannot give that pod claims.
   const isStandIn = context.keptImage !== undefined;
   if (!hasRun && !isStandIn && annotations?.[imageVolumesAnnotation] === "claims")

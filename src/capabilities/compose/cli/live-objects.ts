@@ -9,8 +9,11 @@ import { isClaimObject, workloadKinds } from "../contract/workload-data.ts";
 
 export async function listClaimsAndWorkloads(session: ObjectSession, project: Converted): Promise<PlainObject[]> {
   const list = async (kind: string, apiVersion: string) => {
-    const path = session.pathOf({ kind: session.kinds.ofObject(apiVersion, kind), name: undefined }, project.namespace);
-    return parsePlainList(await session.ask({ method: "GET", path })).items;
+    const path = session.pathOf(
+      { kind: session.kinds.kindOfObject(apiVersion, kind), name: undefined },
+      project.namespace,
+    );
+    return parsePlainList(await session.request({ method: "GET", path })).items;
   };
   const lists = await Promise.all([
     ignoreForbidden(list("PersistentVolumeClaim", "v1")).then(
@@ -26,7 +29,7 @@ async function fetchClaimsByName(
   session: ObjectSession,
   { namespace, key, objects }: Converted,
 ): Promise<PlainObject[]> {
-  const kind = session.kinds.ofObject("v1", "PersistentVolumeClaim");
+  const kind = session.kinds.kindOfObject("v1", "PersistentVolumeClaim");
   const names = objects
     .filter(({ object }) => isClaimObject(object))
     .flatMap(({ object }) => possibleClaimNames(object.metadata.name ?? "", key));

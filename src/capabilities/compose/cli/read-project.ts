@@ -42,7 +42,7 @@ export async function readProject(
     });
   const project = load();
   const hasBindMounts = project.services.some((service) =>
-    service.all("volumes").some((mount) => mount.get("source")?.isRelativePath),
+    service.itemsAt("volumes").some((mount) => mount.get("source")?.isRelativePath),
   );
   if (isOnBoard && board === undefined && hasBindMounts)
     throw new UsageError(

@@ -8,7 +8,7 @@ import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the
@@ -90,14 +90,14 @@ function parsePathsFromMessage(message: string): readonly string[] {
 export function dataLossCondition({ metadata }: Pod, unkept: readonly ImageVolume[]) {
   const [first] = unkept;
   if (first === undefined) return undefined;
-  const paths = oneLine(unkept.map(({ path }) => path).join(", "), 300);
+  const paths = toOneLine(unkept.map(({ path }) => path).join(", "), 300);
   const loss = `the data in the image's VOLUME ${paths} is in no claim, and is lost when this pod is replaced`;
   const condition = { type: imageVolumesKeptCondition, status: "False" } as const;
   if (metadata.annotations?.[imageVolumesAnnotation] !== "claims") {
     const message = `${loss}, because the old and the new pod of an update run at once. To keep it, remove \`order: start-first\` or mount a volume there`;
     return { ...condition, reason: "PodsOverlap", message };
   }
-  const save = `bramble exec -n ${metadata.namespace} ${metadata.name} -c ${first.container} -- tar -C ${oneLine(first.path, 200)} -cf - . >data.tar`;
+  const save = `bramble exec -n ${metadata.namespace} ${metadata.name} -c ${first.container} -- tar -C ${toOneLine(first.path, 200)} -cf - . >data.tar`;
   const message = `${loss}; the next pod gets an empty claim. To keep the data, save it with \`${save}\`, delete the pod, and fill the new claim with \`bramble volume restore\``;
   return { ...condition, reason: startedWithoutClaims, message };
 }

@@ -1,6 +1,6 @@
 /** Messages about a Compose file, each with its file and line. */
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 
 export interface Place {
   /** The file's path as shown to the user. */
@@ -14,7 +14,7 @@ export interface Note extends Place {
 }
 
 export function formatNote({ file, line, text }: Note): string {
-  return oneLine(`${file}:${line}: ${text}`, 1_000);
+  return toOneLine(`${file}:${line}: ${text}`, 1_000);
 }
 
 /** Thrown when a project cannot be converted. */

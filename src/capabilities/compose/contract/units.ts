@@ -4,7 +4,7 @@ import type { Value } from "./value.ts";
 /** Parses a size such as `512m` or `1.5GB` into bytes. Units are powers of 1024. */
 export function parseByteSize(value: Value, text = value.text()): number {
   const [, digits, unit = ""] = /^(-1|\d+(?:\.\d+)?) ?(?:([kmgtp])i?)?b?$/i.exec(text) ?? [];
-  if (digits === undefined) throw value.error(`${value.key} is ${value.quoted()}: write a size such as 512m or 2g`);
+  if (digits === undefined) throw value.error(`${value.key} is ${value.quotedText()}: write a size such as 512m or 2g`);
   return Math.floor(Number(digits) * 1024 ** (unit === "" ? 0 : "kmgtp".indexOf(unit.toLowerCase()) + 1));
 }
 
@@ -28,5 +28,5 @@ export function parseDurationSeconds(value: Value): number {
     return "";
   });
   if (value.text() === "0" || (rest === "" && value.text() !== "")) return Math.ceil(seconds);
-  throw value.error(`${value.key} is ${value.quoted()}: write a duration with its unit, such as 30s or 1m30s`);
+  throw value.error(`${value.key} is ${value.quotedText()}: write a duration with its unit, such as 30s or 1m30s`);
 }

@@ -28,17 +28,17 @@ export class Value {
   }
 
   /** Creates another value with the same file and line. Undefined entries are left out. */
-  with(data: Loose, key = this.key): Value {
+  withData(data: Loose, key = this.key): Value {
     if (data instanceof Value) return data;
     if (typeof data !== "object" || data === null) return new Value(this.at, key, data ?? null);
     if (Array.isArray(data))
       return new Value(
         this.at,
         key,
-        data.map((item) => this.with(item, key)),
+        data.map((item) => this.withData(item, key)),
       );
     const entries = Object.entries(data).filter(([, item]) => item !== undefined);
-    return new Value(this.at, key, new Map(entries.map(([name, item]) => [name, this.with(item, name)])));
+    return new Value(this.at, key, new Map(entries.map(([name, item]) => [name, this.withData(item, name)])));
   }
 
   /** A deep copy with all keys marked as unread. */
@@ -86,14 +86,14 @@ export class Value {
     return found.data === null ? undefined : found.get(...rest);
   }
 
-  need(key: string): Value {
+  getRequired(key: string): Value {
     const found = this.get(key);
     if (found === undefined) throw this.error(`${this.key} lacks the key ${key}: add it`);
     return found;
   }
 
   set(key: string, data: Loose): void {
-    this.map().set(key, this.with(data, key));
+    this.map().set(key, this.withData(data, key));
   }
 
   entries(): [string, Value][] {
@@ -103,7 +103,7 @@ export class Value {
   }
 
   /** The items of the list under `key`. */
-  all(key: string): readonly Value[] {
+  itemsAt(key: string): readonly Value[] {
     return this.get(key)?.items() ?? [];
   }
 
@@ -117,39 +117,39 @@ export class Value {
     throw this.error(`${this.key} must be text here: if it contains \`: \`, put it in quotes`);
   }
 
-  flag(): boolean {
+  asBoolean(): boolean {
     if (/^(true|y|yes|on)$/i.test(this.text())) return true;
     if (/^(false|n|no|off)$/i.test(this.text())) return false;
-    throw this.error(`${this.key} is ${this.quoted()}: write true or false`);
+    throw this.error(`${this.key} is ${this.quotedText()}: write true or false`);
   }
 
-  number(): number {
+  asNumber(): number {
     if (/^-?(\d+\.?\d*|\.\d+)$/.test(this.text())) return Number(this.text());
-    throw this.error(`${this.key} is ${this.quoted()}: write a number`);
+    throw this.error(`${this.key} is ${this.quotedText()}: write a number`);
   }
 
-  count(): number {
+  asCount(): number {
     if (/^\d{1,10}$/.test(this.text())) return Number(this.text());
-    throw this.error(`${this.key} is ${this.quoted()}: write a whole number, 0 or more`);
+    throw this.error(`${this.key} is ${this.quotedText()}: write a whole number, 0 or more`);
   }
 
-  quoted(): string {
+  quotedText(): string {
     return JSON.stringify(this.text().slice(0, 100));
   }
 
   /** Converts the value to plain JSON data, and marks all of it as read. */
-  plain(): unknown {
-    if (this.isMap) return Object.fromEntries(this.entries().map(([key, item]) => [key, item.plain()]));
-    return this.isList ? this.items().map((item) => item.plain()) : this.data;
+  toPlainData(): unknown {
+    if (this.isMap) return Object.fromEntries(this.entries().map(([key, item]) => [key, item.toPlainData()]));
+    return this.isList ? this.items().map((item) => item.toPlainData()) : this.data;
   }
 
   /** Lists the outermost unread keys, such as `deploy.update_config`. Skips extension keys (`x-…`). */
-  unread(path = ""): { readonly path: string; readonly value: Value }[] {
-    if (this.isList) return this.items().flatMap((item) => item.unread(path));
+  unreadKeys(path = ""): { readonly path: string; readonly value: Value }[] {
+    if (this.isList) return this.items().flatMap((item) => item.unreadKeys(path));
     if (!this.isMap) return [];
     return [...this.map()].flatMap(([key, value]) => {
       const below = path === "" ? key : `${path}.${key}`;
-      if (value.#isRead) return value.unread(below);
+      if (value.#isRead) return value.unreadKeys(below);
       return key.startsWith("x-") ? [] : [{ path: below, value }];
     });
   }

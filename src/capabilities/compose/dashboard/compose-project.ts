@@ -88,7 +88,7 @@ async function listObjects(
     const path = (await kinds.pathOf(apiVersion, kind, namespace, ""))?.slice(0, -1);
     if (path === undefined) return [];
     try {
-      const { body } = await api.ask({ method: "GET", path, query });
+      const { body } = await api.request({ method: "GET", path, query });
       return listSchema
         .parse(body)
         .items.map((item) => ({ live: { ...item, apiVersion, kind }, path: `${path}/${item.metadata.name}` }));
@@ -116,7 +116,7 @@ async function pruneRemovedServices(
   const { remove } = planPrune(left, new Set());
   for (const { live, path } of isDryRun ? [] : remove) {
     const options = { propagationPolicy: "Background", preconditions: { uid: live.metadata.uid } };
-    await api.ask({ method: "DELETE", path, body: { apiVersion: "v1", kind: "DeleteOptions", ...options } });
+    await api.request({ method: "DELETE", path, body: { apiVersion: "v1", kind: "DeleteOptions", ...options } });
   }
   return remove.map(({ live }) => ({ ...live, name: live.metadata.name ?? "", body: live, line: 1, lineOf: () => 1 }));
 }

@@ -12,7 +12,7 @@ export const composeTelemetry: TelemetryExtension = () => ({
   findInPod(found, pod) {
     const trouble = findDataLossRisk(pod);
     // All pods of a service share one entry.
-    if (trouble !== undefined) found.note(`unkept.${trouble.namespace}.${podOwner(pod)?.name}`, trouble);
+    if (trouble !== undefined) found.add(`unkept.${trouble.namespace}.${podOwner(pod)?.name}`, trouble);
   },
 });
 

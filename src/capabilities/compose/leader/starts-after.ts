@@ -6,7 +6,7 @@ import { isConditionTrue } from "../../../api/meta/condition.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { watch } from "../../../client/define-controller.ts";
 import { objectKey } from "../../../client/object-cache.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { isPending } from "../../../scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
 import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
@@ -58,9 +58,9 @@ export function describeUnmetDependency(pod: Pod, podsOfApp: (key: string) => re
       return phase !== "Pending";
     };
     if (!["started", "healthy", "completed"].includes(state))
-      return `${startsAfterAnnotation} has the state ${oneLine(state, 40)}: write started, healthy or completed.`;
+      return `${startsAfterAnnotation} has the state ${toOneLine(state, 40)}: write started, healthy or completed.`;
     if (!pods.some(hasState))
-      return `waiting until ${oneLine(name, 63)} ${state === "healthy" ? "is" : "has"} ${state} (${startsAfterAnnotation}).`;
+      return `waiting until ${toOneLine(name, 63)} ${state === "healthy" ? "is" : "has"} ${state} (${startsAfterAnnotation}).`;
   }
   return undefined;
 }

@@ -23,9 +23,9 @@ export function devicesExtension(host: ExtensionHost, loadFiles: () => Promise<D
   });
   return {
     judge: (pod, observed) =>
-      requestsDevices(pod) ? work.get().then((devices) => devices.judge(pod, observed)) : undefined,
+      requestsDevices(pod) ? work.get().then((devices) => devices.checkContainers(pod, observed)) : undefined,
     async prepareContainer({ pod, container }) {
-      if (devicesOfContainer(container).length > 0) return (await work.get()).grant(pod, container);
+      if (devicesOfContainer(container).length > 0) return (await work.get()).prepareDevices(pod, container);
       for (const message of hostPathDeviceWarnings(pod.spec, container))
         context.events.record(pod, "Warning", "DeviceNotAccessible", message, container.name);
       return undefined;

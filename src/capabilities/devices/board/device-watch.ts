@@ -1,6 +1,6 @@
 /** Watches the hardware of the board's Devices, and offers it on the Node. No timer runs without Devices. */
 
-import { type Clock, pulseMs, untilNext } from "../../../lib/clock.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import type { Outcome, Part } from "../../../lib/parts/part-loop.ts";
@@ -77,7 +77,7 @@ export class DeviceWatch implements Part {
     );
     return {
       faults: unusable.length === 0 ? [] : [unusableDeviceFault(unusable)],
-      againMs: untilNext(clock, isAwaited ? pulseMs / 4 : pulseMs),
+      againMs: msUntilNextInterval(clock, isAwaited ? pulseMs / 4 : pulseMs),
     };
   }
 

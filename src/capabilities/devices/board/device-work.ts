@@ -103,7 +103,7 @@ export class DeviceWork {
     if (this.#pods.delete(uid)) this.#wakePods();
   }
 
-  async judge(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> {
+  async checkContainers(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> {
     await this.#restoreReservations();
     const verdicts = new Map<string, ContainerVerdict>();
     // A pod without a sandbox may be waiting for another pod to end, which needs the device until then.
@@ -131,7 +131,7 @@ export class DeviceWork {
   }
 
   /** Prepares the container's device files, groups and label. Throws `StepError` if a device is unavailable. */
-  async grant(pod: Pod, container: Container): Promise<ContainerAdditions> {
+  async prepareDevices(pod: Pod, container: Container): Promise<ContainerAdditions> {
     await this.#watch.refresh();
     const problem = this.#findStartProblem(pod, container);
     if (problem !== undefined) throw new StepError(problem.reason, problem.message);

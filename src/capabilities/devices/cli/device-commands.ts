@@ -13,7 +13,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { successBody } from "../../../client/reply.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { inParallel } from "../../../lib/in-parallel.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import {
   boardDevicesSchema,
   devicesPath,
@@ -47,12 +47,12 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
   addConnectionOptions(
     devices.command("list", { isDefault: true }).description("show the boards' devices; the default"),
   )
-    .option("--board <name>", "only those of this board")
+    .option("--board <name>", "only the devices of this board")
     .addOption(formatOption())
     .action(async (flags: ListFlags) => printDeviceList(await actions.connect(flags), flags, io));
   addConnectionOptions(devices.command("name").description("make a Device, which pods can ask for without privileges"))
     .argument("<name>", "as in zigbee", nameParser("the name"))
-    .argument("<path>", "as `bramble devices` shows it, or another file or folder below /dev")
+    .argument("<path>", "a path from `bramble devices`, or another file or folder below /dev")
     .option("--board <name>", "the board with this path, if there are several")
     .option(
       "--namespaces <names>",
@@ -60,7 +60,7 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
     )
     .option("--shared", "let several pods use it at once; the default for graphics")
     .option("--anywhere", "accept it in any port of any board, also without a serial number")
-    .option("--replace", "give an existing name to this device, as after buying a new stick")
+    .option("--replace", "give an existing name to this device, for example after replacing a USB stick")
     .action(async (name: string, path: string, flags: NameFlags) =>
       createOrUpdateDevice(await actions.connect(flags), name, path, flags, io),
     );
@@ -85,7 +85,7 @@ async function fetchPluggedDevices(
       );
     } catch (thrown) {
       if (board === needed) throw thrown;
-      io.err(`Warning: the devices of ${board} are unknown: ${oneLine(messageOf(thrown))}\n`);
+      io.err(`Warning: the devices of ${board} are unknown: ${toOneLine(messageOf(thrown))}\n`);
     }
   });
   return boards.flatMap((board) => answers.get(board) ?? []);
@@ -129,7 +129,9 @@ async function printDeviceList(
   if (rows.length === 0) return io.out("No devices were found.\n");
   io.out(
     textTable(
-      [["BOARD", "PATH", "TYPE", "NAME", "DESCRIPTION", "USB"], ...rows].map((row) => row.map((cell) => oneLine(cell))),
+      [["BOARD", "PATH", "TYPE", "NAME", "DESCRIPTION", "USB"], ...rows].map((row) =>
+        row.map((cell) => toOneLine(cell)),
+      ),
     ),
   );
   if (named.length === 0) io.out("\nTo let pods use one of them: bramble devices name NAME PATH\n");
@@ -160,7 +162,7 @@ async function createOrUpdateDevice(
   const names = sighting === undefined ? [] : matchingDeviceNames(sighting, sighting.board, named);
   if (known !== undefined && flags.replace !== true && !names.includes(name) && known.spec.path !== path)
     throw new UsageError(
-      `the Device ${name} exists, and is ${oneLine(describeDeviceMatch(known.spec))}: choose another name, or add --replace`,
+      `the Device ${name} exists, and is ${toOneLine(describeDeviceMatch(known.spec))}: choose another name, or add --replace`,
     );
   const spec = {
     ...match,
@@ -181,7 +183,7 @@ async function createOrUpdateDevice(
       `Warning: it also has the name ${other}, so two pods can open it at once: see \`bramble delete device ${other}\`\n`,
     );
   if (sighting === undefined)
-    io.err(`Warning: no board lists ${oneLine(path)}; \`bramble get devices\` shows whether one has it\n`);
+    io.err(`Warning: no board lists ${toOneLine(path)}; \`bramble get devices\` shows whether one has it\n`);
   io.out(describeNamedDevice(device, note));
 }
 
@@ -190,7 +192,7 @@ function describeNamedDevice({ metadata: { name }, spec }: Device, note: string)
   const place = isKernelPath ? "under the same paths as the board" : `as ${spec.path ?? `/dev/${name}`}`;
   const who = spec.namespaces.includes("*") ? "any namespace" : `the namespace ${spec.namespaces.join(" or ")}`;
   return [
-    oneLine(`The Device ${name} is ${describeDeviceMatch(spec)}. ${note}`),
+    toOneLine(`The Device ${name} is ${describeDeviceMatch(spec)}. ${note}`),
     `A container in ${who} sees it ${place} if it has:`,
     "",
     `    resources: {limits: {${deviceResourceName(name)}: 1}}`,

@@ -1,7 +1,7 @@
 /** Decides how a Device matches the hardware that the user has chosen. Pure. */
 
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { PluggedDevice } from "../contract/board-devices.ts";
 import { type DeviceSpec, usbFileTypes } from "../contract/device.ts";
 import { matchesUsb } from "../contract/device-access.ts";
@@ -38,7 +38,7 @@ export function planDeviceSpec(
   if (sighting?.usb === undefined || type === undefined) {
     if (nodeName === undefined && !anywhere)
       throw new UsageError(
-        `no board lists ${oneLine(path)}: see \`bramble devices\`. To name the path anyway, add --board or --anywhere`,
+        `no board lists ${toOneLine(path)}: see \`bramble devices\`. To name the path anyway, add --board or --anywhere`,
       );
     const spec = { path, ...(!anywhere && { nodeName }), ...(sighting?.type === "graphics" && { shared: true }) };
     return {

@@ -54,7 +54,7 @@ type Row = Awaited<ReturnType<typeof readDevices>>[number];
 
 async function readDevices(api: KubeApi, node: string) {
   const [{ body }, named] = await Promise.all([
-    api.ask({ method: "GET", path: devicesPath(node), timeoutMs: answerMsMax }),
+    api.request({ method: "GET", path: devicesPath(node), timeoutMs: answerMsMax }),
     readDeviceObjects(api),
   ]);
   const { devices } = boardDevicesSchema.parse(body);
@@ -65,7 +65,7 @@ async function readDevices(api: KubeApi, node: string) {
 
 /** Lists the Device objects. Returns undefined if that fails, for example without permission. */
 function readDeviceObjects(api: KubeApi): Promise<readonly NamedDevice[] | undefined> {
-  return api.ask({ method: "GET", path: "/apis/bramble.io/v1/devices" }).then(
+  return api.request({ method: "GET", path: "/apis/bramble.io/v1/devices" }).then(
     ({ body }) => namedSchema.parse(body).items,
     () => undefined,
   );

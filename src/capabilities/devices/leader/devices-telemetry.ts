@@ -9,7 +9,7 @@ export const devicesTelemetry: TelemetryExtension = ({ follow }) => {
   const devices = follow(deviceResource);
   return {
     findInFleet(found) {
-      for (const device of devices.values()) found.note(`device.${device.metadata.name}`, missingDeviceWarning(device));
+      for (const device of devices.values()) found.add(`device.${device.metadata.name}`, missingDeviceWarning(device));
     },
   };
 };

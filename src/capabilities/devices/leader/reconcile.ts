@@ -15,7 +15,7 @@ import { endPod } from "../../../client/end-pod.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { waitForDeletion } from "../../../client/wait-for-deletion.ts";
-import { byNodeName } from "../../../controllers/indexes.ts";
+import { indexByNodeName } from "../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../controllers/status-writer.ts";
 import { deviceResource } from "../contract/device.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
@@ -37,7 +37,7 @@ export function deviceController(context: ControllerContext): Controller {
     ["StatefulSet", informers.for(statefulSetResource)],
     ["Job", informers.for(jobResource)],
   ] as const;
-  const podsByNode = pods.cache.indexBy(byNodeName);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
   const writer = new StatusWriter(context, deviceResource);
   const recorder = new EventRecorder(context, "device-controller");
   const firstSeenMs = new Map<string, number>();

@@ -9,7 +9,7 @@ import type { EngineImage } from "../../../agent/ports/runtime.ts";
 import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
-import { takesAnyArchitecture } from "../contract/architectures.ts";
+import { acceptsAnyArchitecture } from "../contract/architectures.ts";
 import { findBuildInSlice, findLoadedImage, shouldAskVoter } from "./choose-build.ts";
 import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
 import type { FetchImage, ImageRequest } from "./ports.ts";
@@ -72,7 +72,7 @@ async function chooseBuild(
   const { namespace = "", name, uid = "" } = pod.metadata;
   const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
   // If no voter answers, the board uses its slice or asks the registry itself.
-  const answer = await questions.ask({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
+  const answer = await questions.sendQuestion({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
   return answer?.build ?? findBuildInSlice(pod, use, slice());
 }
 
@@ -93,7 +93,7 @@ function imageRequestFactory(
       firstBytes ??= progress.bytes;
       if (progress.bytes > firstBytes) onBytes?.();
     },
-    takesAnyArchitecture: takesAnyArchitecture(pod),
+    takesAnyArchitecture: acceptsAnyArchitecture(pod),
     holders: () =>
       findLoadedImage(slice(), use.image)?.builds.find(({ digest }) => digest === build?.digest)?.holders ?? [],
   });

@@ -72,7 +72,7 @@ export class BoardImages {
   }
 
   /** Sets the builds that the board stores. Missing ones are fetched in the background; then `onChange` is called. */
-  async keep(builds: readonly HeldBuild[]): Promise<Kept> {
+  async setStoredBuilds(builds: readonly HeldBuild[]): Promise<Kept> {
     const { catalogue, uses } = this.#board;
     this.#builds = builds;
     const isWanted = (digest: string) => builds.some((build) => build.digest === digest);
@@ -96,8 +96,8 @@ export class BoardImages {
     return { whole, failures: this.#failures };
   }
 
-  /** Removes expired blobs. Call `keep` first. Returns the time to the next expiry, and whether no blobs are left. */
-  async sweep(facts: BoardFacts): Promise<{ readonly nextMs: number; readonly isEmpty: boolean }> {
+  /** Removes expired blobs. Call `setStoredBuilds` first. Returns the time to the next expiry, and whether no blobs are left. */
+  async removeExpiredBlobs(facts: BoardFacts): Promise<{ readonly nextMs: number; readonly isEmpty: boolean }> {
     const { store, catalogue, uses, engine, clock } = this.#board;
     const startMs = clock.monotonicMs();
     await this.#puller.removeLeftovers();

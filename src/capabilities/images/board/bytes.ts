@@ -80,7 +80,7 @@ export class ByteReader {
 
   async *take(count: number): AsyncGenerator<Uint8Array, void, undefined> {
     for (let left = count; left > 0; ) {
-      await this.#fill();
+      await this.#requireMoreBytes();
       const chunk = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(chunk.length);
       left -= chunk.length;
@@ -88,10 +88,10 @@ export class ByteReader {
     }
   }
 
-  async line(bytesMax: number): Promise<string> {
+  async readLine(bytesMax: number): Promise<string> {
     const parts: Uint8Array[] = [];
     for (let bytes = 0; bytes <= bytesMax; ) {
-      await this.#fill();
+      await this.#requireMoreBytes();
       const end = this.#rest.indexOf(10);
       const part = end < 0 ? this.#rest : this.#rest.subarray(0, end + 1);
       this.#rest = this.#rest.subarray(part.length);
@@ -102,7 +102,7 @@ export class ByteReader {
     throw new RangeError(`a line is longer than ${bytesMax} bytes`);
   }
 
-  async #fill(): Promise<void> {
+  async #requireMoreBytes(): Promise<void> {
     if (await this.hasEnded()) throw new Error("the connection has ended early");
   }
 }

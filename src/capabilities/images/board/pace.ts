@@ -16,7 +16,7 @@ export class RateLimiter {
     this.#rate = rate;
   }
 
-  async *limit(chunks: Chunks, signal: AbortSignal): Chunks {
+  async *throttle(chunks: Chunks, signal: AbortSignal): Chunks {
     for await (const chunk of chunks) {
       const rate = this.#rate();
       if (rate === undefined) {

@@ -13,7 +13,7 @@ import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import {
   boardsWithLatestBuild,
@@ -76,7 +76,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
       for (const name of names) {
         const found = await client.find(loadedImageResource, { name: loadedImageName(name) });
         if (found === undefined)
-          throw new UsageError(`${oneLine(name, 300)} is not loaded: see \`bramble image list\``);
+          throw new UsageError(`${toOneLine(name, 300)} is not loaded: see \`bramble image list\``);
         await client.remove(loadedImageResource, found);
         io.out(`${shortImageName(found.spec.image)} is removed\n`);
       }
@@ -136,8 +136,8 @@ function buildImageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]):
 function formatImageTables(rows: readonly ImageRow[]): string {
   const boards = (names: readonly string[]) => (names.length > 6 ? `${names.length} boards` : names.join(",") || "-");
   const start = ({ image, digest = "-", sizeBytes }: ImageRow) => [
-    oneLine(image),
-    oneLine(shortDigest(digest)),
+    toOneLine(image),
+    toOneLine(shortDigest(digest)),
     byteText(sizeBytes),
   ];
   const ofLoaded = rows.flatMap(({ loaded, ...row }) =>
@@ -145,10 +145,10 @@ function formatImageTables(rows: readonly ImageRow[]): string {
       ? [
           [
             ...start(row),
-            oneLine(loaded.architectures.join(",")),
+            toOneLine(loaded.architectures.join(",")),
             boards(loaded.keptOn),
             boards(row.inEngines),
-            oneLine(loaded.copies, 300),
+            toOneLine(loaded.copies, 300),
           ],
         ]
       : [],

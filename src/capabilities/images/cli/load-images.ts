@@ -10,7 +10,7 @@ import { poll } from "../../../cli/poll.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
 import {
   boardsWithLatestBuild,
@@ -100,7 +100,7 @@ async function reportStoringBoards(client: ApiClient, written: LoadedImage, io: 
     if (isCurrent && copied?.status === "True") io.out(`It is kept on ${boardsWithLatestBuild(image).join(", ")}.\n`);
     else if ((isCurrent && copied?.reason !== "Copying") || isLate())
       io.err(
-        `Warning: too few boards store the image so far (${oneLine(copied?.message ?? "the leader has not chosen boards", 300)}): see \`bramble image list\`\n`,
+        `Warning: too few boards store the image so far (${toOneLine(copied?.message ?? "the leader has not chosen boards", 300)}): see \`bramble image list\`\n`,
       );
     else return false;
     return true;

@@ -5,7 +5,7 @@ import { ownValue } from "../../../lib/own-value.ts";
 /** "true" on a pod skips the architecture check: for emulators, and images that declare a wrong architecture. */
 export const anyArchitectureAnnotation = "bramble.io/any-architecture";
 
-export function takesAnyArchitecture({ metadata }: Pick<ApiObject, "metadata">): boolean {
+export function acceptsAnyArchitecture({ metadata }: Pick<ApiObject, "metadata">): boolean {
   return ownValue(metadata.annotations, anyArchitectureAnnotation) === "true";
 }
 

@@ -10,7 +10,7 @@ import { announcedPodPlaceholder, announcedVersion } from "../../rollouts/contra
 import type { ImagePinner } from "./image-pinner.ts";
 
 export interface ImageAnswerOptions {
-  readonly pinner: Pick<ImagePinner, "pin">;
+  readonly pinner: Pick<ImagePinner, "ensurePin">;
   readonly links: Pick<BoardLinks, "send">;
   readonly pods: Pick<Informer<Pod>, "cache">;
   readonly log: Logger;
@@ -32,7 +32,7 @@ export async function answerImageQuestion(
     const user = (isAhead ? announcedPodPlaceholder(pod) : undefined) ?? pod;
     const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
     if (use === undefined) throw new Error("the pod does not name this image");
-    const { origin, digest, size } = (await pinner.pin(user, use, signal, isAhead)).spec;
+    const { origin, digest, size } = (await pinner.ensurePin(user, use, signal, isAhead)).spec;
     answer = { id, build: { origin, digest, size } };
   } catch (error) {
     log.debug("cannot pin an image", { board, pod: `${namespace}/${name}`, image, why: messageOf(error) });

@@ -3,7 +3,7 @@ import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
 import type { RequestAttributes, Rights } from "../../../apiserver/authorization/request-attributes.ts";
 import type { RequestTarget } from "../../../apiserver/http/request-target.ts";
-import { nameAfter } from "../../../apiserver/streams/plugin-stream.ts";
+import { nameAfterPrefix } from "../../../apiserver/streams/plugin-stream.ts";
 import { uploadsPath } from "../contract/image-upload.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";
 import { checkImageSettings } from "./check-image-settings.ts";
@@ -43,7 +43,7 @@ export const imagesApiPlugin: ApiPlugin = {
 
 /** Returns the permission that an image upload needs: to create a LoadedImage, or an Upgrade. */
 function uploadRights(asked: RequestAttributes, { path, query }: RequestTarget): Rights {
-  if (nameAfter(uploadsPath, path) === undefined) return [asked];
+  if (nameAfterPrefix(uploadsPath, path) === undefined) return [asked];
   const resource = query["for"] === "upgrade" ? "upgrades" : "loadedimages";
   const place = { group: "bramble.io", version: "v1", resource, subresource: "", namespace: "" };
   return [{ type: "resource", verb: "create", ...place, name: "", fields: new Map() }];

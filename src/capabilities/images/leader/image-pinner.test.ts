@@ -72,12 +72,12 @@ async function createPod(
     podResource,
     parseOrRefuse(podResource, { apiVersion: "v1", kind: "Pod", metadata, spec }),
   );
-  await informers.for(podResource).caughtUp(pod.metadata.resourceVersion, end.signal);
+  await informers.for(podResource).whenCaughtUp(pod.metadata.resourceVersion, end.signal);
   return pod;
 }
 
 async function buildFor(name: string, rollout: string, policy = "Always", voter = 0): Promise<number> {
-  const pin = await voters[voter]?.pin(
+  const pin = await voters[voter]?.ensurePin(
     await createPod(name, rollout, policy, { nodeName: "b1" }),
     { image: "shop:1", policy },
     end.signal,
@@ -94,7 +94,7 @@ async function addBoard(name: string, architecture: string, names: string[] = []
     ...(await client.create(nodeResource, node)),
     status: node.status,
   });
-  await informers.for(nodeResource).caughtUp(metadata.resourceVersion, end.signal);
+  await informers.for(nodeResource).whenCaughtUp(metadata.resourceVersion, end.signal);
 }
 
 it("a rollout keeps its build while one of its pods stays, and the next one takes the newest", async () => {
@@ -109,7 +109,7 @@ it("a build that is fetched ahead holds until the next pod has started with it, 
   const use = { image: "shop:1", policy: "Always" };
   const next = JSON.stringify({ version: "", images: [use], pullSecrets: [] });
   const old = await createPod("old", "one", "Never", { nodeName: "b1" }, { [nextVersionAnnotation]: next });
-  await voters[0]?.pin(announcedPodPlaceholder(old) ?? old, use, end.signal, true);
+  await voters[0]?.ensurePin(announcedPodPlaceholder(old) ?? old, use, end.signal, true);
   registry.build = 2;
   const pins = async () => {
     server.clock.advance(30_000);
@@ -141,7 +141,7 @@ it("voters that decide at the same time agree", async () => {
   const pods = [await createPod("a", "one", "Always"), await createPod("b", "one", "Always")];
   const pins = voters.map((voter, at) => {
     queueMicrotask(() => Object.assign(registry, { build: at + 2 }));
-    return voter.pin(pods[at] as Pod, { image: "shop:1", policy: "Always" }, end.signal);
+    return voter.ensurePin(pods[at] as Pod, { image: "shop:1", policy: "Always" }, end.signal);
   });
   const [one, other] = await Promise.all(pins);
   expect([one?.spec, registry.asked]).toEqual([other?.spec, 2]);

@@ -48,7 +48,7 @@ export class ImagePinner {
     };
   }
 
-  loaded(image: string): LoadedImage | undefined {
+  findLoadedImage(image: string): LoadedImage | undefined {
     const { cache } = this.#informers.loaded;
     return cache.size === 0 ? undefined : cache.get(loadedImageName(image));
   }
@@ -70,7 +70,7 @@ export class ImagePinner {
    * Returns the valid pin, or creates one. Rejects with the reason if no pin can be made now. `isAhead` is true if the
    * pod does not exist yet, and a rollout has only announced it.
    */
-  pin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
+  ensurePin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
     const key = this.#pinKey(pod, use);
     return this.#turns.run(key, async () => {
       const known = this.find(pod, use);
@@ -87,7 +87,7 @@ export class ImagePinner {
   }
 
   #pinKey(pod: Pod, use: ImageUse): string {
-    const origin = this.loaded(use.image) === undefined ? "pulled" : "loaded";
+    const origin = this.findLoadedImage(use.image) === undefined ? "pulled" : "loaded";
     return `${pod.metadata.namespace ?? ""}/${imagePinName(pod, use, origin)}`;
   }
 
@@ -114,12 +114,12 @@ export class ImagePinner {
       if (!isAlreadyExists(thrown) && !isConflict(thrown)) throw thrown;
       return client.get(imagePinResource, { namespace, name }, signal);
     });
-    await pins.caughtUp(pin.metadata.resourceVersion, signal);
+    await pins.whenCaughtUp(pin.metadata.resourceVersion, signal);
     return pin;
   }
 
   async #chooseBuild(pod: Pod, { image }: ImageUse, signal: AbortSignal) {
-    const loaded = this.loaded(image);
+    const loaded = this.findLoadedImage(image);
     if (loaded !== undefined) {
       const { digest, size, platforms } = loaded.spec;
       return { origin: "loaded", digest, size, architectures: platforms.map((each) => each.architecture) } as const;

@@ -7,22 +7,22 @@ import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import type { Filter } from "../../../scheduler/candidate.ts";
-import { takesAnyArchitecture } from "../contract/architectures.ts";
+import { acceptsAnyArchitecture } from "../contract/architectures.ts";
 import type { ImagePinner } from "./image-pinner.ts";
 import { architectureOf, imageArchitectureFilter, type KnownImage } from "./images-built.ts";
 
-type Pinner = Pick<ImagePinner, "loaded" | "find">;
+type Pinner = Pick<ImagePinner, "findLoadedImage" | "find">;
 
 /** Keeps a pod off boards for which one of its images has no build. */
 export function imageFilter(pod: Pod, pinner: Pinner): Filter | undefined {
-  if (takesAnyArchitecture(pod)) return undefined;
+  if (acceptsAnyArchitecture(pod)) return undefined;
   const images = imageUsesOf(pod).flatMap((use) => findKnownImage(pod, use, pinner) ?? []);
   return images.length === 0 ? undefined : imageArchitectureFilter(images);
 }
 
 /** The images to look up before the pod is scheduled. This matters only if the boards' architectures differ. */
 export function imagesToLookUp(pod: Pod, nodes: readonly Node[], pinner: Pinner): readonly ImageUse[] {
-  if (!hasMixedArchitectures(nodes) || takesAnyArchitecture(pod)) return [];
+  if (!hasMixedArchitectures(nodes) || acceptsAnyArchitecture(pod)) return [];
   const isEverywhere = ({ image }: ImageUse) => imagesOnAllNodes(nodes).has(fullImageName(image));
   return imageUsesOf(pod).filter(
     (use) => use.policy !== "Never" && !isEverywhere(use) && findKnownImage(pod, use, pinner) === undefined,
@@ -39,7 +39,7 @@ const imagesOnAllNodes = memoize((nodes: readonly Node[]) =>
 
 function findKnownImage(pod: Pod, use: ImageUse, pinner: Pinner): KnownImage | undefined {
   const { image, policy } = use;
-  const loaded = pinner.loaded(image);
+  const loaded = pinner.findLoadedImage(image);
   if (loaded === undefined && policy === "Never") return undefined;
   const architectures =
     pinner.find(pod, use)?.spec.architectures ?? loaded?.spec.platforms.map(({ architecture }) => architecture) ?? [];

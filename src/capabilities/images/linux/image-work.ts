@@ -140,7 +140,7 @@ export class ImageWork {
   async #reconcile(): Promise<Outcome> {
     const { desired, reporter } = this.#context;
     const { kept, shares, peers, faults, reported } = this.#view();
-    const { whole, failures } = await this.#images.keep(kept);
+    const { whole, failures } = await this.#images.setStoredBuilds(kept);
     if (kept.length > 0) this.#isEmpty = false;
     // Listen before reporting a stored image, because other boards then fetch it from here.
     const unheard = await this.#updateBlobServer();
@@ -151,7 +151,7 @@ export class ImageWork {
       isInStep: desired.isInStep.value,
       isDiskShort: this.#isDiskShort,
     };
-    const { nextMs, isEmpty } = await this.#images.sweep(facts);
+    const { nextMs, isEmpty } = await this.#images.removeExpiredBlobs(facts);
     this.#isEmpty = isEmpty && kept.length === 0;
     await this.#updateBlobServer();
     const notKept = kept.filter(({ digest }) => failures.has(digest)).slice(0, 1);

@@ -4,10 +4,10 @@ import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName } from "../../../api/rules/images/image-name.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { freeingBuffers, readLargeFile } from "../../../platform/host/large-files.ts";
+import { readLargeFile, withFreedBuffers } from "../../../platform/host/large-files.ts";
 import { localEngine } from "../../../platform/host/local-engine.ts";
 import { explainFullScratch, makeScratch } from "../../../platform/host/scratch-directory.ts";
 import { type ArchiveSource, openArchive } from "../board/archive/open-archive.ts";
@@ -49,7 +49,7 @@ export async function openImages(
 }
 
 async function openArchiveSource(text: string): Promise<ArchiveSource & { readonly isOfEngine?: true }> {
-  if (text === "-") return { name: "standard input", chunks: freeingBuffers(process.stdin) };
+  if (text === "-") return { name: "standard input", chunks: withFreedBuffers(process.stdin) };
   const found = await stat(text).catch((cause: unknown) => {
     if (!hasErrorCode(cause, "ENOENT")) throw new UsageError(`${text} cannot be read (${messageOf(cause)})`, { cause });
   });
@@ -75,7 +75,7 @@ async function* saveFromEngine(engine: string, image: string): AsyncIterable<Uin
   // Add the default tag, or the engine would save every tag of the image.
   const tagged = /[:@][^/]*$/.test(image) ? image : `${image}:latest`;
   try {
-    yield* freeingBuffers(streamCommandOutput([engine, "save", tagged]));
+    yield* withFreedBuffers(streamCommandOutput([engine, "save", tagged]));
   } catch (cause) {
     throw new UsageError(`there is no file ${image}, and ${engine} cannot save such an image: ${messageOf(cause)}`, {
       cause,
@@ -90,7 +90,7 @@ function requireImageNames({ names }: ArchiveImage, given: string | undefined, s
   const what =
     wrong === undefined
       ? `${source} has an image without a name`
-      : `${oneLine(wrong, 100)} is not an image name with a tag`;
+      : `${toOneLine(wrong, 100)} is not an image name with a tag`;
   throw new UsageError(`${what}: give it one, as in --name myapp:1`);
 }
 

@@ -1,7 +1,7 @@
 /** The `UnpackWith` port, and the output of other programs as a stream. */
 import { pipeline } from "node:stream/promises";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { type Command, startProcess } from "../../../platform/host/child-process.ts";
 import { commandEnvironment, isInstalled } from "../../../platform/host/run-command.ts";
 import type { UnpackWith } from "../board/ports.ts";
@@ -23,7 +23,7 @@ export async function* streamCommandOutput(
   try {
     yield* child.stdout;
     const { status, error, stderr } = await ended;
-    if (status !== 0) throw error ?? new Error(oneLine(stderr.trim()) || `${command[0]} has failed`);
+    if (status !== 0) throw error ?? new Error(toOneLine(stderr.trim()) || `${command[0]} has failed`);
   } finally {
     child.kill();
   }

@@ -1,7 +1,7 @@
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { countBytes } from "../../../lib/counted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { freeingBuffers } from "../../../platform/host/large-files.ts";
+import { withFreedBuffers } from "../../../platform/host/large-files.ts";
 import { explainFullScratch } from "../../../platform/host/scratch-directory.ts";
 import { gzipChunks } from "../board/archive/compression.ts";
 import { readRange, writeAndHashFile } from "../board/bytes.ts";
@@ -24,7 +24,7 @@ export async function uploadFile(files: AdministratorFiles, upload: FileUpload):
 }
 
 async function compressFile({ file, onProgress }: FileUpload, path: string): Promise<FileUpload["file"]> {
-  const chunks = countBytes(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
+  const chunks = countBytes(withFreedBuffers(readRange({ ...file, start: 0 })), (bytes) =>
     onProgress("compressing", bytes, file.size),
   );
   return { path, ...(await explainFullScratch(writeAndHashFile(path, gzipChunks(chunks)))) };

@@ -33,7 +33,7 @@ async function startIngress(context: BoardPartContext): Promise<RunningPart> {
   if (proxy.ports.length > 0) reporter.node.annotate({ [ingressPortsAnnotation]: proxy.ports.join(",") });
   // The proxy of an earlier process keeps running until the Services are known.
   let hasServices = false;
-  const updateDesiredProxy = () => hasServices && proxy.want(view.wanted);
+  const updateDesiredProxy = () => hasServices && proxy.setWanted(view.wanted);
   desired.followFleetPart((change) => view.fleetChanged(change) && updateDesiredProxy());
   desired.followSlice(({ objects }) => {
     view.sliceChanged(objects);
@@ -66,7 +66,7 @@ function createStateReporter({ node, reporter }: BoardPartContext, view: Ingress
     for (const { ingress, reason, message } of problems) {
       const { apiVersion, kind, metadata } = ingress;
       const { name, namespace = "", uid = "" } = metadata;
-      reporter.events.recordOf(
+      reporter.events.recordForSubject(
         { apiVersion, kind, name, namespace, uid },
         "Warning",
         reason,

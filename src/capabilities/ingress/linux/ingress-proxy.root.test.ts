@@ -343,7 +343,7 @@ describe("while things change", () => {
   it("ends when the last Ingress went while bramble was away", async () => {
     await proxy.serve([ingress], pods);
     await proxy.restart();
-    proxy.proxy.want(undefined);
+    proxy.proxy.setWanted(undefined);
     await expect.poll(() => proxy.proxy.record, { timeout: 15_000 }).toBeUndefined();
     expect(await isPortFree(80, proxy.address)).toBe(true);
     await proxy.serve([ingress], pods);

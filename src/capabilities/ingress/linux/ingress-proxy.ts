@@ -132,7 +132,7 @@ export class IngressProxy {
   }
 
   /** Sets the desired state; undefined for no Ingress. An earlier process's proxy runs until the first call. */
-  want(proxy: WantedProxy | undefined): void {
+  setWanted(proxy: WantedProxy | undefined): void {
     if (proxy === undefined && this.#wanted !== undefined && this.#wanted.proxy === undefined) return;
     this.#wanted = { proxy };
     this.#cancelGather ??= this.#options.clock.after(gatherMs, () => {
@@ -156,7 +156,7 @@ export class IngressProxy {
     if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
     const askedMs = clock.monotonicMs();
     if ((await queryWorkerPid(join(directory, proxyPaths.socket), probeAnswerMs)) !== undefined) this.#silence.end();
-    else if (this.#silence.miss([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
+    else if (this.#silence.recordTimeout([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
       return "haproxy was frozen";
     return undefined;
   }

@@ -123,7 +123,7 @@ class Addition {
     for (const [board, plan] of plans) if (plan.kind === "refused") this.#recordFailure(board, plan.reason);
     const planned = [...plans].flatMap(([board, plan]) => (plan.kind === "install" ? [{ ...board, plan }] : []));
     const installed = await this.#forEachBoard(planned, (board) => this.#install(board));
-    const fleet = existing ?? (await this.#foundFleet(installed.shift()));
+    const fleet = existing ?? (await this.#createFleet(installed.shift()));
     if (fleet === undefined) return;
     try {
       await this.#forEachBoard(installed, (board) => this.#join(board, fleet));
@@ -190,16 +190,16 @@ class Addition {
   }
 
   /** Creates a new fleet on this board. After a failure no other board tries, because that could create two fleets. */
-  async #foundFleet(founder: NewBoard | undefined): Promise<Fleet | undefined> {
+  async #createFleet(founder: NewBoard | undefined): Promise<Fleet | undefined> {
     if (founder === undefined) return undefined;
     const { flags, actions, context } = this.#setting;
     const { fleet: name = "bramble" } = flags;
     const founded = await this.#forEachBoard([founder], (board) =>
-      this.#enterFleet(board, "founding the fleet", ["init", "--fleet", name]),
+      this.#joinOrCreateFleet(board, "founding the fleet", ["init", "--fleet", name]),
     );
     if (founded.length === 0)
       throw new UsageError(
-        `${founder.destination} could not found the fleet: mend it, or leave it out, and run this command again`,
+        `${founder.destination} could not found the fleet: fix the problem, or leave that board out, and run this command again`,
       );
     return connectToFleet({ name, voter: founder.link, known: undefined }, flags, actions, context.io);
   }
@@ -207,11 +207,11 @@ class Addition {
   async #join(board: NewBoard, { control }: Fleet): Promise<void> {
     const { server } = await readMembers(control);
     await withToken(control, async (token) => {
-      await this.#enterFleet(board, "joining the fleet", ["join", server], token);
+      await this.#joinOrCreateFleet(board, "joining the fleet", ["join", server], token);
     });
   }
 
-  async #enterFleet(board: NewBoard, doing: string, fleetArgs: readonly string[], token = ""): Promise<Board> {
+  async #joinOrCreateFleet(board: NewBoard, doing: string, fleetArgs: readonly string[], token = ""): Promise<Board> {
     const { link, plan, facts } = board;
     const address = await chooseAddress(link, facts);
     const args = [...fleetArgs, "--name", plan.node, ...(address === undefined ? [] : ["--address", address])];

@@ -1,6 +1,6 @@
 /** Shows the progress of several boards on standard error: a redrawn line for each on a terminal, or each step in a file. */
 import type { CliContext } from "../../../cli/cli-actions.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 
 const redrawMs = 100;
@@ -22,7 +22,7 @@ export class BoardLines {
 
   /** Shows the step that a board is at. */
   show(board: string, step: string): void {
-    const text = oneLine(`${board}: ${step}`);
+    const text = toOneLine(`${board}: ${step}`);
     if (this.#texts.get(board) === text) return;
     this.#texts.set(board, text);
     this.#draw(this.#io.terminalColumns === undefined ? `${text}\n` : "");
@@ -37,7 +37,7 @@ export class BoardLines {
   /** Removes the board's progress line, and prints its result as a permanent line. */
   finish(board: string, result: string): void {
     this.#texts.delete(board);
-    this.#draw(`${oneLine(`${board}: ${result}`)}\n`);
+    this.#draw(`${toOneLine(`${board}: ${result}`)}\n`);
   }
 
   /** Runs `ask` with the progress lines hidden. Only one question at a time uses the terminal. */

@@ -2,7 +2,7 @@
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import { retry } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { factsScript, parseBoardFacts } from "./board-facts.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardShell, LinkError, LoginPromptError, type ScriptResult } from "./board-shell.ts";
@@ -41,7 +41,7 @@ export class BoardLink {
   }
 
   /** Runs `step`, and repeats it if the link breaks. So every step must be safe to repeat. */
-  async use<T>(step: (shell: BoardShell) => Promise<T>): Promise<T> {
+  async runWithReconnect<T>(step: (shell: BoardShell) => Promise<T>): Promise<T> {
     for (let losses = 1; ; losses += 1) {
       const connecting = this.#getShell();
       const shell = await connecting;
@@ -59,7 +59,7 @@ export class BoardLink {
 
   /** Returns the script's output. Throws `UsageError` if it fails. */
   async run(script: string, onLine?: (line: string) => void): Promise<string> {
-    return outputOrThrow(await this.use((shell) => shell.run(script, onLine)));
+    return outputOrThrow(await this.runWithReconnect((shell) => shell.run(script, onLine)));
   }
 
   async readFacts(): Promise<BoardFacts> {
@@ -169,6 +169,6 @@ export function outputOrThrow({ status, output }: ScriptResult): string {
   if (status === 0) return output;
   const lines = output.split("\n").filter((line) => line.trim() !== "");
   const lastStep = lines.slice(lines.findLastIndex((line) => line.startsWith("▸ ")) + 1);
-  const shown = lastStep.slice(-failureLinesMax).map((line) => oneLine(line.trim(), 500));
+  const shown = lastStep.slice(-failureLinesMax).map((line) => toOneLine(line.trim(), 500));
   throw new UsageError(shown.join(" | ") || `a command ended with the status ${status}: run this command again`);
 }

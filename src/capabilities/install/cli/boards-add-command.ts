@@ -5,7 +5,7 @@ import { nameParser } from "../../../cli/option-values.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { engineNames } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { AddFlags, BoardArgument } from "./add-boards.ts";
 import { addReleaseOptions } from "./install-release.ts";
 import type { LaptopActions } from "./laptop-actions.ts";
@@ -14,14 +14,14 @@ export function addBoardsAddCommand(boards: Command, actions: CliActions & Lapto
   const add = addReleaseOptions(
     boards.command("add").description("install boards over SSH; they join the fleet, or found one"),
   )
-    .argument("<board...>", "as ssh takes it, such as pi@kitchen.local; NAME=pi@host also names the board")
+    .argument("<board...>", "an SSH destination, such as pi@kitchen.local; NAME=pi@host also names the board")
     .option(
       "--fleet <name>",
       "the fleet to join or found; by default the one of your kubeconfig, or of the first board",
       nameParser("--fleet"),
     )
     .addOption(
-      new Option("--voters <count>", "the least number of voters; by default three are proposed").choices([
+      new Option("--voters <count>", "the minimum number of voters; by default three are proposed").choices([
         "1",
         "3",
         "5",
@@ -55,7 +55,7 @@ function parseBoardArgument(text: string): BoardArgument {
   // Allow only safe characters: some versions of ssh insert the user and host into a ProxyCommand's shell line.
   if (!/^(ssh:\/\/)?(\w[\w.@+-]*@)?[\w[:][\w.:%[\]-]*$/.test(destination))
     throw new UsageError(
-      `"${oneLine(text, 80)}" is not a board's address: give it as ssh takes it, as in pi@kitchen.local`,
+      `"${toOneLine(text, 80)}" is not a board's address: give it as ssh takes it, as in pi@kitchen.local`,
     );
   if (/^[^:]+:\d+$/.test(destination))
     throw new UsageError(`ssh takes a port only in a URL: write ssh://${destination}`);

@@ -52,7 +52,9 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
     .description("get this laptop's kubeconfig from the board that has founded a fleet from its card")
     .argument("<board>", "the board's host name or address, such as kitchen.local", parseServer)
     .addOption(
-      new Option("--wait <duration>", "how long to wait for it").argParser(waitValue).default(waitValue("30m"), "30m"),
+      new Option("--wait <duration>", "how long to wait for the board")
+        .argParser(waitValue)
+        .default(waitValue("30m"), "30m"),
     )
     .action((server: string, { wait }: { wait: number }) => signIn(server, wait, actions, io));
 }

@@ -18,7 +18,7 @@ const locked = `flock --close ${directory}`;
 
 /** Sends the files that the board does not have yet, and checks them there. */
 export function sendRelease(link: BoardLink, files: readonly CheckedFile[], lines: BoardLines): Promise<void> {
-  return link.use(async (shell) => {
+  return link.runWithReconnect(async (shell) => {
     outputOrThrow(await shell.run(`install -d -m 700 ${directory}`));
     for (const file of files) {
       const path = `${directory}/${file.name}`;
@@ -65,7 +65,7 @@ export async function finishInstallation(link: BoardLink): Promise<void> {
 
 /** The address at which other boards reach this one: that of the ssh connection, or else that of the default route. */
 export async function chooseAddress(link: BoardLink, { routeAddress }: BoardFacts): Promise<string | undefined> {
-  const address = await link.use(async (shell) => shell.address);
+  const address = await link.runWithReconnect(async (shell) => shell.address);
   return parseAddress(address) === undefined || /^(127|169\.254)\./.test(address) ? routeAddress : address;
 }
 
@@ -76,7 +76,7 @@ export type DoctorFinding = z.infer<typeof reportSchema>["findings"][number];
 
 /** Runs `bramble doctor` and returns its errors and warnings. Ignores its exit code, which is their number. */
 export async function readFindings(link: BoardLink): Promise<readonly DoctorFinding[]> {
-  const { output } = await link.use((shell) => shell.run("bramble doctor --output json 2>/dev/null"));
+  const { output } = await link.runWithReconnect((shell) => shell.run("bramble doctor --output json 2>/dev/null"));
   const report = jsonAs(reportSchema, output);
   if (report !== undefined) return report.findings.filter(({ severity }) => severity !== "note");
   return [{ check: "doctor", severity: "warning", what: "the doctor gave no report", fix: "sudo bramble doctor" }];

@@ -45,7 +45,7 @@ export async function prepareCard(path: string, flags: PrepareFlags, actions: Ac
   const files = release && (await checkRelease(release, flags.arch, io));
   await actions.requireCardSpace(path, files ?? []);
 
-  const { membership, advice } = await arrangeAdmission(flags, actions, io);
+  const { membership, advice } = await prepareAdmission(flags, actions, io);
   const bootFile = { name: bootFileName, content: editBootFile(card, membership, flags) };
   const installer = files && { release: files, firstBootScript: firstBootScript(flags.engine) };
   await actions.writeCard(path, [bootFile, ...plan.files], installer);
@@ -85,7 +85,7 @@ async function checkRelease(
   }
 }
 
-async function arrangeAdmission(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
+async function prepareAdmission(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
   const { found, join, token, voter } = flags;
   if (found !== undefined)
     return {

@@ -1,7 +1,7 @@
 /** The report at the end of `boards add`. */
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import { ExitCode } from "../../../cli/objects/exit-code.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import type { DoctorFinding } from "./install-steps.ts";
 
@@ -25,20 +25,25 @@ export function printResults(destinations: readonly string[], results: BoardResu
   for (const destination of destinations) {
     const board = ready.get(destination);
     if (board === undefined) continue;
-    io.out(`${oneLine(`${destination} ${board.isNew ? "was added" : "is in the fleet already"}, as ${board.node}`)}\n`);
+    io.out(
+      `${toOneLine(`${destination} ${board.isNew ? "was added" : "is in the fleet already"}, as ${board.node}`)}\n`,
+    );
     for (const { severity, what, fix } of board.findings)
-      io.out(`    ${oneLine(`${severity}: ${what}; fix: ${fix}`)}\n`);
+      io.out(`    ${toOneLine(`${severity}: ${what}; fix: ${fix}`)}\n`);
   }
   if (fleet !== undefined) {
     const votersText = voters === undefined ? "" : ` Its voters: ${voters.join(", ")}.`;
-    io.out(`\n${oneLine(`The fleet ${fleet.name} is running.${votersText}`)} To use it:\n\n`);
+    io.out(`\n${toOneLine(`The fleet ${fleet.name} is running.${votersText}`)} To use it:\n\n`);
     io.out(`    ${kubeconfigLine(fleet.kubeconfig)}\n    bramble get nodes\n    bramble dashboard\n\n`);
   }
-  for (const [destination, reason] of failures) io.err(`bramble: ${destination}: ${oneLine(reason)}\n`);
-  if (fleetFailure !== undefined) io.err(`bramble: ${oneLine(fleetFailure)}\n`);
+  for (const [destination, reason] of failures) io.err(`bramble: ${destination}: ${toOneLine(reason)}\n`);
+  if (fleetFailure !== undefined) io.err(`bramble: ${toOneLine(fleetFailure)}\n`);
   const missing = destinations.filter((destination) => !ready.has(destination));
   if (missing.length > 0)
-    throw new ExitCode(1, `Not added: ${missing.join(", ")}. The same command again does only what is left.`);
+    throw new ExitCode(
+      1,
+      `Not added: ${missing.join(", ")}. Run the same command again: it skips the steps that are done.`,
+    );
   if (fleetFailure !== undefined) throw new ExitCode(1, "");
 }
 

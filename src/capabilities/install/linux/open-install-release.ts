@@ -4,7 +4,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { UsageError } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import {
   checkReleaseFile,
@@ -39,7 +39,7 @@ export async function openInstallRelease(
   const scratch = source.directory === undefined ? await makeScratch("bramble-release-") : undefined;
   const checked = new Map<string, Promise<CheckedFile>>();
   return {
-    version: oneLine(version, 80),
+    version: toOneLine(version, 80),
     async filesFor({ architecture, hasDpkg }, onProgress) {
       const check = async (file: ReleaseFile): Promise<CheckedFile> => {
         const path = join(scratch ?? source.directory ?? "", file.name);

@@ -1,6 +1,6 @@
 /** Explains why ssh ended, from its standard error. */
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
 
 /** Builds the error for an ssh process that ended before the login was complete. */
@@ -9,7 +9,7 @@ export function loginFailure(destination: string, stderr: string): UsageError {
   if (/HOST IDENTIFICATION HAS CHANGED|REVOKED HOST KEY|Host key for .* has changed/.test(stderr)) {
     const [, host = "HOST"] = /Host key for (\S+) has changed/.exec(stderr) ?? [];
     const [, file] = /Offending \S+ key in (.+):\d+/.exec(stderr) ?? [];
-    const forget = oneLine(`ssh-keygen ${file === undefined ? "" : `-f "${file}" `}-R "${host}"`);
+    const forget = toOneLine(`ssh-keygen ${file === undefined ? "" : `-f "${file}" `}-R "${host}"`);
     return new UsageError(
       `its host key has changed, so another machine may be answering: if you have written its card again, forget the old key with \`${forget}\``,
     );
@@ -35,5 +35,5 @@ export function linkFailure(stderr: string): LinkError {
 }
 
 function lastLine(stderr: string): string {
-  return oneLine(stderr.trim().split("\n").at(-1)?.trim() || "the connection was closed", 300);
+  return toOneLine(stderr.trim().split("\n").at(-1)?.trim() || "the connection was closed", 300);
 }

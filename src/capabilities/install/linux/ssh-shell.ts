@@ -8,7 +8,7 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { randomHex } from "../../../platform/host/secure-random.ts";
@@ -152,7 +152,7 @@ class SshShell implements BoardShell {
   async #explainLogin(destination: string, output: string): Promise<UsageError> {
     const status = await this.#status;
     if (status === null || status === sshFailureStatus) return loginFailure(destination, this.#stderr);
-    const reason = oneLine(`${output} ${this.#stderr}`.trim(), 300);
+    const reason = toOneLine(`${output} ${this.#stderr}`.trim(), 300);
     return new UsageError(`its login gives no shell (${reason}): run \`ssh ${destination}\`, and see what it asks for`);
   }
 
@@ -160,7 +160,7 @@ class SshShell implements BoardShell {
     const status = await this.#status;
     if (status === null || status === sshFailureStatus) return linkFailure(this.#stderr);
     return new UsageError(
-      `its user cannot become root (${oneLine(output.trim(), 300)}): install sudo and add the user to the group sudo, or log in as root`,
+      `its user cannot become root (${toOneLine(output.trim(), 300)}): install sudo and add the user to the group sudo, or log in as root`,
     );
   }
 }

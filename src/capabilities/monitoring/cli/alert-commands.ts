@@ -9,7 +9,7 @@ import { durationParser, nameParser } from "../../../cli/option-values.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import {
   type AlertReceiver,
   alertReceiverResource,
@@ -131,7 +131,7 @@ async function testReceivers(client: ApiClient, receivers: readonly AlertReceive
         return test?.id === id ? test : undefined;
       });
       if (error === undefined) io.out(`${name} has taken a test message\n`);
-      else failed.push(`the test message has not reached ${name}: ${oneLine(error)}`);
+      else failed.push(`the test message has not reached ${name}: ${toOneLine(error)}`);
     }),
   );
   if (failed.length > 0) throw new UsageError(failed.sort().join("; "));

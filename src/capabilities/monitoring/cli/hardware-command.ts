@@ -5,7 +5,7 @@ import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { successBody } from "../../../client/reply.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { type BoardHardware, boardHardwareSchema, formatWifi } from "../../../protocol/board-hardware.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 
@@ -55,5 +55,5 @@ function formatHardware({
     ...wifi.map((connection) => ["Wi-Fi", formatWifi(connection)]),
     ...notes.map((note) => ["note", note]),
   ];
-  return textTable(rows.filter(([, value]) => value !== "").map((row) => row.map((cell) => oneLine(cell))));
+  return textTable(rows.filter(([, value]) => value !== "").map((row) => row.map((cell) => toOneLine(cell))));
 }

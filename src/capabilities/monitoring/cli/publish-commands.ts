@@ -7,7 +7,7 @@ import { nameParser } from "../../../cli/option-values.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { telemetryRoot } from "../../../protocol/telemetry/topics.ts";
 import { brokerSchemes, deliveringCondition } from "../contract/destination.ts";
 import { telemetryExportResource } from "../contract/telemetry-export.ts";
@@ -69,7 +69,7 @@ async function createTelemetryExport(
   );
   if (status !== "True")
     throw new UsageError(
-      `${oneLine(message)}. The fleet keeps trying: repeat this command with other settings, or run \`bramble telemetry unpublish\``,
+      `${toOneLine(message)}. The fleet keeps trying: repeat this command with other settings, or run \`bramble telemetry unpublish\``,
     );
   io.out(
     `the fleet publishes ${telemetryRoot(fleet)}/# there${homeAssistant ? ", with discovery for Home Assistant" : ""}\n`,

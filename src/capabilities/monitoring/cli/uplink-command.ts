@@ -9,7 +9,7 @@ import { successBody } from "../../../client/reply.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { inParallel } from "../../../lib/in-parallel.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { type UplinkUse, uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
 
 type Answer = { readonly board: string } & (UplinkUse | { readonly problem: string });
@@ -42,7 +42,7 @@ export function addUplinkCommand(program: Command, actions: CliActions, io: CliC
       if (flags.output === "json") return io.out(`${JSON.stringify(answers, null, 2)}\n`);
       io.out(formatUplinkTable(answers));
       for (const { board, problem } of answers)
-        if (problem !== undefined) io.err(`Warning: ${board}: ${oneLine(problem)}\n`);
+        if (problem !== undefined) io.err(`Warning: ${board}: ${toOneLine(problem)}\n`);
     });
 }
 
@@ -54,7 +54,7 @@ function formatUplinkTable(answers: readonly Answer[]): string {
     ["BOARD", "MONTH", ...purposes.map((purpose) => purpose.toUpperCase()), "ALL"],
     ...answers.map((answer) =>
       "bytes" in answer
-        ? [answer.board, oneLine(answer.month), ...cells(purposes.map((purpose) => answer.bytes[purpose]))]
+        ? [answer.board, toOneLine(answer.month), ...cells(purposes.map((purpose) => answer.bytes[purpose]))]
         : [answer.board, "unknown"],
     ),
     ...(counted.length > 1 ? [["together", "", ...cells(sums)]] : []),

@@ -34,7 +34,7 @@ export interface BrokerSessionOptions {
 /** One connection to a broker. It never reconnects, and keeps a bounded amount of unsent messages. */
 export interface BrokerSession {
   /** Resolves when the broker accepts the message. Rejects with the broker's reason otherwise. */
-  deliver(topic: string, payload: string, isRetained: boolean): Promise<void>;
+  publishAcknowledged(topic: string, payload: string, isRetained: boolean): Promise<void>;
   /** Sends without waiting for an acknowledgement. Ends the session if the broker reads too slowly. */
   send(topic: string, payload: Uint8Array, isRetained: boolean): void;
   /** The topics that have retained messages. Empty if the broker does not reveal them. */

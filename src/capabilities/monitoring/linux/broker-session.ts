@@ -93,7 +93,7 @@ class Session implements BrokerSession {
     );
   }
 
-  async deliver(topic: string, payload: string, retain: boolean): Promise<void> {
+  async publishAcknowledged(topic: string, payload: string, retain: boolean): Promise<void> {
     const published = this.#client.publishAsync(topic, payload, { qos: 1, retain }).catch((thrown: unknown) => {
       throw toConnectionError(
         this.#destination,

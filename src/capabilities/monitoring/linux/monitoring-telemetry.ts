@@ -11,7 +11,7 @@ export const monitoringTelemetry: TelemetryExtension = ({ informers, follow }) =
   const openCarrier = async () => (await import("./outside-carrier.ts")).outsideCarrier;
   return {
     findInFleet(found) {
-      for (const outlet of [...receivers.values(), ...brokers.values()]) found.note(...findDeliveryProblem(outlet));
+      for (const outlet of [...receivers.values(), ...brokers.values()]) found.add(...findDeliveryProblem(outlet));
     },
     lead(context, signal) {
       const client = context.clientAs("system:bramble-alerts");

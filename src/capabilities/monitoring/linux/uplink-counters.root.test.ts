@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runCommand, runCommandBehind } from "../../../platform/host/run-command.ts";
+import { runCommand, runCommandWithPrefix } from "../../../platform/host/run-command.ts";
 import { removeUplinkTable, renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
 const namespace = `uplink-${process.pid}`;
-const run = runCommandBehind("ip", "netns", "exec", namespace);
+const run = runCommandWithPrefix("ip", "netns", "exec", namespace);
 
 beforeAll(async () => {
   await runCommand(["ip", "netns", "add", namespace]);

@@ -5,7 +5,7 @@ import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { streamServersList, trafficFeed, uplinkUseService } from "../../../agent/agent-services.ts";
 import { textServer } from "../../../agent/streams/stream-servers.ts";
-import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { formatPrefix } from "../../../lib/ipv4.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
@@ -91,7 +91,7 @@ async function startUplink(context: Context) {
     if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry > unsavedBytesMax)
       await collectCounters(table);
     if (unsavedBytes > unsavedBytesMax) await saveUsage();
-    return { againMs: untilNext(clock, routeCheckMs) };
+    return { againMs: msUntilNextInterval(clock, routeCheckMs) };
   };
   const loop = startLoop({ name: "uplink", failure: notSaved, reconcile }, context);
   const last = (): UplinkUse => ({ ...use, ...(problem !== undefined && { problem }) });

@@ -79,7 +79,7 @@ export class NameServer {
     );
   }
 
-  want(wanted: WantedServer): void {
+  setWanted(wanted: WantedServer): void {
     const digest = hashServerConfig(wanted);
     if (digest === this.#wanted?.digest) return;
     this.#wanted = { ...wanted, digest };
@@ -108,7 +108,8 @@ export class NameServer {
     const askedMs = clock.monotonicMs();
     // Query `localhost`, which unbound answers itself even while its resolvers are slow.
     if ((await askNameServer(current, "localhost", "A", probeAnswerMs)) !== undefined) this.#silence.end();
-    else if (this.#silence.miss([current.pid], askedMs, clock.monotonicMs())) return "the name server was frozen";
+    else if (this.#silence.recordTimeout([current.pid], askedMs, clock.monotonicMs()))
+      return "the name server was frozen";
     return undefined;
   }
 

@@ -2,7 +2,7 @@
  * Follows the board's own resolvers, and reports when none answers. They are probed only while the name server waits
  * for them, so a board whose pods need no outside names sends nothing.
  */
-import { type Clock, pulseMs, untilNext } from "../../../lib/clock.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import type { Part } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -57,7 +57,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
         last = now;
         nextMs = 0;
       }
-      return { faults: await findFaults(), againMs: untilNext(clock, checkMs) };
+      return { faults: await findFaults(), againMs: msUntilNextInterval(clock, checkMs) };
     },
   };
 }

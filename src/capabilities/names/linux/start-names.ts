@@ -81,7 +81,7 @@ export async function startNameResolution(options: NamesOptions): Promise<Names>
   let settings: NamesSettings | undefined;
   const wantServer = () => {
     if (!isComplete || settings === undefined) return;
-    server.want({
+    server.setWanted({
       ...settings,
       zones: book.zones.map(({ name }) => name),
       computedZone: podZone(clusterDomain),

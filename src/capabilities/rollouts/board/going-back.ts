@@ -8,7 +8,7 @@ import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -143,7 +143,7 @@ export class LocalRollback {
     const faults = Array.from(sets).flatMap(([name, set]) =>
       set.standing.hasStandIn ? describeStandInFault(name, set) : [],
     );
-    return { faults, againMs: isPending ? untilNext(this.#context.clock, checkMs) : undefined };
+    return { faults, againMs: isPending ? msUntilNextInterval(this.#context.clock, checkMs) : undefined };
   }
 
   async #collectGoodPods(): Promise<Sets> {

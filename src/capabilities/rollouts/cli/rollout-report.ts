@@ -1,13 +1,13 @@
 /** Formats the stages and boards for `bramble rollout status`. Pure. */
 
 import { textTable } from "../../../cli/output.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 /** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
 export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
-  const cells = ({ node, step, why = "" }: NodeStep) => [node, step, oneLine(why)];
+  const cells = ({ node, step, why = "" }: NodeStep) => [node, step, toOneLine(why)];
   if (before === undefined)
     return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
   const known = new Set(before.map((step) => `${cells(step)}`));
@@ -17,7 +17,7 @@ export function formatBoardSteps(steps: readonly NodeStep[], before: readonly No
 
 export function formatWaitReason({ phase, message }: RolloutStatus): string | undefined {
   return phase === "Progressing" && message
-    ? `${message.charAt(0).toUpperCase()}${oneLine(message.slice(1))}.`
+    ? `${message.charAt(0).toUpperCase()}${toOneLine(message.slice(1))}.`
     : undefined;
 }
 
@@ -31,12 +31,12 @@ export function formatRolloutFailure(status: RolloutStatus): string | undefined 
       : good === undefined
         ? "there is no good version to return to"
         : "the rollout was stopped";
-  return `${what}: ${oneLine(message)}`;
+  return `${what}: ${toOneLine(message)}`;
 }
 
 export function indentLog(log: string): string {
   return log
     .split("\n")
-    .map((line) => `  ${oneLine(line)}\n`)
+    .map((line) => `  ${toOneLine(line)}\n`)
     .join("");
 }

@@ -24,7 +24,7 @@ export async function showRolloutStatus(
   requireRollout(target);
   const { kind, name } = target;
   const show = createProgressPrinter(session, kind.singular, name, watch);
-  let workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  let workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
   if ((await show(workload)) || !watch) return;

@@ -5,7 +5,7 @@ import { parsePlainList, parsePlainObject } from "../../../cli/objects/plain-obj
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { readRolloutStatus } from "./rollout-objects.ts";
 import { indentLog } from "./rollout-report.ts";
@@ -38,16 +38,16 @@ export async function approveStage(session: ObjectSession, words: readonly strin
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const shown = formatObjectName(target.kind, target.name);
-  const workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   const { approval, message } = (await readRolloutStatus(session, workload)) ?? {};
   if (approval === undefined)
-    throw new UsageError(`no stage of ${shown} waits for approval${message ? `: ${oneLine(message)}` : ""}`);
+    throw new UsageError(`no stage of ${shown} waits for approval${message ? `: ${toOneLine(message)}` : ""}`);
   await mergePatch(session, target, approvalPatch(approval));
   session.io.out(`${shown}: stage ${approval.split("/").at(-1)} approved\n`);
 }
 
 function mergePatch(session: ObjectSession, target: Target, body: object): Promise<unknown> {
-  return session.ask({
+  return session.request({
     method: "PATCH",
     path: session.pathOf(target),
     contentType: "application/merge-patch+json",
@@ -58,11 +58,11 @@ function mergePatch(session: ObjectSession, target: Target, body: object): Promi
 export async function showRolloutHistory(session: ObjectSession, words: readonly string[]): Promise<void> {
   const target = parseTarget(session.kinds, words);
   const revisions = await readRevisions(session, target);
-  const rows = revisions.map(({ revision, cause = "<none>" }) => [String(revision), oneLine(cause)]);
+  const rows = revisions.map(({ revision, cause = "<none>" }) => [String(revision), toOneLine(cause)]);
   session.io.out(
     `${formatObjectName(target.kind, target.name)}\n${textTable([["REVISION", "CHANGE-CAUSE"], ...rows])}`,
   );
-  const workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   const { failures = [] } = (await readRolloutStatus(session, workload)) ?? {};
   for (const { revision } of revisions) {
     const log = failures.find((failure) => failure.revision === revision && failure.log)?.log;
@@ -82,7 +82,7 @@ export async function undoRollout(session: ObjectSession, words: readonly string
     const known = revisions.map(({ revision }) => revision).join(", ");
     throw new UsageError(`there is no such revision: available are ${known || "none"}`);
   }
-  await session.ask({
+  await session.request({
     method: "PATCH",
     path: session.pathOf(target),
     contentType: "application/strategic-merge-patch+json",
@@ -98,9 +98,9 @@ async function readRevisions(session: ObjectSession, target: Target): Promise<re
   const kind = kept && session.kinds.find(`${kept}.apps`);
   if (kept === undefined || kind === undefined)
     throw new UsageError(`a ${singular} has no revisions: use a deployment, daemonset or statefulset`);
-  const { metadata } = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const { metadata } = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   const { items } = parsePlainList(
-    await session.ask({ method: "GET", path: session.pathOf({ kind, name: undefined }) }),
+    await session.request({ method: "GET", path: session.pathOf({ kind, name: undefined }) }),
   );
   return revisionsOf(kept, items, metadata.uid ?? "");
 }

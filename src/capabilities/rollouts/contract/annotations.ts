@@ -1,5 +1,5 @@
 /** The workload annotations for staged rollouts: those that users set, and those that the fleet sets. */
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 
 interface Annotated {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
@@ -43,5 +43,5 @@ export function invalidBooleanWarnings(workload: Annotated): readonly string[] {
 /** Warns of a rollback, because `kubectl rollout status` would report the restored version as a success. */
 export function rollbackWarnings({ metadata }: Annotated): readonly string[] {
   const text = metadata.annotations?.[undoneAnnotation];
-  return text ? [oneLine(text, 300)] : [];
+  return text ? [toOneLine(text, 300)] : [];
 }

@@ -1,7 +1,7 @@
 /** Weekly time windows in which a rollout may download images or replace pods, such as `Mon-Fri 22:00-05:00`. */
 
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { remembered } from "../../../lib/remembered.ts";
+import { memoizeByText } from "../../../lib/remembered.ts";
 
 export interface RolloutHours {
   readonly fetch?: readonly string[] | undefined;
@@ -40,7 +40,7 @@ export function parseWindow(text: string): Window | string {
   if (fromMinute === undefined || toMinute === undefined || fromMinute === dayMinutes)
     return "must have times from 00:00 to 24:00";
   if (fromMinute === toMinute)
-    return "never comes, because its start and end are the same time; a whole day is 00:00-24:00";
+    return "is empty, because its start and end are the same time; a whole day is 00:00-24:00";
   return { days, fromMinute, minutes: toMinute - fromMinute + (toMinute < fromMinute ? dayMinutes : 0) };
 }
 
@@ -74,7 +74,7 @@ export function msUntilWindowChange(windows: readonly string[] | undefined, zone
   return Math.min(...edges.map((edge) => (wrapToWeek(edge - minute - 1) + 1) * minuteMs - (atMs % minuteMs)));
 }
 
-const parseWindowCached = remembered(parseWindow, { keptMax: 200 });
+const parseWindowCached = memoizeByText(parseWindow, { keptMax: 200 });
 
 function weeklyIntervals(windows: readonly string[]) {
   return windows.map(parseWindowCached).flatMap((window) => {

@@ -53,7 +53,7 @@ const rolloutPolicySchema = define(
     metadata: objectMetaSchema,
     spec: define(
       `${prefix}.RolloutPolicySpec`,
-      "Stages, hours, and going back.",
+      "The stages, time windows and rollback settings.",
       {
         stages: z.array(stageSchema).optional(),
         hours: define(
@@ -70,14 +70,14 @@ const rolloutPolicySchema = define(
         deadlineSeconds: int32,
       },
       {
-        stages: "In their order. By default there is one, with all boards.",
+        stages: "The stages, in order. By default there is one, with all boards.",
         hours: "When boards may fetch and switch.",
         autoRollback: "With `false`, a version that fails is stopped, but not undone.",
         deadlineSeconds: `How long a new pod may be not Ready, apart from downloads; ${defaultDeadlineSeconds} by default.`,
       },
     ).default({}),
   },
-  { spec: "Stages, hours, and going back." },
+  { spec: "The stages, time windows and rollback settings." },
 );
 export type RolloutPolicy = z.infer<typeof rolloutPolicySchema>;
 

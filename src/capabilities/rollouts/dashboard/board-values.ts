@@ -28,7 +28,7 @@ export interface StoredFamily extends Family {
 export async function readWithVariants(api: KubeApi, place: ObjectPlace): Promise<StoredFamily> {
   const { resource, namespace, name } = place;
   const kind = resource === "secrets" ? "Secret" : "ConfigMap";
-  const base = { ...valuesSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body), kind };
+  const base = { ...valuesSchema.parse((await api.request({ method: "GET", path: objectPath(place) })).body), kind };
   if (variantBaseName(base) !== undefined || labelValue(name) !== undefined)
     return { base, variants: [], isComplete: true };
   const query = { labelSelector: `${variantOfLabel}=${name}` };
@@ -52,7 +52,7 @@ export async function changeValue(
   const changes = new Map([[key, text === undefined ? undefined : new TextEncoder().encode(text)]]);
   const warnings: string[] = [];
   for (const { request } of planValueChange(base, variants, selector, changes))
-    warnings.push(...(await api.ask(request)).warnings);
+    warnings.push(...(await api.request(request)).warnings);
   return warnings;
 }
 

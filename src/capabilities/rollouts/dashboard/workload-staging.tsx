@@ -28,7 +28,7 @@ export function WorkloadStaging({ workload }: { readonly workload: WorkloadState
             <ActionButton
               label="Approve"
               action={action}
-              run={async () => session.value?.api.merge(objectPath(workload), approvalPatch(approval))}
+              run={async () => session.value?.api.mergePatch(objectPath(workload), approvalPatch(approval))}
               done={`The next stage of ${name} begins.`}
             />
           )}
@@ -36,7 +36,7 @@ export function WorkloadStaging({ workload }: { readonly workload: WorkloadState
             <ActionButton
               label={paused ? "Resume" : "Pause"}
               action={action}
-              run={async () => session.value?.api.merge(objectPath(workload), pausePatch(resource, !paused))}
+              run={async () => session.value?.api.mergePatch(objectPath(workload), pausePatch(resource, !paused))}
               done={`The rollout of ${name} is ${paused ? "resumed" : "paused"}.`}
             />
           )}

@@ -28,7 +28,7 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
       const status = findRolloutState(states, application)?.status;
       // A user acknowledges a rollback by removing the annotation `bramble.io/undone`.
       if (status === undefined || (status.phase === "Undone" && rollbackWarnings(application).length === 0)) return;
-      found.note(`version.${namespace}.${resource}.${name}`, findRolloutProblem(application, status));
+      found.add(`version.${namespace}.${resource}.${name}`, findRolloutProblem(application, status));
     },
   };
 };

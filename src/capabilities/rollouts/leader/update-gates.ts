@@ -13,7 +13,7 @@ import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import type { DeploymentGate } from "../../../controllers/deployment/gate.ts";
 import { templateVersion } from "../../../controllers/deployment/template-text.ts";
-import { byControllerUid } from "../../../controllers/indexes.ts";
+import { indexByControllerUid } from "../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../controllers/status-writer.ts";
 import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "../../../controllers/update-gates.ts";
 import { approvedAnnotation, pausedAnnotation, undoneAnnotation } from "../contract/annotations.ts";
@@ -29,7 +29,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
   const { informers } = context;
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
-  const podsByController = pods.cache.indexBy(byControllerUid);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
   const noticeWriter = new StatusWriter(context, podResource);
   const isOutsideSwitchHours = ({ spec }: Pod, gate: TimedGate) =>
     gate.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
@@ -37,7 +37,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
   /** Returns the rules for updating a DaemonSet. They apply even without a policy, as boards always prefetch images. */
   function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): DaemonSetGate | "pending" {
     const current = templateHash(set);
-    const gate = gates.of(set, () => current);
+    const gate = gates.gateFor(set, () => current);
     if (gate === "pending") return gate;
     const notices = owned.filter(isNoticePod);
     return {
@@ -68,7 +68,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
 
   function deploymentGate(workload: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined {
     const current = () => templateVersion(workload.spec.template);
-    const gate = gates.of(workload, current);
+    const gate = gates.gateFor(workload, current);
     if (gate === undefined || gate === "pending") return gate;
     // Any old pod may be deleted next, so all their boards must be within the update time window.
     const isClosed = sets
@@ -85,7 +85,7 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
   }
 
   function statefulSetGate(set: StatefulSet): StatefulSetGate | "pending" | undefined {
-    const gate = gates.of(set, () => templateHash(set));
+    const gate = gates.gateFor(set, () => templateHash(set));
     if (gate === undefined || gate === "pending") return gate;
     const isGivenUp = (pod: Pod, version: string) => gate.isGivenUp(pod.metadata.name, version);
     return {
@@ -114,6 +114,6 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
     statefulSet: statefulSetGate,
     replicaSet: replicaSetGate,
     annotations: [approvedAnnotation, pausedAnnotation, undoneAnnotation],
-    watches: (kind, workloads) => gates.watches(kind, workloads),
+    watches: (kind, workloads) => gates.watchesFor(kind, workloads),
   };
 }

@@ -130,7 +130,7 @@ function refuseIfOwnedByOtherSource(
   const owner = live?.metadata.annotations?.[sourceAnnotation];
   if (owner === undefined || owner === objectKey(source)) return;
   if (sourceAt(owner)?.status.objects?.some((each) => appliedObjectKey(each) === appliedObjectKey(ref)) === true)
-    throw new UsageError(`the source ${owner} keeps it: remove it from one of the two sources`);
+    throw new UsageError(`the source ${owner} manages it: remove it from one of the two sources`);
 }
 
 /** Prunes objects that have left the manifests. Returns those that failed, to retry in the next round. */

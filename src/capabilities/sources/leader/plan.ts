@@ -7,7 +7,7 @@ import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation, templateAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
 import {
   type AppliedObject,
@@ -126,7 +126,7 @@ export interface SyncCondition {
 
 export function roundToCondition(shown: string, { objects, failures, undone, notes = [] }: Round): SyncCondition {
   const summarizeMessages = ([first, ...more]: readonly string[]) =>
-    oneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
+    toOneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
   if (failures.length > 0)
     return {
       status: "False",
@@ -153,7 +153,7 @@ export function buildSourceStatus(
   nowMs: number,
 ): ManifestSource["status"] {
   const now = formatTime(nowMs);
-  const message = oneLine(verdict.message, 1_000);
+  const message = toOneLine(verdict.message, 1_000);
   const condition = { type: syncedCondition, ...verdict, message, observedGeneration: metadata.generation };
   const conditions = withCondition(status.conditions, condition, now);
   if (applied === undefined) return { ...status, conditions };

@@ -14,7 +14,7 @@ import { type EventDetails, EventRecorder } from "../../../client/event-recorder
 import { objectKey } from "../../../client/object-cache.ts";
 import { delay } from "../../../lib/clock.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
@@ -177,7 +177,7 @@ export class SourceSync {
     if (isChanged || metadata !== undefined) {
       const next = { ...current, ...(metadata && { metadata }), status };
       const written = await client.updateStatus(manifestSourceResource, next, signal);
-      await informers.for(manifestSourceResource).caughtUp(written.metadata.resourceVersion, signal);
+      await informers.for(manifestSourceResource).whenCaughtUp(written.metadata.resourceVersion, signal);
       const { reason, message } = verdict;
       const type = verdict.status === "False" ? "Warning" : "Normal";
       const { failures = [], undone = [] } = applied?.round ?? {};
@@ -193,7 +193,7 @@ export class SourceSync {
   }
 
   #recordEvent(source: ManifestSource, event: EventDetails): void {
-    this.#events.record(source, { ...event, message: oneLine(event.message, 1_000) });
+    this.#events.record(source, { ...event, message: toOneLine(event.message, 1_000) });
   }
 }
 

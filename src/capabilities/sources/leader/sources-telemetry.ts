@@ -15,7 +15,7 @@ export const sourcesTelemetry: TelemetryExtension = ({ follow }) => {
   return {
     findInFleet(found) {
       for (const source of sources.values())
-        found.note(`source.${source.metadata.namespace}.${source.metadata.name}`, findSourceProblem(source));
+        found.add(`source.${source.metadata.namespace}.${source.metadata.name}`, findSourceProblem(source));
     },
   };
 };

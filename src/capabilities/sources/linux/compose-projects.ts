@@ -42,7 +42,7 @@ export async function* convertComposeProjects(
     ...candidates.filter((each) => !isOfProject(each)),
   ]) {
     if (lazy.used.has(path)) continue;
-    const converted = await lazy.complete((files) => {
+    const converted = await lazy.convertWithLoading((files) => {
       const defaultName = posix.dirname(path) === root ? namespace : undefined;
       return convertProject(loadProject({ files, paths: [path], workingFolder: root, defaultName }), { namespace });
     });
@@ -75,7 +75,7 @@ class LazyFiles {
   }
 
   /** Repeats `convert`, loading the files that it asked for, until none is missing. Throws `SourceError`. */
-  async complete(convert: (files: ProjectFiles) => Converted): Promise<Converted> {
+  async convertWithLoading(convert: (files: ProjectFiles) => Converted): Promise<Converted> {
     for (let round = 0; round < roundsMax; round += 1) {
       const missedEntries = new Set<string>();
       const missedContents = new Set<string>();

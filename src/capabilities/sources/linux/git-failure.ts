@@ -1,6 +1,6 @@
 /** Explains why git could not reach a repository, and what to do. Never repeats the server's own text. */
 
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { SourceError } from "../leader/ports.ts";
 
 const known: readonly (readonly [said: RegExp, reason: SourceError["reason"], words: string])[] = [
@@ -42,7 +42,7 @@ export function explainGitFailure(url: string, stderr: string): SourceError {
   const [, line = "git failed"] = /^(?:ssh|fatal|error): (?!remote error)(.*)/m.exec(stderr) ?? [];
   // Strip the attempt's duration, because each new message causes a write.
   const cause = line.replace(/^unable to access '[^']*': /, "").replace(/ after \d+ (ms|milliseconds)/, "");
-  return unreachableError(url, oneLine(cause.trim(), 200));
+  return unreachableError(url, toOneLine(cause.trim(), 200));
 }
 
 export function unreachableError(url: string, cause: string): SourceError {

@@ -46,7 +46,7 @@ export class GitSession {
   }
 
   /** Runs `use` with a new session. The Secret's files exist on disk only during that call. */
-  static async during<T>(
+  static async withSession<T>(
     directory: string,
     request: RepositoryRequest,
     signal: AbortSignal,
@@ -63,7 +63,7 @@ export class GitSession {
   }
 
   /** The commit that the branch or tag points to. This is the only request made to an unchanged repository. */
-  async tip(): Promise<string> {
+  async fetchHeadCommit(): Promise<string> {
     const { git } = this.#request;
     const ref = fullRefName(git);
     const noun = git.tag === undefined ? "branch" : "tag";
@@ -93,7 +93,7 @@ export class GitSession {
   }
 
   /** The files of a fetched commit. Their contents are fetched when they are read. */
-  async tree(commit: string): Promise<FileTree> {
+  async readTree(commit: string): Promise<FileTree> {
     const entries = new Map<string, { readonly id: string; readonly type: EntryType | undefined }>();
     const folders = new Map<string, string[]>();
     const listed = await this.#runForText(["ls-tree", "-r", "-t", "-z", commit]);
@@ -119,7 +119,7 @@ export class GitSession {
   }
 
   /** Whether `ancestor` is in the recent history of the fetched `commit`. */
-  async descends(commit: string, ancestor: string): Promise<boolean> {
+  async isDescendant(commit: string, ancestor: string): Promise<boolean> {
     // Check the direct parents first: a commit lists them even if they have not been fetched.
     const [header = ""] = (await this.#runForText(["cat-file", "commit", commit])).split("\n\n", 1);
     if (commit === ancestor || header.split("\n").includes(`parent ${ancestor}`)) return true;

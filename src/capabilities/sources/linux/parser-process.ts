@@ -4,7 +4,7 @@
  */
 import { on } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { type Command, type ProcessEnd, startProcess } from "../../../platform/host/child-process.ts";
 import { searchPath } from "../../../platform/host/run-command.ts";
@@ -26,7 +26,7 @@ const turns = new Semaphore(1);
 /** Creates a parser that runs in a child process. `program` is the command line that starts `bramble`. */
 export function parserProcess(program: Command, limits = usualLimits): SourceParser {
   return async function* ({ tree, folder, namespace }, signal) {
-    const { child, ended, stop } = await startInTurn(() => startParser(program, limits, signal));
+    const { child, ended, stop } = await startWhenFree(() => startParser(program, limits, signal));
     const task: ParserTask = { treeName: tree.name, folder, namespace };
     // Ignore send errors: they mean that the process has exited, and `ended` reports why.
     const reply = (answer?: unknown) => child.send({ answer }, () => {});
@@ -51,7 +51,7 @@ export function parserProcess(program: Command, limits = usualLimits): SourcePar
 
 type Parser = ReturnType<typeof startParser>;
 
-function startInTurn(start: () => Parser): Promise<Parser> {
+function startWhenFree(start: () => Parser): Promise<Parser> {
   return new Promise((resolve, reject) => {
     const holdTurn = async () => {
       const parser = start();
@@ -89,6 +89,6 @@ function explainParserExit({ killedBy, status, error, stderr }: ProcessEnd, limi
   const why = error?.message ?? /^\w*Error\b.*/m.exec(stderr)?.[0] ?? killedBy ?? (stderr || `exit status ${status}`);
   return new SourceError(
     "Unreachable",
-    `the process that reads the files has failed (${oneLine(why, 200)}): check the leader with \`bramble doctor\``,
+    `the process that reads the files has failed (${toOneLine(why, 200)}): check the leader with \`bramble doctor\``,
   );
 }

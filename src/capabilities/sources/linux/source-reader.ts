@@ -57,9 +57,9 @@ export function sourceReader({ directory, uid, namespace, board, clock, parse }:
 
   return {
     readRepository: (request, signal) =>
-      GitSession.during(home, request, signal, async (session) => {
+      GitSession.withSession(home, request, signal, async (session) => {
         const { git, after } = request;
-        const key = JSON.stringify([formatGitLocation(git), git.path, await session.tip()]);
+        const key = JSON.stringify([formatGitLocation(git), git.path, await session.fetchHeadCommit()]);
         if (known?.key === key) {
           const { result } = known;
           if (result instanceof SourceError || known.after === after) return throwIfError(result);
@@ -96,7 +96,7 @@ async function readCommit(
   try {
     const revision = await session.fetch();
     prefix = `commit ${shortRevision(revision)} is not applied: `;
-    const parsed = await parse(await session.tree(revision));
+    const parsed = await parse(await session.readTree(revision));
     const isRewritten = after !== undefined && !(await isKnownDescendant(session, revision, after));
     return { revision, origin: formatGitLocation(git), ...parsed, isRewritten };
   } catch (thrown) {
@@ -110,7 +110,7 @@ async function readCommit(
 /** Whether `commit` descends from `ancestor`. A history that is too large to search gives false. */
 async function isKnownDescendant(session: GitSession, commit: string, ancestor: string): Promise<boolean> {
   try {
-    return await session.descends(commit, ancestor);
+    return await session.isDescendant(commit, ancestor);
   } catch (thrown) {
     rethrowUnlessPermanent(thrown);
     await session.discard();

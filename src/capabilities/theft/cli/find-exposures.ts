@@ -70,7 +70,7 @@ export async function findExposures(
   const pods = await client.list(podResource, { fieldSelector: `spec.nodeName=${name}` });
   const holdings = [...(wasVoter ? secretsOfVoter(fleet.all) : []), ...noted, ...holdingsOfPods(pods.items)];
   if (node === undefined && !wasVoter)
-    holdings.push(unknownHolding("node", "more than is listed, perhaps, because its Node had been deleted"));
+    holdings.push(unknownHolding("node", "possibly more than is listed, because its Node had been deleted"));
   const list: StolenBoard["list"] = async (resource) => (await client.list(resource)).items;
   for (const { subject, find } of finders) {
     try {
@@ -81,10 +81,10 @@ export async function findExposures(
     }
   }
   const exposures = uniqueHoldings(holdings).map((holding) => toExposure(holding, fleet));
-  return wasVoter ? [fleetKeys(fleet), ...exposures] : exposures;
+  return wasVoter ? [fleetKeysExposure(fleet), ...exposures] : exposures;
 }
 
-function fleetKeys({ rootCa }: FleetSecrets): Exposure {
+function fleetKeysExposure({ rootCa }: FleetSecrets): Exposure {
   return {
     id: "keys/fleet",
     what: "the keys of the CA, of tokens and of Secrets",

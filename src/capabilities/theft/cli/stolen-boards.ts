@@ -11,7 +11,7 @@ import {
   boardOfRecord,
   type Exposure,
   findUnchangedKeys,
-  isOpen,
+  isExposureOpen,
   mayOpenAnyRepository,
   readTheftRecord,
   theftRecord,
@@ -27,7 +27,11 @@ export async function recordTheft(client: ApiClient, board: string, finders: rea
 }
 
 /** Runs after the removal. Revokes the certificates of the board's `admin.kubeconfig`, unless the caller uses one. */
-export async function finishTheft(client: ApiClient, board: string, finders: readonly HoldingFinder[]): Promise<void> {
+export async function finishTheftRecord(
+  client: ApiClient,
+  board: string,
+  finders: readonly HoldingFinder[],
+): Promise<void> {
   if ((await client.find(secretResource, theftRecordName(board))) === undefined)
     await writeRecord(client, await readBoardFacts(client, board), finders);
   const note = await client.find(configMapResource, lostBoardNoteName(board));
@@ -48,7 +52,13 @@ export async function describeThefts(
     if (board === undefined || (only !== undefined && board !== only)) return [];
     const items = readTheftRecord(record).map((exposure) => {
       const { id, what, advice } = exposure;
-      return { id, what, advice, isOpen: isOpen(exposure, fleet), unchangedKeys: findUnchangedKeys(exposure, fleet) };
+      return {
+        id,
+        what,
+        advice,
+        isOpen: isExposureOpen(exposure, fleet),
+        unchangedKeys: findUnchangedKeys(exposure, fleet),
+      };
     });
     return { board, items };
   });
@@ -69,7 +79,7 @@ export async function describeThefts(
  * Dismisses the items, and returns those that are still open. `all` keeps open items that would give the thief the
  * fleet's keys. The record is deleted with its last open item. Throws `UsageError`.
  */
-export async function dismiss(
+export async function dismissExposures(
   client: ApiClient,
   board: string,
   ids: readonly string[] | "all",
@@ -82,7 +92,7 @@ export async function dismiss(
     throw new UsageError(`${board} has no item ${JSON.stringify(wrong)}: see \`bramble boards stolen ${board}\``);
   const kept = exposures.filter((exposure) => (ids === "all" ? mayExposeKeys(exposure) : !ids.includes(exposure.id)));
   const fleet = await readFleetSecrets(client);
-  const open = kept.filter((exposure) => isOpen(exposure, fleet));
+  const open = kept.filter((exposure) => isExposureOpen(exposure, fleet));
   if (open.length === 0) await client.remove(secretResource, record);
   else await client.update(secretResource, { ...theftRecord(board, kept), metadata: record.metadata });
   return open;

@@ -9,7 +9,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { assert } from "../../../lib/assert.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { HoldingFinder } from "../contract/holding.ts";
-import { describeThefts, dismiss, finishTheft, recordTheft } from "./stolen-boards.ts";
+import { describeThefts, dismissExposures, finishTheftRecord, recordTheft } from "./stolen-boards.ts";
 
 const afterword = `
 Open items stay on attention until they are changed or dismissed: see \`bramble boards stolen\` and \`bramble boards dismiss\`.
@@ -31,7 +31,7 @@ export function theftCommands(finders: readonly HoldingFinder[]): CommandSet {
       async afterBoardRemoval({ fleet, board }, flags) {
         if (!flags["stolen"]) return;
         const client = new ApiClient(fleet.api);
-        await finishTheft(client, board, finders);
+        await finishTheftRecord(client, board, finders);
         const text = `\n${await describeThefts(client, board, "text")}${afterword}`;
         if (flags["output"] === "json") io.err(text);
         else io.out(text);
@@ -56,7 +56,7 @@ function addCommands(program: Command, actions: CliActions, io: CliContext): voi
     .option("--all", "dismiss all of its items, apart from the fleet's keys and passwords of backups", false)
     .action(async (board: string, ids: readonly string[], flags: AdministratorFiles & { all: boolean }) => {
       if (flags.all === ids.length > 0) throw new UsageError("give either the items to dismiss, or --all");
-      const open = await dismiss(await connect(flags), board, flags.all ? "all" : ids);
+      const open = await dismissExposures(await connect(flags), board, flags.all ? "all" : ids);
       io.out(
         open.length === 0 ? `nothing of ${board} is left on the list\n` : `open items of ${board}: ${open.length}\n`,
       );

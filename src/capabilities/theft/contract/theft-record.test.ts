@@ -1,7 +1,14 @@
 import { expect, it } from "vitest";
 import type { Secret } from "../../../api/kinds/secret.ts";
 import { secretHolding } from "./holding.ts";
-import { type FleetSecrets, isOpen, readTheftRecord, rootCaMap, theftRecord, toExposure } from "./theft-record.ts";
+import {
+  type FleetSecrets,
+  isExposureOpen,
+  readTheftRecord,
+  rootCaMap,
+  theftRecord,
+  toExposure,
+} from "./theft-record.ts";
 
 const holding = secretHolding("shop", "db", "a Secret");
 const withSecret = (type: string, data?: Secret["data"]): FleetSecrets => ({
@@ -26,19 +33,19 @@ it.each([
   ["Opaque", { username: "old" }, { username: "new" }, false],
 ])("judges a Secret of type %s that goes from %j to %j", (type, before, after, isStillOpen) => {
   const exposure = toExposure(holding, withSecret(type, before));
-  expect(isOpen(exposure, withSecret(type, before))).toBe(true);
-  expect(isOpen(exposure, withSecret(type, after))).toBe(isStillOpen);
+  expect(isExposureOpen(exposure, withSecret(type, before))).toBe(true);
+  expect(isExposureOpen(exposure, withSecret(type, after))).toBe(isStillOpen);
 });
 
 it("keeps a voter's keys open until the CA is known to be replaced", () => {
   const keys = { id: "keys/fleet", what: "keys", advice: "Replace them.", caPem: "old\n" };
   const fleets = [withCa("old\n"), withCa("new\nold\n"), withSecret("Opaque"), withCa("new\n")];
-  expect(fleets.map((fleet) => isOpen(keys, fleet))).toEqual([true, false, true, false]);
+  expect(fleets.map((fleet) => isExposureOpen(keys, fleet))).toEqual([true, false, true, false]);
 });
 
 it("reports a record that cannot be read", () => {
   const damaged = { ...theftRecord("van", [holding]), data: {} };
-  expect(readTheftRecord(damaged).map((each) => [each.id, isOpen(each, withCa(""))])).toEqual([
+  expect(readTheftRecord(damaged).map((each) => [each.id, isExposureOpen(each, withCa(""))])).toEqual([
     ["unknown/record", true],
   ]);
 });

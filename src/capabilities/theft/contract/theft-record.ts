@@ -87,7 +87,7 @@ export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
 }
 
 /** Whether a person must still act. Deleting a Secret settles nothing, because its values stay valid elsewhere. */
-export function isOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
+export function isExposureOpen(exposure: Exposure, fleet: FleetSecrets): boolean {
   const { advice, secret: place, digests = {}, endsWithSecret, caPem } = exposure;
   if (advice === undefined) return false;
   // Check only the first certificate: after a rekey, the old CA stays in the file after the new one.

@@ -9,7 +9,7 @@ import {
   boardOfRecord,
   type Exposure,
   type FleetSecrets,
-  isOpen,
+  isExposureOpen,
   readTheftRecord,
   rootCaMap,
 } from "../contract/theft-record.ts";
@@ -33,15 +33,15 @@ export const theftTelemetry: TelemetryExtension = ({ follow, informers }) => {
       for (const record of secrets.values()) {
         const board = boardOfRecord(record);
         if (board === undefined) continue;
-        const open = readTheftRecord(record).filter((exposure) => isOpen(exposure, fleet));
+        const open = readTheftRecord(record).filter((exposure) => isExposureOpen(exposure, fleet));
         for (const exposure of open.slice(0, problemsMax))
-          found.note(
+          found.add(
             `stolen.${board}.${exposure.id.replace(/[^\w.-]/g, ".")}`,
             exposureTrouble(board, exposure, record),
           );
         if (open.length > problemsMax)
-          found.note(`stolen.${board}.more`, remainderTrouble(board, open.length - problemsMax));
-        if (open.some(({ caPem }) => caPem !== undefined)) found.recheck(caCheckMs);
+          found.add(`stolen.${board}.more`, remainderTrouble(board, open.length - problemsMax));
+        if (open.some(({ caPem }) => caPem !== undefined)) found.scheduleRecheck(caCheckMs);
       }
     },
   };

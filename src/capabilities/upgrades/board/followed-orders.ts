@@ -1,7 +1,7 @@
 /** Carries out the fleet's orders for this board (keys, upgrades, reboot) in one pass, which ends with a report. */
 import type { z } from "zod";
 import { messageOf } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import type { Outcome } from "../../../lib/parts/part-loop.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
@@ -56,7 +56,7 @@ export class FollowedOrders {
     const { report, slots } = this.#options;
     this.#seen = this.#orderVersionsKey();
     const orders = this.#readOrders("Upgrade", upgradeOrderSchema);
-    const isTrying = await this.#upgrader.settleTrials(orders);
+    const isTrying = await this.#upgrader.resolveTrials(orders);
     const { keys, faults } = await this.#updateTrustedKeys();
     const moves: PlannedStep[] = [];
     for (const order of orders) moves.push(await this.#upgrader.planNextStep(order, keys, isTrying));
@@ -96,7 +96,7 @@ export class FollowedOrders {
       log.info("rebooting the board");
       this.#reboot = await reboot().then(
         () => ({}),
-        (thrown: unknown) => ({ obstacle: oneLine(messageOf(thrown), 500) }),
+        (thrown: unknown) => ({ obstacle: toOneLine(messageOf(thrown), 500) }),
       );
     }
     if (order === undefined) return {};

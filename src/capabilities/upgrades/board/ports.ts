@@ -24,16 +24,16 @@ export interface Installed {
 export interface Slots {
   read(): Promise<Installed>;
   /** The bytes that `stage` needs for this file, and the bytes that are free. */
-  space(file: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }>;
+  measureSpace(file: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }>;
   /** Explains why a new system would not see the data at one of these paths, and what to do. Only for system slots. */
-  obstacle?(paths: readonly DataPath[]): Promise<string | undefined>;
+  findObstacle?(paths: readonly DataPath[]): Promise<string | undefined>;
   /** Fills the other slot from `path`. The caller has checked the signature of `file`; this checks the bytes against it. */
   stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void>;
   /** Starts a trial of the staged or previous version by a restart or reboot. `note` is stored for the caller. */
   start(version: string, note: string): Promise<void>;
-  confirm(): Promise<void>;
+  confirmTrial(): Promise<void>;
   /** Ends the trial, and restarts with the previous version. */
-  giveUp(cause: string): Promise<void>;
+  abortTrial(cause: string): Promise<void>;
 }
 
 /** The board's slots, or why it has none and what to do, such as "runs from a checkout". */

@@ -4,7 +4,7 @@ import { compareVersions } from "../../../api/release-version.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import type { Logger } from "../../../lib/logger.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { UpgradeAnswer } from "../contract/board-report.ts";
 import { type UpgradeOrder, type UpgradeTarget, upgradeTargets } from "../contract/orders.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
@@ -50,7 +50,7 @@ export class Upgrader {
   }
 
   /** Confirms or ends the trials that are due, even without an order. Returns whether a trial or restart is pending. */
-  async settleTrials(orders: readonly UpgradeOrder[]): Promise<boolean> {
+  async resolveTrials(orders: readonly UpgradeOrder[]): Promise<boolean> {
     const { log, condition } = this.#options;
     for (const target of upgradeTargets) {
       const found = this.#options.slots[target];
@@ -64,19 +64,19 @@ export class Upgrader {
       if (verdict.type === "wait") return true;
       if (verdict.type === "giveUp") {
         log.warn("returning to the previous version", { target, version, cause: verdict.cause });
-        await this.#restart(() => found.slots.giveUp(verdict.cause));
+        await this.#restart(() => found.slots.abortTrial(verdict.cause));
       } else {
-        await found.slots.confirm();
+        await found.slots.confirmTrial();
         log.info("the new version is confirmed", { target, version });
       }
     }
     return this.#isRestarting;
   }
 
-  /** Plans the next step for an order, and changes nothing. `isTrying` is the result of `settleTrials`. */
+  /** Plans the next step for an order, and changes nothing. `isTrying` is the result of `resolveTrials`. */
   async planNextStep(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<PlannedStep> {
     const { act, message, ...verdict } = await this.#evaluateOrder(order, keys, isTrying);
-    const answer = { order: order.id, ...verdict, ...(message !== undefined && { message: oneLine(message, 500) }) };
+    const answer = { order: order.id, ...verdict, ...(message !== undefined && { message: toOneLine(message, 500) }) };
     return { answer, ...(act && { act: (signal) => this.#runAndRecordFailure(order, act, signal) }) };
   }
 
@@ -120,7 +120,7 @@ export class Upgrader {
   ): Promise<Verdict> {
     const { step, version, blobs } = order;
     // Checked at every step, because a pod may have been added to the board since the last check.
-    const obstacle = await slots.obstacle?.(this.#options.dataPaths());
+    const obstacle = await slots.findObstacle?.(this.#options.dataPaths());
     if (obstacle !== undefined) return { state: "refused", message: obstacle };
     const digest = blobs.find(({ name }) => name === file.name)?.digest;
     const isStaged = staged === version && this.#staged === file.sha256;
@@ -157,11 +157,11 @@ export class Upgrader {
 
   /** Returns a message if the disk is too full. A program needs space for its download, unpacked file and slot. */
   async #findSpaceShortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
-    const before = await slots.space(file);
+    const before = await slots.measureSpace(file);
     const blobBytes = isFetched || step !== "check" ? 0 : file.size / (target === "program" ? 2 : 1);
     const needed = reserveBytes + blobBytes + (target === "program" ? file.size + before.needed : 0);
     const free = await this.#options.freeBytes(needed);
-    const short = [await slots.space(file), { needed, free }].find((each) => each.free < each.needed);
+    const short = [await slots.measureSpace(file), { needed, free }].find((each) => each.free < each.needed);
     return short && `its disk has too little space, and needs ${byteText(short.needed)}: delete files or volumes on it`;
   }
 

@@ -6,7 +6,7 @@ import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { createChangePrinter, FleetSession } from "./fleet-session.ts";
@@ -26,7 +26,10 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
     .argument("[board...]")
     .option("-l, --selector <labels>", "the boards with these labels, as in site=barn")
     .addOption(new Option("--all", "all boards").conflicts("selector"))
-    .option("--when-required", "from now on, whenever a board has /run/reboot-required; by default all boards")
+    .option(
+      "--when-required",
+      "from now on, reboot a board whenever it has /run/reboot-required; by default all boards",
+    )
     .option("--policy <name>", "reboot only during the switch hours of this RolloutPolicy")
     .option("--cancel", "cancel the remaining reboots; with --when-required, stop the automatic reboots")
     .option("--no-wait", "do not wait; the fleet continues by itself")
@@ -69,7 +72,7 @@ function parseNodeSelector(text: string) {
   const parsed = parseLabelSelector(text);
   if ("requirements" in parsed && parsed.requirements.length > 0) return { matchExpressions: parsed.requirements };
   throw new UsageError(
-    `--selector ${JSON.stringify(oneLine(text, 80))} is not a selector: use labels, as in site=barn`,
+    `--selector ${JSON.stringify(toOneLine(text, 80))} is not a selector: use labels, as in site=barn`,
   );
 }
 
@@ -86,12 +89,13 @@ async function followReboot(session: FleetSession, reboot: Reboot): Promise<void
     reboot,
     ({ status: { phase, message = "", boards = [] } }) => {
       for (const { name, state, message: why } of boards)
-        if (state !== "Waiting") print(name, why ? `${state}: ${oneLine(why)}` : state);
-      if (phase === "Running" && !boards.some(({ state }) => state === "Rebooting")) print("waiting", oneLine(message));
+        if (state !== "Waiting") print(name, why ? `${state}: ${toOneLine(why)}` : state);
+      if (phase === "Running" && !boards.some(({ state }) => state === "Rebooting"))
+        print("waiting", toOneLine(message));
       return phase === "Complete" || phase === "Stopped";
     },
   );
-  const message = oneLine(status.message ?? "");
+  const message = toOneLine(status.message ?? "");
   if (!status.boards?.every(({ state }) => state === "Done")) throw new UsageError(message);
   session.io.out(`${message}\n`);
 }

@@ -26,7 +26,7 @@ export function addReleaseCommands(program: Command, actions: UpgradeActions, io
   release
     .command("sign")
     .description("list the files of a release in release.json, and sign that list")
-    .argument("<directory>", "as scripts/release wrote it; files may have been added")
+    .argument("<directory>", "the release's directory from scripts/release; files may have been added")
     .requiredOption("--key <file>", "the secret key")
     .option(
       "--valid-for <duration>",

@@ -6,7 +6,7 @@ import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { chooseReceiver } from "../../images/contract/plan-upload.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
 import { checkName, findReleaseFile, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
@@ -46,7 +46,8 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   const spec = { version, target, list: release.list, signature: release.signature, policy, skip };
   const { phase, message = "", boards = [] } = (await runBoardChecks(session, spec)).status;
   io.out(`Release ${version}, for the boards' ${target}:\n\n${formatBoardTable(boards, "PLAN", describeBoardPlan)}\n`);
-  if (phase === "Refused") throw new UsageError(`the upgrade is refused, and nothing has changed: ${oneLine(message)}`);
+  if (phase === "Refused")
+    throw new UsageError(`the upgrade is refused, and nothing has changed: ${toOneLine(message)}`);
   warnOfMixedVersions(boards, version, session);
   const files = neededFiles(list, target, boards, nodes);
   if (files.length === 0) {
@@ -61,7 +62,7 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   if (dryRun) {
     const sizes = files.map(({ name, size }) => `${name} (${byteText(size)})`).join(", ");
     io.out(
-      `Dry run: ${oneLine(message)}. Without --dry-run, the fleet gets ${sizes}, and upgrades its boards in this order.\n`,
+      `Dry run: ${toOneLine(message)}. Without --dry-run, the fleet gets ${sizes}, and upgrades its boards in this order.\n`,
     );
     return undefined;
   }
@@ -89,7 +90,7 @@ async function requireNoActiveUpgrade(session: FleetSession): Promise<Upgrade | 
   const last = await session.find(upgradeResource, upgradeName);
   if (last === undefined || !isUpgradeInProgress(last.status)) return last;
   throw new UsageError(
-    `the upgrade to ${oneLine(last.spec.version)} is under way, and a fleet has one at a time: see \`bramble upgrade status\`, or end it with \`bramble upgrade cancel\``,
+    `the upgrade to ${toOneLine(last.spec.version)} is under way, and a fleet has one at a time: see \`bramble upgrade status\`, or end it with \`bramble upgrade cancel\``,
   );
 }
 
@@ -111,7 +112,7 @@ function requireNotExpired({ version, expires }: ReleaseList, nowMs: number): vo
     );
   if (Date.parse(expires) > nowMs) return;
   throw new UsageError(
-    `the signature of release ${version} expired at ${oneLine(expires, 40)}: take a newer release, or sign it again with \`bramble release sign\``,
+    `the signature of release ${version} expired at ${toOneLine(expires, 40)}: take a newer release, or sign it again with \`bramble release sign\``,
   );
 }
 
@@ -143,7 +144,7 @@ function warnOfMixedVersions(boards: readonly UpgradeBoard[], version: string, {
   const others = new Set(boards.flatMap(({ from = version }) => (from === version ? [] : [from])));
   if (others.size < 2) return;
   io.err(
-    `Warning: the boards run ${oneLine([...others].join(" and "))}, and only neighbouring releases are tested together.\n`,
+    `Warning: the boards run ${toOneLine([...others].join(" and "))}, and only neighbouring releases are tested together.\n`,
   );
 }
 

@@ -2,7 +2,7 @@
 
 import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { formatDoneCount, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
 import { createChangePrinter, type FleetSession } from "./fleet-session.ts";
@@ -15,8 +15,8 @@ export function formatStatusJson({ spec: { version, target, policy }, status }: 
 
 export function formatStatusText({ spec, status }: Upgrade): string {
   const { phase = "Checking", message = "", boards = [] } = status;
-  const head = `Upgrade of the ${spec.target} to ${oneLine(spec.version)}: ${phase}, ${formatDoneCount(status)} boards done`;
-  const lines = [head, oneLine(message), upgradeRemedy(status) ?? ""].filter(Boolean);
+  const head = `Upgrade of the ${spec.target} to ${toOneLine(spec.version)}: ${phase}, ${formatDoneCount(status)} boards done`;
+  const lines = [head, toOneLine(message), upgradeRemedy(status) ?? ""].filter(Boolean);
   return `${lines.join("\n")}\n\n${formatBoardTable(boards, "STATE", ({ state }) => state)}`;
 }
 
@@ -27,7 +27,7 @@ export function formatBoardTable(
 ): string {
   const rows = boards.map((board) => {
     const { name, stage = "-", from = "-", message = "" } = board;
-    return [name, stage, oneLine(from), cell(board), oneLine(message)];
+    return [name, stage, toOneLine(from), cell(board), toOneLine(message)];
   });
   return textTable([["BOARD", "STAGE", "FROM", head, "NOTE"], ...rows]);
 }
@@ -44,21 +44,23 @@ export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Pr
     const { boards = [], phase, message = "", observedGeneration } = now.status;
     if (observedGeneration !== now.metadata.generation) return false;
     for (const { name, state, message: why } of boards)
-      if (state !== "Checking" && state !== "Waiting") print(name, why ? `${state}: ${oneLine(why)}` : state);
+      if (state !== "Checking" && state !== "Waiting") print(name, why ? `${state}: ${toOneLine(why)}` : state);
     const isBusy = boards.some(({ state }) => ["Checking", "Fetching", "Staging", "Switching"].includes(state));
     if (phase === "Running" && !isBusy && !/^(waiting for|it is the turn)/.test(message))
-      print("waiting", oneLine(message));
+      print("waiting", toOneLine(message));
     return hasSettled(now);
   });
   requireSuccess(ended);
-  session.io.out(`${ended.status.phase}: ${oneLine(ended.status.message ?? "")}\n`);
+  session.io.out(`${ended.status.phase}: ${toOneLine(ended.status.message ?? "")}\n`);
 }
 
 export function requireSuccess({ status }: Upgrade): void {
   const { phase, message = "" } = status;
   if (phase === "Refused" || phase === "Stopped")
-    throw new UsageError(`the upgrade is ${phase.toLowerCase()}: ${oneLine(message)}. ${upgradeRemedy(status)}`);
+    throw new UsageError(`the upgrade is ${phase.toLowerCase()}: ${toOneLine(message)}. ${upgradeRemedy(status)}`);
   const refusing = status.boards?.find(({ state }) => state === "Refused");
   if (refusing !== undefined)
-    throw new UsageError(`${refusing.name} is not upgraded until this is resolved: ${oneLine(refusing.message ?? "")}`);
+    throw new UsageError(
+      `${refusing.name} is not upgraded until this is resolved: ${toOneLine(refusing.message ?? "")}`,
+    );
 }

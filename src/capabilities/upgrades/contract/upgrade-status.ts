@@ -44,7 +44,10 @@ const boardSchema = define(
 );
 export type UpgradeBoard = z.infer<typeof boardSchema>;
 
-const stageSchema = define(`${prefix}.UpgradeStage`, "A stage of plain boards.", { name: requiredText, passed: flag });
+const stageSchema = define(`${prefix}.UpgradeStage`, "A stage of boards that are not voters.", {
+  name: requiredText,
+  passed: flag,
+});
 export type UpgradeStage = z.infer<typeof stageSchema>;
 
 export const upgradeStatusSchema = define(
@@ -65,10 +68,10 @@ export const upgradeStatusSchema = define(
   {
     phase: "`Refused`: a check has failed, and nothing has changed. `Stopped`: the release has failed on a board.",
     message: "What the upgrade waits for, or why it has ended.",
-    attempt: "The one that the boards' states belong to.",
+    attempt: "The attempt that the boards' states belong to.",
     back: "Whether the boards' states describe a rollback.",
     approval: "The stage that is waiting for approval.",
-    stages: "In their order. The voters follow the last one.",
+    stages: "The stages, in order. The voters are upgraded after the last one.",
     boards: "The boards that the fleet had when the upgrade began, in their order.",
   },
 );

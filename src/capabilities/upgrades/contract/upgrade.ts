@@ -34,7 +34,11 @@ const fileSchema = define(
     size: int64Value,
     layer: imageLayerSchema,
   },
-  { name: "As in the release's list.", digest: "Of the image's manifest.", size: "Of that manifest, in bytes." },
+  {
+    name: "As in the release's list.",
+    digest: "Of the image's manifest.",
+    size: "The size of that manifest, in bytes.",
+  },
 );
 export type UpgradeFile = z.infer<typeof fileSchema>;
 

@@ -30,7 +30,7 @@ export type ShownUpgrade = z.infer<typeof upgradeSchema>;
 
 /** Returns the fleet's Upgrade, or null if there is none. */
 export async function readUpgrade(api: KubeApi): Promise<ShownUpgrade | null> {
-  const { body } = await api.ask({ method: "GET", path: collection });
+  const { body } = await api.request({ method: "GET", path: collection });
   const { items } = z.object({ items: z.array(upgradeSchema) }).parse(body);
   return items.find(({ metadata }) => metadata.name === name) ?? null;
 }
@@ -38,5 +38,5 @@ export async function readUpgrade(api: KubeApi): Promise<ShownUpgrade | null> {
 export async function controlUpgrade(api: KubeApi, upgrade: ShownUpgrade, how: Steering): Promise<void> {
   const patch = upgradeControlPatch(upgrade, how);
   if (typeof patch === "string") throw new UsageError(patch);
-  await api.merge(`${collection}/${name}`, patch);
+  await api.mergePatch(`${collection}/${name}`, patch);
 }

@@ -25,7 +25,7 @@ export function planRestarts(
   stopwatches: Stopwatches,
   monotonicMs: number,
 ): RestartsPlan {
-  const ageOf = stopwatches.read(listTimedStates(before, state), monotonicMs);
+  const ageOf = stopwatches.update(listTimedStates(before, state), monotonicMs);
   const fleet = { ...state, presenceMs: (board: string) => ageOf(`presence/${board}`) };
   const stateTimers = ({ metadata: { uid } }: Upgrade | Reboot) => ({
     stateMs: (board: string) => ageOf(`${uid}/${board}`),

@@ -103,7 +103,7 @@ function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, 
   if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
   const unwell = unhealthyVoters(fleet);
   if (unwell.length === 0) return undefined;
-  const message = `all voters must be Ready and caught up, unlike ${formatNames(unwell)}: see bramble voters list`;
+  const message = `all voters must be Ready and caught up, but these are not: ${formatNames(unwell)}: see bramble voters list`;
   const mayCatchUp = !isLate && unwell.every((voter) => nodeReadiness(fleet.nodes.get(voter)) === "ready");
   return mayCatchUp ? { phase: "Checking", message } : refused(message);
 }
@@ -136,7 +136,8 @@ function planRolloutPhase(
       stages,
       message: [...summarizeUpgrade(boards, spec), ...manualUpgradeText(fleet)].join("; "),
     };
-  if (spec.paused) return { phase: "Paused", stages, message: "no further board begins until: bramble upgrade resume" };
+  if (spec.paused)
+    return { phase: "Paused", stages, message: "no more boards are upgraded until you run bramble upgrade resume" };
   const phase = spec.back ? "GoingBack" : "Running";
   if (!spec.back && spec.policy !== undefined && policy === undefined)
     return { phase, message: missingPolicyText(spec.policy) };

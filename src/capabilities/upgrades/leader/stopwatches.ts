@@ -3,7 +3,7 @@ export class Stopwatches {
   #since = new Map<string, { readonly value: string; readonly atMs: number }>();
 
   /** Records the current values. Returns a function that gives the time since the value of a key last changed. */
-  read(values: Iterable<readonly [key: string, value: string]>, nowMs: number): (key: string) => number {
+  update(values: Iterable<readonly [key: string, value: string]>, nowMs: number): (key: string) => number {
     const since = new Map<string, { readonly value: string; readonly atMs: number }>();
     for (const [key, value] of values) {
       const known = this.#since.get(key);

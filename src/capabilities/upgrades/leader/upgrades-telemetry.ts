@@ -20,8 +20,8 @@ export const upgradesTelemetry: TelemetryExtension = ({ follow }) => {
     overviewFields: summary,
     findInFleet(found) {
       const upgrade = upgrades.get(upgradeName);
-      found.note("upgrade.fleet", upgrade && findUpgradeProblem(upgrade));
-      for (const reboot of reboots.values()) found.note(`reboot.${reboot.metadata.name}`, findRebootProblem(reboot));
+      found.add("upgrade.fleet", upgrade && findUpgradeProblem(upgrade));
+      for (const reboot of reboots.values()) found.add(`reboot.${reboot.metadata.name}`, findRebootProblem(reboot));
     },
   };
 };

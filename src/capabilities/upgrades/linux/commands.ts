@@ -1,5 +1,5 @@
 import type { CommandSet } from "../../../cli/command-set.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { restrictToLinux } from "../../../platform/host/board-only.ts";
 import { addRebootCommand } from "../cli/reboot-command.ts";
 import { addReleaseCommands } from "../cli/release-commands.ts";
@@ -17,7 +17,7 @@ export function upgradeCommands(uploadFile: UploadFile): CommandSet<UpgradeActio
       readPublicKey: async (path) => (await import("./key-files.ts")).readPublicKey(path),
       signKeyList: async (list, keyPath) => (await import("./trusted-keys.ts")).signKeyList(list, keyPath),
       ...restrictToLinux<Pick<UpgradeActions, "keepKeys">>({
-        keepKeys: async (dataDir, keys) => (await import("./trusted-keys.ts")).keepKeys(dataDir, keys),
+        keepKeys: async (dataDir, keys) => (await import("./trusted-keys.ts")).saveTrustedKeys(dataDir, keys),
       }),
     },
     extend: (actions, io) => ({
@@ -30,7 +30,7 @@ export function upgradeCommands(uploadFile: UploadFile): CommandSet<UpgradeActio
       },
       statusSection: ({ upgrade }) =>
         upgrade !== undefined && upgrade.done < upgrade.total
-          ? `Upgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
+          ? `Upgrade to ${toOneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
           : undefined,
     }),
   };

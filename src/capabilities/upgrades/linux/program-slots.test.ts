@@ -48,7 +48,7 @@ describe("a new version", () => {
     expect(await board.typed()).toBe("0.9.0");
     await expect(board.stage("0.11.0")).rejects.toThrow("still on trial");
 
-    await board.slots.confirm();
+    await board.slots.confirmTrial();
     expect([await board.run(), await board.typed()]).toEqual(["0.10.0", "0.10.0"]);
     expect(await board.slots.read()).toEqual({ running: "0.10.0", previous: "0.9.0" });
     for (const path of [".", "0.10.0", "0.10.0/bramble"])
@@ -60,7 +60,7 @@ describe("a new version", () => {
     expect(versionsOnDisk()).toEqual(["0.11.0", "0.12.0"]);
     await board.slots.start("0.11.0", "");
     expect(await board.run()).toBe("0.11.0");
-    await board.slots.confirm();
+    await board.slots.confirmTrial();
     expect(await board.run()).toBe("0.11.0");
     expect(await board.slots.read()).toEqual({ running: "0.11.0", previous: "0.12.0" });
     await expect(board.slots.start("0.10.0", "")).rejects.toThrow("not on this board");
@@ -106,7 +106,7 @@ describe("the old version runs again", () => {
   it("when the new one gives up", async () => {
     await beginTrial();
     await board.run();
-    await board.slots.giveUp("no voter answers");
+    await board.slots.abortTrial("no voter answers");
     expect(board.restarts).toBe(2);
     await expectReturn(/^no voter answers$/);
   });
@@ -152,7 +152,7 @@ describe("a package", () => {
     await board.slots.start("0.10.0", "");
     expect(await board.typed()).toBe("0.11.0");
     await board.run();
-    await board.slots.confirm();
+    await board.slots.confirmTrial();
     expect(await board.run()).toBe("0.10.0");
     board.installPackage("0.11.1");
     expect(await board.run()).toBe("0.11.1");
@@ -162,7 +162,7 @@ describe("a package", () => {
     await board.upgrade("0.10.0");
     await board.slots.start("0.9.0", "");
     expect(await board.run()).toBe("0.9.0");
-    await board.slots.confirm();
+    await board.slots.confirmTrial();
     expect(await board.run()).toBe("0.9.0");
     expect(await board.slots.read()).toEqual({ running: "0.9.0", previous: "0.10.0" });
   });

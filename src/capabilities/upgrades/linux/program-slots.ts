@@ -49,7 +49,7 @@ export class ProgramSlots implements Slots {
     return { running, ...(previous && { previous }), ...(staged && { staged }), ...(returned && { returned }) };
   }
 
-  async space({ size }: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }> {
+  async measureSpace({ size }: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }> {
     const { directory } = this.#options;
     const { bavail, bsize } = await statfs(existsSync(directory) ? directory : dirname(directory));
     let free = bavail * bsize;
@@ -105,14 +105,14 @@ export class ProgramSlots implements Slots {
     await restart();
   }
 
-  async confirm(): Promise<void> {
+  async confirmTrial(): Promise<void> {
     if (!(await this.#isOnTrial())) return;
     await this.#writeSymlink("previous", await this.#readText("trial/fallback"));
     await this.#writeSymlink("current", this.#options.running);
     await this.#removeDirectory("trial");
   }
 
-  async giveUp(cause: string): Promise<void> {
+  async abortTrial(cause: string): Promise<void> {
     if (!(await this.#isOnTrial())) return;
     // On a full disk the cause is lost, but the restart still ends the trial.
     await writeDurably(this.#path("trial/cause"), cause).catch(() => {});

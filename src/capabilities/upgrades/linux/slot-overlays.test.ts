@@ -17,7 +17,7 @@ function write(path: string, text = "data"): void {
 function obstacleFor(path: string, readOnly = false): Promise<string | undefined> {
   const containers = [{ name: "main", image: "app", volumeMounts: [{ name: "data", mountPath: "/data", readOnly }] }];
   const pod = makePod("app", { spec: { containers, volumes: [{ name: "data", hostPath: { path } }] } });
-  return new SlotOverlays("A", root).obstacle(listDataPaths([pod], []));
+  return new SlotOverlays("A", root).findObstacle(listDataPaths([pod], []));
 }
 
 beforeEach(() => {
@@ -55,7 +55,7 @@ it.each([
 it("names the place of a volume's data that an earlier upgrade has hidden", async () => {
   write("/data/slots/B/changes/usr/share/claims/pv/db");
   const volume = makeVolume("pv", { spec: { local: { path: "/usr/share/claims/pv" } } });
-  expect(await new SlotOverlays("A", root).obstacle(listDataPaths([], [volume]))).toContain(
+  expect(await new SlotOverlays("A", root).findObstacle(listDataPaths([], [volume]))).toContain(
     "move /data/slots/B/changes/usr/share/claims/pv to a shared directory",
   );
 });

@@ -33,7 +33,7 @@ export class SlotOverlays {
   }
 
   /** Returns a message if the next system would lose data at one of the paths, or if an overlay is unreadable. */
-  async obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
+  async findObstacle(paths: readonly DataPath[]): Promise<string | undefined> {
     for (const data of paths) {
       try {
         const obstacle = await this.#findObstacleForPath(data);

@@ -77,13 +77,13 @@ class SystemSlots implements Slots {
   }
 
   /** Returns the needed and the free bytes for the overlay. The system itself has its own partition. */
-  async space(): Promise<{ readonly needed: number; readonly free: number }> {
+  async measureSpace(): Promise<{ readonly needed: number; readonly free: number }> {
     const { bavail, bsize } = await statfs(directory);
     return { needed: overlayBytes, free: bavail * bsize };
   }
 
-  obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
-    return this.#overlays.obstacle(paths);
+  findObstacle(paths: readonly DataPath[]): Promise<string | undefined> {
+    return this.#overlays.findObstacle(paths);
   }
 
   /** Installs the system into the other slot. Throws `TerminalError` if it can never run on this board. */
@@ -114,13 +114,13 @@ class SystemSlots implements Slots {
   }
 
   /** Confirms through RAUC, so that a system with a broken RAUC is rolled back: no upgrade could replace it. */
-  async confirm(): Promise<void> {
+  async confirmTrial(): Promise<void> {
     if ((await this.read()).trial === undefined) return;
     await this.#changeBootCounter("rauc", "status", "mark-good");
     await stopRauc();
   }
 
-  async giveUp(cause: string): Promise<void> {
+  async abortTrial(cause: string): Promise<void> {
     if ((await this.read()).trial === undefined) return;
     await this.#changeBootCounter(slotsScript, "give-up", cause);
     await reboot();

@@ -10,7 +10,7 @@ export async function signKeyList(list: string, keyPath: string) {
 }
 
 /** Replaces the board's trusted keys. Keeps the serial, so that the fleet's earlier key lists are still ignored. */
-export async function keepKeys(dataDir: string, keys: readonly string[]): Promise<void> {
+export async function saveTrustedKeys(dataDir: string, keys: readonly string[]): Promise<void> {
   const { serial = 0 } = (await readKeptKeys(dataDir).catch(() => undefined)) ?? {};
   await writeKeptKeys(dataDir, { serial, keys: [...keys] }).catch((cause: unknown) => {
     throw new UsageError(`the board's keys cannot be written (${messageOf(cause)}): run this as root on a board`, {

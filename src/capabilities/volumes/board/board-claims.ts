@@ -6,7 +6,7 @@ import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { BoardPods, ClaimDriver, ClaimVolume } from "../../../agent/volumes/claim-driver.ts";
-import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { claimsOfPod, type PodClaim } from "../../../api/pod-claims.ts";
@@ -124,7 +124,10 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       if (names.length > 0) this.#volumesOfPod.set(uid, names.filter(isOwn));
     }
     if (!areAllKnown) return;
-    this.#reclaimer.check(new Set(Array.from(this.#volumesOfPod.values()).flat()), this.#board.desired.isInStep.value);
+    this.#reclaimer.reclaimUnused(
+      new Set(Array.from(this.#volumesOfPod.values()).flat()),
+      this.#board.desired.isInStep.value,
+    );
   }
 
   podGone(uid: string): void {
@@ -141,9 +144,9 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     });
   }
 
-  async holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
+  async runWhilePaused<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     if (!this.#hasEngine || this.#isStopping) throw new Error("the board cannot list its containers at the moment");
-    return (await this.#holds.get()).hold(data, lastPass);
+    return (await this.#holds.get()).runWhilePaused(data, lastPass);
   }
 
   async releasePods(): Promise<void> {
@@ -151,8 +154,8 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     await (await this.#holds.started)?.end();
   }
 
-  settled(): Promise<void> {
-    return this.#reclaimer.settled();
+  whenIdle(): Promise<void> {
+    return this.#reclaimer.whenIdle();
   }
 
   #createCloneSourceLookup({ metadata }: Pod): CloneOrigins {
@@ -162,8 +165,8 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       directoryOf: (name) => {
         const volume = volumeNamed(name);
         const directory = volume && findProvisionedDirectory(volume, this.directories.volumesDirectory);
-        if (directory === undefined) throw failedMount("the volume is not on this board any more");
-        if (this.isUsed(name, metadata.uid ?? "")) throw failedMount("other pods use it: stop them");
+        if (directory === undefined) throw failedMountError("the volume is not on this board any more");
+        if (this.isUsed(name, metadata.uid ?? "")) throw failedMountError("other pods use it: stop them");
         return directory;
       },
       wasCreated(name) {

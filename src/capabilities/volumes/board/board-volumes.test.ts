@@ -166,7 +166,7 @@ describe("the trash", () => {
       await trashed(number);
     }
     await bench.create(4, "");
-    await bench.directories.giveUp(bench.directoryOf(4), "moved");
+    await bench.directories.moveToTrash(bench.directoryOf(4), "moved");
     bench.forget(4);
     otherBytes = 550;
     await pass(3_000);

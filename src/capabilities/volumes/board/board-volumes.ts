@@ -3,11 +3,11 @@
  * reports trashed, stray and missing directories (`docs/design/trash.md`).
  */
 import { dirname, isAbsolute, resolve } from "node:path";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";
@@ -107,7 +107,8 @@ export class BoardVolumes {
     for (const volume of volumes) await this.#checkVolume(volume, isInStep, findings);
     if (isInStep) {
       for (const { id, path } of this.#strays.values())
-        if (discarded.includes(id)) await directories.giveUp(path, "discarded").catch((error) => failures.push(error));
+        if (discarded.includes(id))
+          await directories.moveToTrash(path, "discarded").catch((error) => failures.push(error));
     }
     const strays = Array.from(this.#strays.values());
     const lasting = strays.filter(({ seenMs }) => clock.monotonicMs() - seenMs >= strayAfterMs);
@@ -164,17 +165,17 @@ export class BoardVolumes {
     if (getCopyPlan(volume)?.takeover !== undefined) return;
     const id = annotations?.[beginWithAnnotation];
     try {
-      let state = await directories.stateOf(volume, directory);
+      let state = await directories.readState(volume, directory);
       if (state === "ordered" && id !== undefined && isInStep) {
         await this.#initializeVolume(volume, directory, id);
-        state = await directories.stateOf(volume, directory);
+        state = await directories.readState(volume, directory);
       }
       if (state === "ordered") return;
       if (id !== undefined) findings.begun.push({ volume: name, id });
       if (state !== "new" && annotations?.[createdAnnotation] === undefined) findings.created.push(name);
       if (state === "missing") findings.missing.push({ volume: name });
     } catch (thrown) {
-      const problem = oneLine(messageOf(thrown), problemLengthMax);
+      const problem = toOneLine(messageOf(thrown), problemLengthMax);
       if (id !== undefined) findings.begun.push({ volume: name, id, problem });
       else if (hadDirectory(volume)) findings.missing.push({ volume: name, cause: problem });
     }
@@ -183,10 +184,10 @@ export class BoardVolumes {
   /** Fills the volume as ordered: empty, or from the trashed or stray directory `id`. Errors are shown to the user. */
   async #initializeVolume(volume: PersistentVolume, directory: string, id: string): Promise<void> {
     const { node, directories, isUsed } = this.#options;
-    if (id.startsWith(emptyStartPrefix)) return directories.begin(volume, directory, id, undefined);
+    if (id.startsWith(emptyStartPrefix)) return directories.initializeVolume(volume, directory, id, undefined);
     // If the requested directory is already at the volume's path, it is adopted without a move.
-    if ((await isThere(directory)) && id === (await computeStrayId(node, directory)))
-      return directories.begin(volume, directory, id, undefined);
+    if ((await pathExists(directory)) && id === (await computeStrayId(node, directory)))
+      return directories.initializeVolume(volume, directory, id, undefined);
     const trashed = directories.trash.entries.find((entry) => entry.id === id);
     const stray = this.#strays.get(id);
     const found = trashed ?? stray;
@@ -194,14 +195,14 @@ export class BoardVolumes {
     if (found.disk !== dirname(directory))
       throw new Error(`the directory is in ${found.disk}, and the volume in ${dirname(directory)}: use --as`);
     // Waits for pods to end only if the directory exists. Otherwise no pod can have mounted it.
-    if (isUsed(volume.metadata.name) && (await isThere(directory))) {
+    if (isUsed(volume.metadata.name) && (await pathExists(directory))) {
       this.#isOrderWaiting = true;
       return;
     }
     const isCopy = trashed?.note.isCopy ?? stray?.isCopy;
     const source = isCopy ? await directories.calls.filesOfCopy(found.path) : found.path;
     if (source === undefined) throw new Error(`the copy is not complete: take what you need from ${found.path}`);
-    await directories.begin(volume, directory, id, source);
+    await directories.initializeVolume(volume, directory, id, source);
     if (isCopy) await directories.removeListing(found.path);
   }
 

@@ -47,7 +47,7 @@ async function start(annotations: Record<string, string> = {}): Promise<void> {
 /** A hold whose last pass lasts until `finish`. */
 async function hold(claims = [claim]) {
   const pass = Promise.withResolvers<string>();
-  const result = bench.board.agent.claims.holdStill(claims, () => pass.promise);
+  const result = bench.board.agent.claims.runWhilePaused(claims, () => pass.promise);
   result.catch(() => {});
   await eventually("the writer is paused", () => paused().length > 0);
   return { result, finish: pass.resolve, fail: pass.reject };
@@ -107,7 +107,7 @@ it("resumes the writers when the last pass fails, takes too long, or the agent s
 
 it("makes no pass after a hook that fails, and still runs the other hook", async () => {
   await start({ ...hooks, "bramble.io/before-copy": "fail" });
-  await expect(bench.board.agent.claims.holdStill([claim], () => expect.unreachable())).rejects.toThrow(
+  await expect(bench.board.agent.claims.runWhilePaused([claim], () => expect.unreachable())).rejects.toThrow(
     "the hook bramble.io/before-copy of pod db failed: command ended with 1; the pod's events have its output",
   );
   expect(commands.at(-1)).toBe("go on");

@@ -13,7 +13,7 @@ import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { parseCopyHooks } from "../contract/copy-hooks.ts";
@@ -40,7 +40,7 @@ export class ClaimHolds {
   }
 
   /** Runs `lastPass` while the claims' writers are paused, between the pods' `before` and `after` hooks. */
-  hold<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
+  runWhilePaused<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
@@ -71,7 +71,7 @@ export class ClaimHolds {
     const { runtime, clock, paused } = this.#context;
     const before = await this.#listWriters(claims);
     const running = before.filter(({ state }) => state === "running");
-    const ends = running.map(({ id }) => ({ id, end: paused.begin(id) }));
+    const ends = running.map(({ id }) => ({ id, end: paused.markPaused(id) }));
     const late = new AbortController();
     const tooLong = `the last pass of copying took longer than the ${pauseMsMax / 1_000} s for which a pod may be paused`;
     const cancel = running.length === 0 ? () => {} : clock.after(pauseMsMax, () => late.abort(new Error(tooLong)));
@@ -139,7 +139,7 @@ export class ClaimHolds {
       if (exitCode === 0) return;
       // Only the event gets the hook's output, because the error is published in MQTT topics and alerts.
       const reason = when === "before" ? "FailedBeforeCopyHook" : "FailedAfterCopyHook";
-      if (output.trim() !== "") this.#context.events.record(pod, "Warning", reason, oneLine(output, 200));
+      if (output.trim() !== "") this.#context.events.record(pod, "Warning", reason, toOneLine(output, 200));
       throw new Error(`command ended with ${exitCode}; the pod's events have its output`);
     } catch (cause) {
       throw new Error(`the hook ${key} of pod ${pod.metadata.name} failed: ${messageOf(cause)}`, { cause });

@@ -1,9 +1,9 @@
 /** Clones: volumes that begin with the data of another one of the same board. */
 import { dirname } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
-import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { incomingPrefix } from "../contract/directory-names.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
@@ -33,7 +33,7 @@ export async function cloneVolumeOnce(
   origins: CloneContext,
   signal: AbortSignal,
 ): Promise<void> {
-  if (await isThere(directory)) return;
+  if (await pathExists(directory)) return;
   const cloning = clones.get(directory) ?? cloneVolume(directory, origin, origins, signal);
   clones.set(directory, cloning);
   await cloning.finally(() => clones.delete(directory));
@@ -46,13 +46,13 @@ async function cloneVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const { archiver, directories } = origins;
-  if (archiver === undefined) throw failedMount("this board cannot copy volumes");
+  if (archiver === undefined) throw failedMountError("this board cannot copy volumes");
   const aside = siblingPath(directory, incomingPrefix);
   try {
     const source = origins.directoryOf(origin);
     await directories.removeIncoming(aside);
     await makeDirectory(aside, 0o777);
-    if (await isThere(source)) {
+    if (await pathExists(source)) {
       const shortage = await directories.makeSpace(dirname(aside), await archiver.sizeOf(source));
       if (shortage !== undefined) throw new Error(shortage);
       await archiver.unpack(archiver.pack(source, signal, undefined), aside, signal);
@@ -62,6 +62,6 @@ async function cloneVolume(
     await directories.replace(directory, aside);
   } catch (thrown) {
     await directories.removeIncoming(aside);
-    throw failedMount(`cannot copy persistentvolume "${origin}": ${messageOf(thrown)}`, thrown);
+    throw failedMountError(`cannot copy persistentvolume "${origin}": ${messageOf(thrown)}`, thrown);
   }
 }

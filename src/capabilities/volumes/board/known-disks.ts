@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../lib/json-of.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 
@@ -31,20 +31,20 @@ export class KnownDisks {
     await this.#turns.run(async () => {
       const others = await this.#readOtherDisks();
       if (others.includes(disk)) return;
-      await this.require(this.#own);
+      await this.requireMounted(this.#own);
       await this.#calls.writeDurably(this.#record, JSON.stringify([...others, disk]));
       this.#others = [...others, disk];
     });
   }
 
   /** Rejects if the disk is missing. Otherwise a volume would start empty in the unmounted mount point. */
-  async require(disk: string): Promise<void> {
+  async requireMounted(disk: string): Promise<void> {
     if (disk === this.#own) {
       if (await makeDirectories(disk, 0o700)) await this.#calls.syncDirectory(dirname(disk));
       return;
     }
     await this.#calls.requireAnswer(disk);
-    if (!(await isThere(disk)))
+    if (!(await pathExists(disk)))
       throw new Error(`${disk} does not exist on this board: mount the disk, or create the directory on it`);
   }
 
@@ -52,7 +52,7 @@ export class KnownDisks {
   async #readOtherDisks(): Promise<readonly string[]> {
     if (this.#others !== undefined) return this.#others;
     const text = await readFile(this.#record, "utf8").catch(() => "");
-    this.#others = z.array(z.string()).safeParse(jsonOf(text)).data ?? [];
+    this.#others = z.array(z.string()).safeParse(parseJsonOrUndefined(text)).data ?? [];
     return this.#others;
   }
 }

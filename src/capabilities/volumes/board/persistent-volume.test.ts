@@ -49,7 +49,7 @@ describe("a pod's claims", () => {
         },
       },
     });
-    const tokens = { current: async () => undefined };
+    const tokens = { tokenFor: async () => undefined };
     const room = { mounts, tokens, podVolumes: join(directory, "pod"), claims };
     return prepareVolume(pod, parsed, slice, place, room);
   };

@@ -8,9 +8,9 @@ import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Mounts } from "../../../agent/ports/files.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { ClaimVolume } from "../../../agent/volumes/claim-driver.ts";
-import { prepareHostPath, requireAnswer } from "../../../agent/volumes/host-path.ts";
+import { prepareHostPath, requireResponsive } from "../../../agent/volumes/host-path.ts";
 import { mountNfsVolume } from "../../../agent/volumes/nfs-volume.ts";
-import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findClaimOwnerProblem, type PodClaim } from "../../../api/pod-claims.ts";
@@ -28,18 +28,20 @@ export function requireBoundVolume(pod: Pod, podClaim: PodClaim, slice: SliceVie
   const { name: claimName } = podClaim;
   const namespace = pod.metadata.namespace ?? "";
   const claim = slice.claim(namespace, claimName);
-  if (claim === undefined) throw failedMount(`persistentvolumeclaim "${claimName}" not found`);
+  if (claim === undefined) throw failedMountError(`persistentvolumeclaim "${claimName}" not found`);
   const foreign = findClaimOwnerProblem(pod, podClaim, claim);
-  if (foreign !== undefined) throw failedMount(foreign);
+  if (foreign !== undefined) throw failedMountError(foreign);
   const copying = claim.metadata.annotations?.[copyingAnnotation];
-  if (copying !== undefined) throw failedMount(`persistentvolumeclaim "${claimName}" is being copied (${copying})`);
+  if (copying !== undefined)
+    throw failedMountError(`persistentvolumeclaim "${claimName}" is being copied (${copying})`);
   const { volumeName } = claim.spec;
   // A temporary error: the claim is bound when its pod is scheduled, so the binding arrives soon after the pod.
   if (volumeName === undefined)
     throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
   const volume = slice.persistentVolume(volumeName);
-  if (volume === undefined) throw failedMount(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);
-  if (volumeOfClaim(claim, () => volume) === undefined) throw failedMount(explainUnboundClaim(claim, volume));
+  if (volume === undefined)
+    throw failedMountError(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);
+  if (volumeOfClaim(claim, () => volume) === undefined) throw failedMountError(explainUnboundClaim(claim, volume));
   const withheld = explainUnusableVolume(volume, pod.spec.nodeName);
   if (withheld !== undefined)
     throw new StepError("FailedMount", `the volume of persistentvolumeclaim "${claimName}" ${withheld}`, {
@@ -86,12 +88,12 @@ export async function preparePersistentVolume(
     const own = findProvisionedDirectory(volume, volumesDirectory);
     const path = own ?? local.path;
     if (own === undefined) {
-      await requireAnswer(path, mounts);
+      await requireResponsive(path, mounts);
       if (await isBlockDevice(path)) {
         await mounts
           .mountDevice(path, place, { type: local.fsType, options: mountOptions })
           .catch((thrown: unknown) => {
-            throw failedMount(`cannot mount ${path}: ${messageOf(thrown)}`, thrown);
+            throw failedMountError(`cannot mount ${path}: ${messageOf(thrown)}`, thrown);
           });
         return place;
       }
@@ -99,13 +101,13 @@ export async function preparePersistentVolume(
     } else await prepareOwnDirectory(volume, own, context);
     if (mountOptions.length === 0) return path;
     await mounts.mountWithOptions(path, place, mountOptions).catch((thrown: unknown) => {
-      throw failedMount(`cannot mount with the options ${mountOptions.join(",")}: ${messageOf(thrown)}`, thrown);
+      throw failedMountError(`cannot mount with the options ${mountOptions.join(",")}: ${messageOf(thrown)}`, thrown);
     });
     return place;
   }
   const { name } = volume.metadata;
   if (hostPath === undefined)
-    throw failedMount(`persistentvolume "${name}": only the types local, hostPath and nfs are supported`);
+    throw failedMountError(`persistentvolume "${name}": only the types local, hostPath and nfs are supported`);
   await prepareHostPath(hostPath.path, hostPath.type, mounts);
   return hostPath.path;
 }
@@ -121,11 +123,11 @@ function isRawBlockVolume(volume: PersistentVolume, volumesDirectory: string): b
 /** The path of the device that a volume with `volumeMode: Block` names. Throws `StepError` (`FailedMount`). */
 async function findDevice({ metadata, spec }: PersistentVolume): Promise<string> {
   const failed = `persistentvolume "${metadata.name}" has volumeMode Block`;
-  if (spec.local === undefined) throw failedMount(`${failed}, which only the type local can have`);
+  if (spec.local === undefined) throw failedMountError(`${failed}, which only the type local can have`);
   const { path } = spec.local;
   const found = await realpath(path).catch(() => undefined);
-  if (found === undefined) throw failedMount(`${failed}, but ${path} does not exist on this board`);
-  if (!(await isBlockDevice(found))) throw failedMount(`${failed}, but ${path} is no block device on this board`);
+  if (found === undefined) throw failedMountError(`${failed}, but ${path} does not exist on this board`);
+  if (!(await isBlockDevice(found))) throw failedMountError(`${failed}, but ${path} is no block device on this board`);
   return found;
 }
 
@@ -142,19 +144,19 @@ async function prepareOwnDirectory(
   directory: string,
   { directories, origins, signal }: PersistentVolumeContext,
 ): Promise<void> {
-  let state = await directories.stateOf(volume, directory).catch((thrown: unknown) => {
-    throw failedMount(messageOf(thrown), thrown);
+  let state = await directories.readState(volume, directory).catch((thrown: unknown) => {
+    throw failedMountError(messageOf(thrown), thrown);
   });
   const origin = volume.metadata.annotations?.[cloneOfAnnotation];
   if (state === "new" && origin !== undefined) {
-    if (origins === undefined) throw failedMount("this board cannot copy volumes");
+    if (origins === undefined) throw failedMountError("this board cannot copy volumes");
     await cloneVolumeOnce(directory, origin, { ...origins, directories }, signal ?? new AbortController().signal);
   }
   if (state === "new") state = await directories.create(volume, directory);
   if (state === "ordered")
     throw new StepError("FailedMount", `${directory} is still waiting for its data`, { isPassing: true });
   if (state === "missing")
-    throw failedMount(
+    throw failedMountError(
       `${directory} is missing (DataMissing), and the pod does not begin with an empty volume: see the claim's conditions`,
     );
 }

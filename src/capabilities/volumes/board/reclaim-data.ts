@@ -2,7 +2,7 @@
 
 import { readdir, realpath, rmdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
-import { isThere } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { reclaimActionOf } from "../../../api/rules/volumes/reclaiming.ts";
@@ -17,7 +17,7 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
   if (isRemoved && hostPath !== undefined) {
     await mounts.requireAnswer(hostPath.path);
     // The path may have been removed before a power cut, or with the rest of /tmp when the board started.
-    if (!(await isThere(hostPath.path))) return;
+    if (!(await pathExists(hostPath.path))) return;
   }
   // Temporary mount point for remote directories and disks.
   const aside = join(volumesDirectory, `.reclaiming-${volume.metadata.name}`);

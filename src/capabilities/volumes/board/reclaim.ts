@@ -28,7 +28,7 @@ export class VolumeReclaimer {
    * Removes or empties the directories of volumes that are not `used`, one after another. `isConfirmed`: a voter has
    * confirmed that the slice is current.
    */
-  check(used: ReadonlySet<string>, isConfirmed: boolean): void {
+  reclaimUnused(used: ReadonlySet<string>, isConfirmed: boolean): void {
     for (const volume of this.#context.slice().persistentVolumes) {
       const { name, uid = "", deletionTimestamp } = volume.metadata;
       // Reclaims only with a confirmed state: an outdated one may name a directory that now serves another claim.
@@ -59,7 +59,7 @@ export class VolumeReclaimer {
     } catch (thrown) {
       this.#reported.delete(id);
       const subject = { kind: "PersistentVolume", name, uid };
-      events.recordOf(subject, "Warning", "VolumeFailedRecycle", `Recycle failed: ${messageOf(thrown)}`);
+      events.recordForSubject(subject, "Warning", "VolumeFailedRecycle", `Recycle failed: ${messageOf(thrown)}`);
     }
   }
 
@@ -72,18 +72,18 @@ export class VolumeReclaimer {
       // As in Kubernetes, retained data outlives its PersistentVolume, which a user may create again.
       if (volume.spec.persistentVolumeReclaimPolicy !== "Retain") {
         await directories.calls.requireAnswer(dirname(directory));
-        await directories.giveUp(directory, "deleted");
+        await directories.moveToTrash(directory, "deleted");
       }
       // Only the volume's own board reports the deletion. Boards with copies or old data see the volume too.
       if ((labels?.[boardLabel] ?? node) === node) report({ type: "volumeGone", name, uid });
     } catch (thrown) {
       this.#reported.delete(uid);
       const message = `cannot move ${directory} to the trash: ${withDiskRemedy(thrown)}`;
-      events.recordOf({ kind: "PersistentVolume", name, uid }, "Warning", "VolumeFailedDelete", message);
+      events.recordForSubject({ kind: "PersistentVolume", name, uid }, "Warning", "VolumeFailedDelete", message);
     }
   }
 
-  async settled(): Promise<void> {
+  async whenIdle(): Promise<void> {
     await this.#pending;
   }
 }

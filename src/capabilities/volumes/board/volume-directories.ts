@@ -6,11 +6,11 @@
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
-import { isThere, listDirectory } from "../../../agent/volumes/is-there.ts";
+import { listDirectory, pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { assert } from "../../../lib/assert.ts";
-import { megabytes } from "../../../lib/byte-text.ts";
+import { formatMegabytes } from "../../../lib/byte-text.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { Feed } from "../../../lib/feed.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
@@ -79,8 +79,8 @@ export class VolumeDirectories implements DirectoryAccess {
   async open(directory: string): Promise<boolean> {
     await makeDirectories(this.volumesDirectory, 0o700);
     await this.calls.requireAnswer(dirname(directory));
-    if (!(await isThere(dirname(directory)))) return false;
-    await this.settle(directory);
+    if (!(await pathExists(dirname(directory)))) return false;
+    await this.recoverReplacement(directory);
     return true;
   }
 
@@ -89,12 +89,12 @@ export class VolumeDirectories implements DirectoryAccess {
     for (const name of await listDirectory(this.volumesDirectory)) {
       if (name.startsWith(incomingPrefix)) await this.removeIncoming(join(this.volumesDirectory, name));
       if (name.startsWith(replacedPrefix))
-        await this.settle(join(this.volumesDirectory, name.slice(replacedPrefix.length)));
+        await this.recoverReplacement(join(this.volumesDirectory, name.slice(replacedPrefix.length)));
     }
   }
 
   /** Returns the directory's state, and writes its marker file if needed. Rejects if the disk is missing. */
-  stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
+  readState(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     return this.#turns.run(directory, () => this.#readState(volume, directory));
   }
 
@@ -110,7 +110,7 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Initializes the volume from the directory `source`. Without one, keeps its data or creates it empty. Records `id`. */
-  begin(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
+  initializeVolume(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
       if (source === undefined) await this.#createIfMissing(directory);
       const marker = buildMarker(volume, { id, inode: await readInode(source ?? directory) });
@@ -134,17 +134,17 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Finishes or undoes a replacement interrupted by a power cut. Call this before reading the directory. */
-  settle(directory: string): Promise<void> {
+  recoverReplacement(directory: string): Promise<void> {
     return this.#turns.run(directory, () => this.#finishOrUndoReplacement(directory));
   }
 
   /** Moves a volume's directory, or a copy of it, to the trash. Does nothing if it is gone. */
-  giveUp(path: string, reason: TrashReason): Promise<void> {
+  moveToTrash(path: string, reason: TrashReason): Promise<void> {
     const name = basename(path);
     const directory = join(dirname(path), name.startsWith(copyPrefix) ? name.slice(copyPrefix.length) : name);
     return this.#turns.run(directory, async () => {
       await this.#finishOrUndoReplacement(directory);
-      if (await isThere(path)) await this.#putInTrash(path, directory, reason);
+      if (await pathExists(path)) await this.#putInTrash(path, directory, reason);
       // Also deletes any `.removed` directory that release 0.6.0 left behind after an interrupted removal.
       await this.calls.removeTree(`${path}.removed`);
     });
@@ -169,15 +169,15 @@ export class VolumeDirectories implements DirectoryAccess {
     if (isShort(before)) await this.trash.removeWhile(before.device, isShort, bytes).catch(() => {});
     const { freeBytes } = await this.calls.space(path);
     if (freeBytes >= bytes) return undefined;
-    return `the volume needs ${megabytes(bytes)} MB, and this board has ${megabytes(freeBytes)} MB free: free some space`;
+    return `the volume needs ${formatMegabytes(bytes)} MB, and this board has ${formatMegabytes(freeBytes)} MB free: free some space`;
   }
 
   async #readState(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
-    await this.disks.require(dirname(directory));
+    await this.disks.requireMounted(dirname(directory));
     await this.#finishOrUndoReplacement(directory);
     const marker = await readMarker(directory);
     const own = typeof marker !== "string" && marker.uid === volume.metadata.uid ? marker : undefined;
-    const isPresent = await isThere(directory);
+    const isPresent = await pathExists(directory);
     const order = volume.metadata.annotations?.[beginWithAnnotation];
     if (order !== undefined && !(await isOrderDone(directory, order, own))) return "ordered";
     if (!isPresent) return hadDirectory(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
@@ -209,7 +209,7 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async #replaceDirectory(directory: string, source: string): Promise<void> {
     await this.#finishOrUndoReplacement(directory);
-    if (await isThere(directory)) await this.#renameDurably(directory, siblingPath(directory, replacedPrefix));
+    if (await pathExists(directory)) await this.#renameDurably(directory, siblingPath(directory, replacedPrefix));
     await this.#renameDurably(source, directory);
     await this.#finishOrUndoReplacement(directory);
     this.changes.send({ type: "changed" });
@@ -217,8 +217,8 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async #finishOrUndoReplacement(directory: string): Promise<void> {
     const former = siblingPath(directory, replacedPrefix);
-    if (!(await isThere(former))) return;
-    if (await isThere(directory)) await this.#putInTrash(former, directory, "replaced");
+    if (!(await pathExists(former))) return;
+    if (await pathExists(directory)) await this.#putInTrash(former, directory, "replaced");
     else await this.#renameDurably(former, directory);
   }
 
@@ -245,7 +245,7 @@ export class VolumeDirectories implements DirectoryAccess {
 async function isOrderDone(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
   if (marker?.begun?.id !== order) return false;
   if (order.startsWith(emptyStartPrefix)) return true;
-  return (await isThere(directory)) && marker.begun.inode === (await readInode(directory));
+  return (await pathExists(directory)) && marker.begun.inode === (await readInode(directory));
 }
 
 function buildMarker(volume: PersistentVolume, begun: VolumeMarker["begun"]): VolumeMarker {

@@ -20,7 +20,7 @@ it("counts a volume's files only when its disk has changed enough, and seldom if
   const after = async (seconds: number, mebibytes: number) => {
     clock.advance(seconds * 1000);
     disk.usedBytes = mebibytes * 2 ** 20;
-    return [((await gauge.read())[0]?.usedBytes ?? 0) / 2 ** 20, disk.counts];
+    return [((await gauge.readUsage())[0]?.usedBytes ?? 0) / 2 ** 20, disk.counts];
   };
   expect(await after(0, 1)).toEqual([1, 1]);
   expect(await after(9_000, 1)).toEqual([1, 1]);

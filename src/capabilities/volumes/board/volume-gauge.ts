@@ -45,7 +45,7 @@ export class VolumeGauge {
   }
 
   /** Returns the usage of each volume. The result of a slow measurement appears in a later call. */
-  async read(): Promise<readonly VolumeUse[]> {
+  async readUsage(): Promise<readonly VolumeUse[]> {
     if (this.#options.volumes().length === 0) return [];
     this.#measuring ??= this.#measureAll().finally(() => {
       this.#measuring = undefined;

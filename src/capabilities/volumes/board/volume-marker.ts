@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { siblingPath } from "../../../agent/volumes/make-path.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../lib/json-of.ts";
 import { volumeOriginSchema } from "../contract/volume-origin.ts";
 
 export const markerPrefix = ".marker-";
@@ -23,7 +23,8 @@ export type VolumeMarker = z.infer<typeof markerSchema>;
 export async function readMarker(directory: string): Promise<VolumeMarker | "absent" | "unreadable"> {
   try {
     return (
-      markerSchema.safeParse(jsonOf(await readFile(siblingPath(directory, markerPrefix), "utf8"))).data ?? "unreadable"
+      markerSchema.safeParse(parseJsonOrUndefined(await readFile(siblingPath(directory, markerPrefix), "utf8"))).data ??
+      "unreadable"
     );
   } catch (thrown) {
     return hasErrorCode(thrown, "ENOENT") ? "absent" : "unreadable";

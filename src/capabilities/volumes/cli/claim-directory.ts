@@ -104,7 +104,7 @@ async function createClaim(
 ): Promise<PersistentVolumeClaim> {
   if ((await new ApiClient(session.api).find(namespaceResource, { name: namespace })) === undefined) {
     const body = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
-    await session.ask({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
+    await session.request({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
     session.io.err(`namespace/${namespace} created\n`);
   }
   // Restores labels and annotations only under the old name, as Helm or a manifest does not own a renamed claim.
@@ -125,7 +125,7 @@ async function createClaim(
     },
   };
   const path = collectionPath(persistentVolumeClaimResource, namespace);
-  return persistentVolumeClaimResource.schema.parse(await session.ask({ method: "POST", path, body }));
+  return persistentVolumeClaimResource.schema.parse(await session.request({ method: "POST", path, body }));
 }
 
 const unknownOrigin: Partial<VolumeOrigin> = {};
@@ -164,7 +164,7 @@ async function createVolumeFromDirectory(
   };
   const known = await new ApiClient(session.api).find(persistentVolumeResource, { name: volumeName });
   if (known === undefined)
-    await session.ask({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
+    await session.request({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
   await waitForVolumeData(session, volumeName, { board, id }, session.io.signal);

@@ -4,7 +4,7 @@ import { shortDuration } from "../../../api/printing.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import {
   type ClaimOverview,
   type Overview,
@@ -14,7 +14,7 @@ import {
 
 export async function readOverview(session: ObjectSession): Promise<Overview> {
   try {
-    return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath }));
+    return overviewSchema.parse(await session.request({ method: "GET", path: overviewPath }));
   } catch (thrown) {
     // Voters of earlier releases answer 404 to users who are not administrators.
     if (!(thrown instanceof ApiError && thrown.reason === "NotFound")) throw thrown;
@@ -36,7 +36,7 @@ export function formatDataLossTable({
   const ofPaths = paths.map(({ namespaces, path, ...rest }) => ({
     ...rest,
     namespace: namespaces.join(),
-    name: oneLine(path),
+    name: toOneLine(path),
     copies: [],
   }));
   const rows = [...claims, ...ofPaths].map((claim) => [

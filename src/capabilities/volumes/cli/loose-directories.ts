@@ -11,7 +11,7 @@ import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { findStrayDirectories } from "../contract/stray-directories.ts";
 import {
   isRedundantData,
@@ -144,7 +144,7 @@ export function formatTrashTable(trash: readonly OnBoard<Trashed>[], nowMs: numb
 }
 
 export function formatStraysTable(strays: readonly OnBoard[]): string {
-  const pathOf = ({ disk, name }: LooseDirectory) => oneLine(disk === undefined ? name : `${disk}/${name}`, 400);
+  const pathOf = ({ disk, name }: LooseDirectory) => toOneLine(disk === undefined ? name : `${disk}/${name}`, 400);
   return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...directoryTableCells(stray), pathOf(stray)])]);
 }
 
@@ -156,5 +156,5 @@ function directoryTableCells({ id, name, origin, isCopy, board, isOnline, bytes 
     isOnline ? board : `${board} (offline)`,
     bytes === undefined ? "-" : byteText(bytes),
   ];
-  return cells.map((cell) => oneLine(cell, 300));
+  return cells.map((cell) => toOneLine(cell, 300));
 }

@@ -50,7 +50,7 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
       session.io.out(strays.length === 0 ? "No board has a stray directory.\n" : formatStraysTable(strays));
     },
   );
-  claimCreationCommand(volume.command("adopt").description("give a stray directory a claim"))
+  claimCreationCommand(volume.command("adopt").description("create a claim for a stray directory"))
     .argument("<id>", "from `bramble volume strays`")
     .action(async (id: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);

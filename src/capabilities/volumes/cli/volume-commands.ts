@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
 import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
-import { megabytes } from "../../../lib/byte-text.ts";
+import { formatMegabytes } from "../../../lib/byte-text.ts";
 import { formatDataLossTable, readOverview } from "./claim-losses.ts";
 import { restoreVolume, saveVolume, type TransferArchive } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
@@ -106,7 +106,7 @@ export function createArchiveTransfer(
       (bytes, of) => {
         if (io.nowMs() - saidMs < progressEveryMs) return;
         saidMs = io.nowMs();
-        io.err(`copied ${megabytes(bytes)} of about ${megabytes(Math.max(bytes, of))} MB\n`);
+        io.err(`copied ${formatMegabytes(bytes)} of about ${formatMegabytes(Math.max(bytes, of))} MB\n`);
       },
       signal,
     );

@@ -73,7 +73,7 @@ export async function listPodsUsingClaims(
   ...claims: readonly PersistentVolumeClaim[]
 ): Promise<readonly Pod[]> {
   const path = `/api/v1/namespaces/${claims[0]?.metadata.namespace}/pods`;
-  const { items } = parsePlainList(await session.ask({ method: "GET", path }));
+  const { items } = parsePlainList(await session.request({ method: "GET", path }));
   return items
     .map((item) => podResource.schema.parse(item))
     .filter((pod) => !isPodFinished(pod))

@@ -16,13 +16,13 @@ export interface VolumeAccess {
    * after a pause of 60 s, without waiting for `lastPass`. The data that `lastPass` has read is valid only if this
    * call resolves.
    */
-  holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T>;
+  runWhilePaused<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T>;
 }
 
 /** A claim, or a function that selects other volumes of pods. */
 export type HeldData = ClaimName | ((pod: Pod, volume: Volume) => boolean);
 
-/** Runs `lastPass` while the writers are paused. This is `VolumeAccess.holdStill`, bound to specific data. */
+/** Runs `lastPass` while the writers are paused. This is `VolumeAccess.runWhilePaused`, bound to specific data. */
 export type HoldStill = <T>(lastPass: () => Promise<T>) => Promise<T>;
 
 /** A PersistentVolume, and its `spec.local.path`. */

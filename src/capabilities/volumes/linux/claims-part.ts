@@ -59,7 +59,7 @@ export const claimsPart = definePart({
         isUsed: (volume) => claims.isUsed(volume),
         isHere: (volume) => view().persistentVolume(volume)?.metadata.labels?.[boardLabel] === node,
       }),
-      measure: () => gauge.read(),
+      measure: () => gauge.readUsage(),
       stop() {},
     };
   },

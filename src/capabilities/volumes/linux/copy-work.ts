@@ -105,7 +105,7 @@ export class CopyWork {
       node,
       clock,
       log: log.with({ room: "copies" }),
-      holdStill: (data, lastPass) => claims.holdStill(data, lastPass),
+      holdStill: (data, lastPass) => claims.runWhilePaused(data, lastPass),
       isUsed: (volume) => claims.isUsed(volume),
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
         directories.makeSpace(path, bytes),
@@ -139,7 +139,12 @@ export class CopyWork {
     const found = desired.slice.value.view.persistentVolumes.find(({ metadata }) => metadata.name === volume);
     const { namespace, name, uid } = found?.spec.claimRef ?? {};
     if (namespace === undefined || name === undefined || uid === undefined) return;
-    reporter.events.recordOf({ kind: "PersistentVolumeClaim", namespace, name, uid }, "Warning", reason, message);
+    reporter.events.recordForSubject(
+      { kind: "PersistentVolumeClaim", namespace, name, uid },
+      "Warning",
+      reason,
+      message,
+    );
   }
 
   #findMeshAddress(board: string): string | undefined {

@@ -45,9 +45,9 @@ function recordTrashEvent(change: DirectoryChange, { reporter: { events, ownNode
   const title = `the ${note.isCopy ? "copy" : "data"} of ${directoryTitle({ ...note, id })}`;
   if (change.type === "trashed") {
     const message = `${title} is in the trash, because ${trashReasonText(note)}: \`bramble volume trash restore ${id}\` brings it back`;
-    events.recordOf(ownNode, "Normal", "MovedToTrash", message);
+    events.recordForSubject(ownNode, "Normal", "MovedToTrash", message);
   } else if (change.cause === "space") {
     const message = `${title} was removed from the trash early, because the disk needed the space`;
-    events.recordOf(ownNode, "Warning", "TrashEmptiedEarly", message);
+    events.recordForSubject(ownNode, "Warning", "TrashEmptiedEarly", message);
   }
 }

@@ -114,7 +114,7 @@ async function startBoard(node: string, lifeDays: number, clock: Clock = systemC
     const authorityOf = async () => undefined;
     running.push(
       keepCertificates(
-        { board, membership: { identity, authority: authorityOf, members: [] }, voters },
+        { board, membership: { identity, openAuthority: authorityOf, members: [] }, voters },
         stopping.signal,
       ),
     );

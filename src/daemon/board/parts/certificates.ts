@@ -91,6 +91,6 @@ async function renewDueCertificates(options: CertificateOptions, signal: AbortSi
   if (voterId === undefined) return true;
   // This voter has not received the Raft log yet.
   if (membership.members.length === 0) return false;
-  const { keepAdministrator } = await import("../renew-certificate.ts");
+  const { refreshAdminKubeconfig: keepAdministrator } = await import("../renew-certificate.ts");
   return keepAdministrator(options, isDue);
 }

@@ -45,7 +45,10 @@ export function startClock(
   membership: VoterMembership,
 ): RunningPart {
   const { time: clock, directory } = context.board;
-  return startLoop(clockPart({ clock, root: directoryRoot("/"), directory, ask: () => membership.askTime() }), context);
+  return startLoop(
+    clockPart({ clock, root: directoryRoot("/"), directory, ask: () => membership.fetchVoterTime() }),
+    context,
+  );
 }
 
 export function clockPart({ clock, root, directory, ask }: TimeOptions): Part {
@@ -66,7 +69,7 @@ export function clockPart({ clock, root, directory, ask }: TimeOptions): Part {
       if (clock.trustedNowMs === undefined && (await isClockReliable(root))) clock.trustMachineClock();
       const toldMs = clock.certainMs === undefined && checks % checksPerQuestion === 0 ? await ask() : undefined;
       checks += 1;
-      if (toldMs !== undefined) clock.learn(toldMs);
+      if (toldMs !== undefined) clock.acceptVoterTime(toldMs);
       const certainMs = clock.certainMs;
       if (certainMs !== undefined && certainMs - written >= writeEveryMs) {
         await directory.writeClockFloor(certainMs);

@@ -2,7 +2,7 @@
 
 import { firewallFaults } from "../../../doctor/checks/firewall.ts";
 import type { FilterTable } from "../../../doctor/packet-filter.ts";
-import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import { fnv1a } from "../../../lib/fnv.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
@@ -33,7 +33,7 @@ function startFirewall(context: Context): RunningPart {
     const isNew = faults.length > 0 && !wasBlocked;
     wasBlocked = faults.length > 0;
     if (isNew) return { againMs: confirmMs };
-    return { faults, againMs: untilNext(clock, wasBlocked ? checkMs / 2 : checkMs) };
+    return { faults, againMs: msUntilNextInterval(clock, wasBlocked ? checkMs / 2 : checkMs) };
   };
   const failure: Fault = {
     reason: "FirewallNotChecked",

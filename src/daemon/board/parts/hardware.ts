@@ -1,7 +1,7 @@
 /** Reports overheating, low voltage, and a disk that is full, worn or read-only. */
 
 import { accessSync, constants } from "node:fs";
-import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
@@ -50,7 +50,7 @@ export function startHardware(context: HardwareContext, root = "/"): PartLoop {
         const isNewAlarm = alarm === true && clock.monotonicMs() >= lowUntilMs;
         if (alarm === true) lowUntilMs = clock.monotonicMs() + lowVoltageLastsMs;
         if (alarm === undefined || isNewAlarm || clock.monotonicMs() >= dueAtMs) await measure();
-        return { faults, againMs: untilNext(clock, alarm === undefined ? checkMs : pulseMs) };
+        return { faults, againMs: msUntilNextInterval(clock, alarm === undefined ? checkMs : pulseMs) };
       },
     },
     context,

@@ -28,7 +28,7 @@ function startHome({ node, board, desired, link, services }: Context): RunningPa
     const voters = votersOfSlice(objects).map(({ address }) => address);
     if (voters.length > 0) known = voters;
     connect();
-    if (isInvited(objects, node)) services.membership.invite(services.voters.value);
+    if (isInvited(objects, node)) services.membership.startJoiningVoters(services.voters.value);
   });
   services.votersOnLan.subscribe(connect);
   return { stop: () => link.close() };
@@ -39,7 +39,7 @@ function startLanSearch({ board, isConnected, services }: Context): RunningPart 
   const stopping = new AbortController();
   const onFound = (brokers: readonly string[]) => {
     votersOnLan.send(brokers);
-    membership.setFound(brokers);
+    membership.setDiscoveredBrokers(brokers);
   };
   const seeking = searchLanForVoters(
     board,

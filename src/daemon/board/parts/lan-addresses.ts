@@ -83,7 +83,9 @@ class LanAddresses {
     const { node, reporter, clock, log, health } = this.#context;
     try {
       const lan = await createLanAnswers();
-      this.#advertisements ??= await openAdvertisements((from, holds) => this.#holder?.hear(from, holds));
+      this.#advertisements ??= await openAdvertisements((from, holds) =>
+        this.#holder?.handleAdvertisement(from, holds),
+      );
       return await AddressHolder.open({
         node,
         lan,
@@ -98,7 +100,7 @@ class LanAddresses {
       for (const { namespace, name, lan } of this.#services.values()) {
         const subject = { kind: "Service", namespace, name, uid: lan?.serviceUid ?? "" };
         const message = `${node} cannot answer for ${lan?.address}: ${messageOf(error)}`;
-        reporter.events.recordOf(subject, "Warning", notAnswered.reason, message);
+        reporter.events.recordForSubject(subject, "Warning", notAnswered.reason, message);
       }
       throw error;
     }
@@ -108,7 +110,7 @@ class LanAddresses {
   #reportAddressHeld({ address, service }: LanAddress): void {
     const { node, reporter, log } = this.#context;
     log.info("this board now answers ARP requests for a Service's address", { address, service: service.name });
-    reporter.events.recordOf(
+    reporter.events.recordForSubject(
       { kind: "Service", ...service },
       "Normal",
       "nodeAssigned",
@@ -119,7 +121,7 @@ class LanAddresses {
   #reportAddressInUse({ address, service, successors }: LanAddress, { hardwareAddress, isBoard }: Answerer): void {
     // Only the first board in line reports the conflict, to avoid duplicate events.
     if (isBoard || successors[0] !== this.#context.node) return;
-    this.#context.reporter.events.recordOf(
+    this.#context.reporter.events.recordForSubject(
       { kind: "Service", ...service },
       "Warning",
       "AddressInUse",

@@ -25,7 +25,7 @@ import {
 } from "../../../platform/board/board-part.ts";
 import { type SliceVoter, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isReachable } from "../../../platform/host/network/is-reachable.ts";
-import { carriesPacket } from "../../../platform/host/network/network-probes.ts";
+import { canCarryPacket } from "../../../platform/host/network/network-probes.ts";
 import { packetsSent } from "../../../platform/host/network/packets-sent.ts";
 
 const checkMs = 10_000;
@@ -142,13 +142,13 @@ function mtuPart({ board, services, reporter, clock, log }: Context, network: Bo
         .map((peer) => ({ ...peer, ...peerTrafficCount(peer, counters) })),
     async carries(node, bytes) {
       const peer = counters.get(node);
-      return peer !== undefined && carriesPacket(gatewayOf(peer.podCidr).address, bytes);
+      return peer !== undefined && canCarryPacket(gatewayOf(peer.podCidr).address, bytes);
     },
     limit: network.limitMtu,
     onLimited(node, mtu) {
       const message = `tunnel: the path to ${node} loses large packets, so pods' packets there now have at most ${mtu} bytes; look for a VPN, bridge or mesh Wi-Fi with a small MTU`;
       log.warn("the path to a board loses large packets, sending smaller ones", { board: node, mtu });
-      reporter.events.recordOf(reporter.ownNode, "Warning", "SmallPathMtu", message);
+      reporter.events.recordForSubject(reporter.ownNode, "Warning", "SmallPathMtu", message);
     },
   });
 }

@@ -135,7 +135,7 @@ function refusalRecorder({ node, desired, reporter }: Context): ReportRefusal {
     const pod = subject.kind === "Pod" ? desired.slice.value.view.pods.get(subject.uid) : undefined;
     if (pod !== undefined) reporter.events.record(pod, "Warning", "RulesRefused", message);
     else
-      reporter.events.recordOf(
+      reporter.events.recordForSubject(
         subject.kind === "Service" ? subject : reporter.ownNode,
         "Warning",
         "RulesRefused",

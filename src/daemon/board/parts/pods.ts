@@ -205,5 +205,5 @@ function startMeasuring(context: Context, carrier: Carrier, gauge: BoardGauge, s
     },
     signal,
   );
-  isConnected.subscribe((connected) => connected && measuring.homeFound());
+  isConnected.subscribe((connected) => connected && measuring.onHomeFound());
 }

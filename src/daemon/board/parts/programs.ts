@@ -1,7 +1,7 @@
 /** Reports a required program that was removed, before anything fails for lack of it. */
 
 import { debianPackageOf } from "../../../doctor/programs.ts";
-import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
@@ -23,7 +23,7 @@ function startPrograms(context: BoardPartContext): RunningPart {
     const missing = needed.filter((program) => !isInstalled(program));
     return {
       faults: missing.length === 0 ? [] : [missingProgramsFault(missing)],
-      againMs: untilNext(context.clock, checkMs),
+      againMs: msUntilNextInterval(context.clock, checkMs),
     };
   };
   return startLoop({ name: "programs", failure, reconcile }, context);

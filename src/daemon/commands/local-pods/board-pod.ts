@@ -28,11 +28,12 @@ export function listPods(containers: readonly RuntimeContainer[], stored: readon
     summarizePod(boardPod(observed.get(uid) ?? observePod(uid, []), stored), nowMs),
   );
   return pods.sort(
-    (a, b) => compare(a.namespace, b.namespace) || compare(a.name, b.name) || compare(b.createdAt, a.createdAt),
+    (a, b) =>
+      compareText(a.namespace, b.namespace) || compareText(a.name, b.name) || compareText(b.createdAt, a.createdAt),
   );
 }
 
-function compare(one = "", other = ""): number {
+function compareText(one = "", other = ""): number {
   return Number(one > other) - Number(one < other);
 }
 

@@ -40,7 +40,7 @@ export class ServiceStory {
       this.#set({ ...service, endpoints: endpoints.sort((a, b) => (a.address < b.address ? -1 : 1)) });
     } else if (verb === "delete") {
       this.#services.delete(name);
-      this.#ledger.want(`default/${name}`, new Map());
+      this.#ledger.setWanted(`default/${name}`, new Map());
     } else throw new Error(`no such command: ${command}`);
   }
 
@@ -54,7 +54,7 @@ export class ServiceStory {
 
   #set(service: BoardService): void {
     this.#services.set(service.name, service);
-    this.#ledger.want(`default/${service.name}`, serviceElements(service, leading));
+    this.#ledger.setWanted(`default/${service.name}`, serviceElements(service, leading));
   }
 }
 

@@ -183,6 +183,6 @@ function parseConfig(source: string, path: string): Config {
     return config;
   } catch (cause) {
     const detail = cause instanceof z.ZodError ? z.prettifyError(cause).replaceAll("\n", " ") : messageOf(cause);
-    throw new UsageError(`${path} is no kubeconfig (${detail}): print one with bramble kubeconfig`, { cause });
+    throw new UsageError(`${path} is not a kubeconfig (${detail}): print one with bramble kubeconfig`, { cause });
   }
 }

@@ -3,7 +3,7 @@ import { Agent } from "node:https";
 import WebSocket from "ws";
 import { ApiError } from "../../../api/api-error.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../lib/json-of.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 
@@ -41,5 +41,5 @@ export function openVoterSocket(
 }
 
 function toApiError(code: number, body: string): ApiError {
-  return ApiError.fromReply(code, jsonOf(body) ?? body);
+  return ApiError.fromReply(code, parseJsonOrUndefined(body) ?? body);
 }

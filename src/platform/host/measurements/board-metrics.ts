@@ -23,7 +23,7 @@ export function boardMetrics(gauge: BoardGauge, { pods, isConnected, health }: A
     isConnected() ? 1 : 0,
   );
   registry.gauge("bramble_board_faults", "Rows of the board's health table.", () => health.rows.length);
-  registry.counted(
+  registry.counterFrom(
     "bramble_board_cpu_busy_seconds_total",
     "Time that the board's processors have worked, together.",
     () => (reading?.cpu.busyMs ?? Number.NaN) / 1_000,
@@ -56,12 +56,12 @@ export function boardMetrics(gauge: BoardGauge, { pods, isConnected, health }: A
     "1 while the supply voltage is too low; NaN if the board does not report it.",
     (board) => (board.underVoltage === undefined ? undefined : Number(board.underVoltage)),
   );
-  registry.counted(
+  registry.counterFrom(
     "bramble_board_link_received_bytes_total",
     "Through the board's main interface.",
     () => reading?.link.receivedBytes ?? Number.NaN,
   );
-  registry.counted(
+  registry.counterFrom(
     "bramble_board_link_sent_bytes_total",
     "Through the board's main interface.",
     () => reading?.link.sentBytes ?? Number.NaN,

@@ -3,7 +3,7 @@ import type { MetricRegistry } from "../../../lib/metrics.ts";
 /** Metrics of this process, under the usual Prometheus names. */
 export function registerProcessMetrics(registry: MetricRegistry): void {
   registry.gauge("process_resident_memory_bytes", "Memory that the process holds.", () => process.memoryUsage.rss());
-  registry.counted("process_cpu_seconds_total", "Processor time that the process has used.", () => {
+  registry.counterFrom("process_cpu_seconds_total", "Processor time that the process has used.", () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1_000_000;
   });

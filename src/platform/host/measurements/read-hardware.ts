@@ -2,7 +2,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { blockDevices, cpu, osInfo, system, usb, wifiConnections } from "systeminformation/linux";
-import { oneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
 import { isInstalled, searchPath } from "../run-command.ts";
 
@@ -51,7 +51,7 @@ function isPartitionOf(part: string, disk: string): boolean {
 
 /** Joins the parts into one line. Device names may contain control characters. */
 function joinWords(...parts: readonly (string | null | undefined)[]): string {
-  return oneLine(parts.filter(Boolean).join(" ")).trim();
+  return toOneLine(parts.filter(Boolean).join(" ")).trim();
 }
 
 /** Lists notes about missing programs, without which the library silently returns empty lists. */

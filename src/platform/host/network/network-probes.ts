@@ -40,7 +40,7 @@ export function routeCounts(ownNet: string): ReadonlyMap<string, number> {
 }
 
 /** Whether the kernel at `address` answers a packet of `bytes`, with ICMP's "port unreachable". Never rejects. */
-export function carriesPacket(address: string, bytes: number): Promise<boolean> {
+export function canCarryPacket(address: string, bytes: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createSocket("udp4");
     const end = (answers: boolean) => {

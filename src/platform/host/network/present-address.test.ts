@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { presentAddress } from "./present-address.ts";
+import { findCurrentAddress } from "./present-address.ts";
 
 const ipv4 = (address: string, internal = false) => ({ address, family: "IPv4" as const, internal });
 const lo = [ipv4("127.0.0.1", true)];
@@ -29,6 +29,6 @@ describe("a board's present address", () => {
     ],
     ["may be on another link than the way out", { eth1: [ipv4("10.99.1.5")] }, "10.99.1.5"],
   ])("%s", (_, interfaces, expected) => {
-    expect(presentAddress("192.168.1.11", interfaces, routes)).toBe(expected);
+    expect(findCurrentAddress("192.168.1.11", interfaces, routes)).toBe(expected);
   });
 });

@@ -8,7 +8,7 @@ import { type Interfaces, outwardAddresses } from "./own-address.ts";
  * default route's interface. Undefined if there is none, as when the link is down. `routes` is the text of
  * `/proc/net/route`.
  */
-export function presentAddress(former: string, interfaces: Interfaces, routes: string): string | undefined {
+export function findCurrentAddress(former: string, interfaces: Interfaces, routes: string): string | undefined {
   const all = Object.values(interfaces).flatMap((addresses) => addresses ?? []);
   if (former.startsWith("127.") || all.some(({ address }) => address === former)) return former;
   const candidates = outwardAddresses(interfaces);

@@ -30,7 +30,7 @@ beforeAll(async () => {
             part,
             faults.map(({ message }) => `${part}: ${message}`),
           ),
-        repaired() {},
+        recordRepair() {},
       },
     };
   });

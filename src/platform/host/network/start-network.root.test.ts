@@ -254,7 +254,7 @@ describe("the board's network", () => {
     await one.run(["ip", "link", "set", "other-wg", "up"]);
     const reported: string[] = [];
     const set = (_: string, faults: readonly Fault[]) => reported.push(...faults.map(({ message }) => message));
-    const network = await startNetwork({ ...options, health: { set, repaired() {} } });
+    const network = await startNetwork({ ...options, health: { set, recordRepair() {} } });
     networks.push(network);
     const other = { ...network, publicKey: `${"A".repeat(43)}=` };
     network.update([nodeOf(1, network), nodeOf(2, other)]);

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RunCommand, runCommand, runCommandBehind } from "../run-command.ts";
+import { type RunCommand, runCommand, runCommandWithPrefix } from "../run-command.ts";
 
 export interface BareBoard {
   readonly pid: number;
@@ -32,7 +32,7 @@ export async function startBareBoard(): Promise<BareBoard> {
     pid,
     directory,
     ownNet: `/proc/${pid}/net`,
-    run: runCommandBehind(...enter),
+    run: runCommandWithPrefix(...enter),
     async sandbox() {
       const child = await startHolder(["unshare", "--net", "sh", "-c", "ip link set lo up && echo ready && exec cat"]);
       started.push(child);
@@ -59,7 +59,7 @@ export async function cable(a: BareBoard, addressA: string, b: BareBoard, addres
 
 /** Runs a command in the network namespace of a process. */
 export function inSandbox(pid: number): RunCommand {
-  return runCommandBehind("nsenter", `--net=/proc/${pid}/ns/net`);
+  return runCommandWithPrefix("nsenter", `--net=/proc/${pid}/ns/net`);
 }
 
 /** The processes of this machine that have `name`, oldest first. */

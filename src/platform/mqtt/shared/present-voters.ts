@@ -17,12 +17,12 @@ export class PresentVoters {
     return [...this.#voters.values()];
   }
 
-  of(node: string): PresentVoter | undefined {
+  findVoter(node: string): PresentVoter | undefined {
     return this.#voters.get(node);
   }
 
   /** Records a node's announcement. An empty payload, or one without a valid voter certificate, removes the node. */
-  note(node: string, payload: Uint8Array): void {
+  recordAnnouncement(node: string, payload: Uint8Array): void {
     const voter = readVoter(payload, node, this.#authority, this.#clock.nowMs());
     if (voter === undefined) this.#voters.delete(node);
     else this.#voters.set(node, voter);

@@ -114,7 +114,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     const { fleet, node } = this.#options;
     const topic = parseSharedTopic(fleet, name);
     if (topic?.plane === "here" && topic.part === "voter") {
-      this.#voters.note(topic.node, payload);
+      this.#voters.recordAnnouncement(topic.node, payload);
       this.#recheckHomeVoter();
     }
     if (topic?.plane !== "node" || isRetained || topic.direction !== "down") return;
@@ -144,7 +144,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   }
 
   #isVoterAvailable({ node, start }: PresentVoter): boolean {
-    const present = this.#voters.of(node);
+    const present = this.#voters.findVoter(node);
     return present?.start === start && present.servesBoards && !this.#silent.has(start);
   }
 

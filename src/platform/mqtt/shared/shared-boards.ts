@@ -68,7 +68,7 @@ export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTeleme
     for (const handler of this.#presenceHandlers) handler(node, isHere);
   }
 
-  hear(node: string, text: string, payload: Uint8Array): void {
+  handleMessage(node: string, text: string, payload: Uint8Array): void {
     if (text === streamKind && this.connected.has(node)) {
       for (const handler of this.#streamHandlers) handler(node, payload);
     }
@@ -91,7 +91,7 @@ export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTeleme
    * Call this when this voter's own connection has returned. Boards that send nothing within `returnMs` then count as
    * disconnected.
    */
-  recount(clock: Clock, returnMs: number): void {
+  recheckPresence(clock: Clock, returnMs: number): void {
     this.#cancelRecount();
     this.#unseen = new Set(this.connected);
     this.#cancelRecount = clock.after(returnMs, () => {

@@ -123,7 +123,7 @@ export class SharedVoterLink implements VoterTransport {
       return;
     }
     this.#announce();
-    this.boards.recount(this.#options.clock, boardsReturnMs);
+    this.boards.recheckPresence(this.#options.clock, boardsReturnMs);
   }
 
   #announce(): void {
@@ -148,13 +148,13 @@ export class SharedVoterLink implements VoterTransport {
         return;
       case "node":
         if (isRetained || topic.direction !== "up" || topic.to !== this.#node) return;
-        this.boards.hear(topic.from, topic.kind, payload);
+        this.boards.handleMessage(topic.from, topic.kind, payload);
         return;
       case "voter":
         // A retained message is old or for another receiver: consensus must not treat it as new.
         if (isRetained || topic.to !== this.#options.self) return;
         // The broker ensures that the node in the topic is the sender. Its announced certificate shows its voter id.
-        if (this.#voters.of(nodeOfVoter(topic.from))?.id !== topic.from) return;
+        if (this.#voters.findVoter(nodeOfVoter(topic.from))?.id !== topic.from) return;
         for (const handler of this.#messageHandlers) handler(topic.from, topic.channel, payload);
         return;
       default:
@@ -163,8 +163,8 @@ export class SharedVoterLink implements VoterTransport {
   }
 
   #handleVoterAnnouncement(node: string, payload: Uint8Array): void {
-    const before = this.#voters.of(node)?.id;
-    this.#voters.note(node, payload);
+    const before = this.#voters.findVoter(node)?.id;
+    this.#voters.recordAnnouncement(node, payload);
     if (before !== undefined && payload.byteLength === 0) for (const handler of this.#endedHandlers) handler(before);
     // The last will of an earlier connection has deleted this voter's announcement, so it is published again.
     if (node === this.#node && payload.byteLength === 0) this.#announce();

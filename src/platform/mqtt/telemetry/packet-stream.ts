@@ -60,7 +60,7 @@ export class PacketStream {
   }
 
   /** The client's packets, until the connection ends. Throws the connection's error. */
-  async *received(): AsyncGenerator<Packet, void> {
+  async *readPackets(): AsyncGenerator<Packet, void> {
     const packets: Packet[] = [];
     const errors: unknown[] = [];
     const parsing = parser();

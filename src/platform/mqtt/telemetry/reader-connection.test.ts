@@ -176,11 +176,11 @@ describe("SUBSCRIBE", () => {
     await client.connect();
     await client.subscribe([{}], 5);
     client.retained.set("a/b", "state");
-    client.reader?.changed("a/b");
+    client.reader?.markChanged("a/b");
     expect(await client.next()).toMatchObject({ retain: false, properties: { subscriptionIdentifier: 5 } });
     await client.subscribe([{ topic: "a/b", rap: true, rh: 2 }], 6);
     client.retained.delete("a/b");
-    client.reader?.changed("a/b");
+    client.reader?.markChanged("a/b");
     expect(await client.next()).toMatchObject({ retain: true, properties: { subscriptionIdentifier: [5, 6] } });
   });
 
@@ -190,7 +190,7 @@ describe("SUBSCRIBE", () => {
     await client.subscribe([{}]);
     const answer = await client.ask({ cmd: "unsubscribe", messageId: 8, unsubscriptions: ["a/#", "b"] });
     expect(answer).toMatchObject({ cmd: "unsuback", granted: [0, 0x11] });
-    expect(client.reader?.hears(["a"])).toBe(false);
+    expect(client.reader?.subscribesTo(["a"])).toBe(false);
   });
 });
 
@@ -210,7 +210,7 @@ describe("a connection", () => {
     await client.subscribe([{}]);
     for (const state of ["first", "second", "third"]) {
       client.retained.set("a", state);
-      client.reader?.changed("a");
+      client.reader?.markChanged("a");
     }
     const told = [await client.next(), await client.next()];
     expect(told).toMatchObject([{ payload: Buffer.from("first") }, { payload: Buffer.from("third") }]);
@@ -262,7 +262,7 @@ describe("a connection", () => {
         for (const part of parts) client.sayBytes(part);
         await new Promise((resolve) => setImmediate(resolve));
         client.retained.set("a", "state");
-        client.reader?.changed("a");
+        client.reader?.markChanged("a");
         client.clock.advance(5_000);
         await eventually("an end, or an answer", async () => {
           if (client.hasEnded) return true;

@@ -84,7 +84,7 @@ export class ReaderConnection implements ReaderLine {
   }
 
   async #servePackets(): Promise<void> {
-    for await (const packet of this.#line.received()) {
+    for await (const packet of this.#line.readPackets()) {
       if (this.#reader !== undefined) await this.#handlePacket(this.#reader, packet);
       else if (packet.cmd === "connect" && !this.#hasConnected) await this.#connect(packet);
       else this.#closeForProtocolError({ reason: "protocolError", text: `${packet.cmd} came before CONNECT` });

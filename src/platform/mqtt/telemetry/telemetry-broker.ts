@@ -93,16 +93,16 @@ export class TelemetryBroker implements TelemetryOutlet {
     else this.#retained.set(topic, payload);
     const levels = topic.split("/");
     for (const reader of this.#readers) {
-      if (!reader.hears(levels)) continue;
+      if (!reader.subscribesTo(levels)) continue;
       this.#messagesSent += 1;
-      reader.changed(topic);
+      reader.markChanged(topic);
     }
   }
 
   publish(topic: string, payload: string): void {
     const levels = topic.split("/");
     for (const reader of this.#readers) {
-      if (!reader.hears(levels)) continue;
+      if (!reader.subscribesTo(levels)) continue;
       this.#messagesSent += 1;
       reader.publish({ topic, payload });
     }

@@ -92,7 +92,7 @@ export class TelemetryReader {
     return this.#subscriptions.delete(filter);
   }
 
-  hears(levels: readonly string[]): boolean {
+  subscribesTo(levels: readonly string[]): boolean {
     for (const subscription of this.#subscriptions.values()) {
       if (filtersOverlap(subscription.levels, levels)) return true;
     }
@@ -100,7 +100,7 @@ export class TelemetryReader {
   }
 
   /** Call this when a topic that the reader subscribes to has a new state. */
-  changed(topic: string): void {
+  markChanged(topic: string): void {
     if (!this.#due.has(topic)) this.#due.set(topic, false);
     this.resume();
   }

@@ -130,7 +130,7 @@ export class SimulatedBoard implements Machine {
     // These parts need no more of a board than this.
     const context = { ...agent.context, board } as unknown as SharedContext;
     await startParts([volumesPart, copiesPart], context, services, new AsyncDisposableStack());
-    agent.context.desired.partsHaveStarted();
+    agent.context.desired.releaseStoredFleetPart();
     if (!boot.hasPower) return;
     this.#cable = cable;
     if (!this.isCutOff) this.#connect();

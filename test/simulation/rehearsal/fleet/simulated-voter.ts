@@ -111,7 +111,7 @@ export class SimulatedVoter {
     const { signal } = this.#leading;
     const environment = this.#environment;
     const context = { ...environment, client: this.#client, informers: new SharedInformers(this.#client, environment) };
-    this.#presence.lead(signal);
+    this.#presence.startLeaderTerm(signal);
     // Those that pods and volumes depend on. The others would only cost time.
     const controllers = [
       deploymentController(context),

@@ -3,8 +3,8 @@
  * with 1, so their messages are matched.
  */
 import { z } from "zod";
-import { jsonAs, jsonOf } from "../../../../lib/json-of.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { jsonAs, parseJsonOrUndefined } from "../../../../lib/json-of.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
 export interface ResticExit {
@@ -130,15 +130,15 @@ export function deletionRefusedError(stderr: string, repository: Repository): Ba
 export function findPathTooLongError(stderr: string): BackupError | undefined {
   const line = stderr.split("\n").find((each) => /file name too long|"Err":36\b/.test(each) && each.startsWith("{"));
   if (line === undefined) return undefined;
-  const item = jsonLineSchema.safeParse(jsonOf(line)).data?.item ?? "";
+  const item = jsonLineSchema.safeParse(parseJsonOrUndefined(line)).data?.item ?? "";
   return new BackupError(
     "PathTooLong",
-    `restic cannot read a path of more than ${pathBytesMax} bytes (${oneLine(item, 200)}): shorten the names of its folders, or move them up`,
+    `restic cannot read a path of more than ${pathBytesMax} bytes (${toOneLine(item, 200)}): shorten the names of its folders, or move them up`,
   );
 }
 
 function sanitizeMessage(line: string | undefined, repository: Repository): string {
-  return oneLine(
+  return toOneLine(
     withoutCredentials((line ?? "no message").replace(/^Fatal: |^.* retrying after \S+ /, ""), repository),
     300,
   );

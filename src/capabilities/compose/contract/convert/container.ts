@@ -26,12 +26,12 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     resources: convertResources(service, pod, conversion),
     securityContext: containerSecurityContext(service, pod, conversion),
     lifecycle: omitIfEmpty({
-      postStart: convertHooks(service.all("post_start")),
-      preStop: convertHooks(service.all("pre_stop")),
+      postStart: convertHooks(service.itemsAt("post_start")),
+      preStop: convertHooks(service.itemsAt("pre_stop")),
       stopSignal: stopSignal && toSignalName(stopSignal),
     }),
-    stdin: service.get("stdin_open")?.flag() || undefined,
-    tty: service.get("tty")?.flag() || undefined,
+    stdin: service.get("stdin_open")?.asBoolean() || undefined,
+    tty: service.get("tty")?.asBoolean() || undefined,
   };
 }
 
@@ -104,11 +104,11 @@ function encodeSecretData(texts: Readonly<Record<string, string>>): Fields {
 /** Converts a health check to a readiness probe only, because Docker does not restart unhealthy containers. */
 function convertHealthcheck(check: Value | undefined): Fields | undefined {
   if (check === undefined) return undefined;
-  const [kind, ...words] = check.all("test").map((word) => word.text());
-  if (check.get("disable")?.flag() || kind === "NONE") return void check.plain();
+  const [kind, ...words] = check.itemsAt("test").map((word) => word.text());
+  if (check.get("disable")?.asBoolean() || kind === "NONE") return void check.toPlainData();
   if (kind === undefined) return undefined;
   if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)
-    throw check.need("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
+    throw check.getRequired("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
   // `start_period` is ignored: a pod is not ready before its first successful probe anyway.
   check.get("start_period");
   const [interval, timeout] = ["interval", "timeout"]
@@ -118,14 +118,14 @@ function convertHealthcheck(check: Value | undefined): Fields | undefined {
     exec: { command: kind === "CMD" ? words : ["/bin/sh", "-c", words.join(" ")] },
     periodSeconds: interval || 30,
     timeoutSeconds: timeout || 30,
-    failureThreshold: check.get("retries")?.count() || 3,
+    failureThreshold: check.get("retries")?.asCount() || 3,
   };
 }
 
 function convertHooks(hooks: readonly Value[]): Fields | undefined {
   const commands = hooks.map((hook) =>
     hook
-      .need("command")
+      .getRequired("command")
       .items()
       .map((word) => word.text()),
   );
@@ -137,7 +137,7 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
   const read = (section: string, key: string, older?: string) =>
     [service.get("deploy", "resources", section, key), older ? service.get(older) : undefined].find(Boolean);
   const bytes = (value: Value | undefined) => Math.max(0, value === undefined ? 0 : parseByteSize(value));
-  const toMillicores = (value: Value | undefined) => Math.max(0, Math.ceil((value?.number() ?? 0) * 1_000));
+  const toMillicores = (value: Value | undefined) => Math.max(0, Math.ceil((value?.asNumber() ?? 0) * 1_000));
   const memoryMax = bytes(read("limits", "memory", "mem_limit"));
   const cpuMax = toMillicores(read("limits", "cpus", "cpus"));
   const memory = Math.min(
@@ -145,7 +145,7 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
     memoryMax || Number.POSITIVE_INFINITY,
   );
   const cpu = Math.min(toMillicores(read("reservations", "cpus")), cpuMax || Number.POSITIVE_INFINITY);
-  const devices = service.all("devices").flatMap((device) => addDevice(device, pod, conversion) ?? []);
+  const devices = service.itemsAt("devices").flatMap((device) => addDevice(device, pod, conversion) ?? []);
   return omitIfEmpty({
     limits: omitIfEmpty({
       cpu: cpuMax > 0 ? `${cpuMax}m` : undefined,
@@ -162,7 +162,7 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
 
 /** Adds a Device object for an entry of `devices`, and returns its name. */
 function addDevice(device: Value, pod: DraftPod, conversion: Conversion): string | undefined {
-  const written = device.need("source").text();
+  const written = device.getRequired("source").text();
   const [source = "", target = ""] = [written, device.get("target")?.text() ?? written].map((path) =>
     resolvePath("/", path),
   );

@@ -87,7 +87,7 @@ function servicesWithoutTraefik(conversion: Conversion) {
   const { services } = conversion.project;
   return services.filter((service) => {
     if (!isRedundantTraefik(service, services)) return true;
-    service.plain();
+    service.toPlainData();
     conversion.note(
       service,
       `the service ${service.key} is left out, because the boards' own proxy serves the hosts of Traefik's labels: remove it`,

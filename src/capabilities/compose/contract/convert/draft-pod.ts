@@ -37,7 +37,7 @@ export class DraftPod {
   get replicas(): number {
     const scale = this.main.get("scale");
     const replicas = this.main.get("deploy", "replicas");
-    return (replicas ?? scale)?.count() ?? 1;
+    return (replicas ?? scale)?.asCount() ?? 1;
   }
 
   /** Returns the volume's name, which differs from `wanted` if another volume already has that name. */

@@ -40,7 +40,7 @@ export function readSmallFolder(
       if (entries > entriesMax || bytes > fileBytesMax) return undefined;
     }
   }
-  return found.map((path) => projectFile(path, reader.bytes(`${folder}/${path}`, mount.at)));
+  return found.map((path) => projectFile(path, reader.readBytes(`${folder}/${path}`, mount.at)));
 }
 
 /** Marks scripts and programs as executable by content: file modes differ between git, Windows and a browser. */
@@ -112,8 +112,8 @@ export function secretOrConfigMount(
   conversion: Conversion,
 ): Fields {
   const { model, reader, variables } = conversion.project;
-  const source = grant.need("source").text();
-  const declared = model.need(section).get(source) ?? grant.with({}, source);
+  const source = grant.getRequired("source").text();
+  const declared = model.getRequired(section).get(source) ?? grant.withData({}, source);
   const mountPath = resolvePath(section === "secrets" ? "/run/secrets" : "/", grant.get("target")?.text() ?? source);
   const kind = section === "secrets" ? "Secret" : "ConfigMap";
   const path = configKey(source) === undefined ? source : toKubernetesName(source);
@@ -137,7 +137,7 @@ export function secretOrConfigMount(
       variable?.error(`the variable ${variable.text()} is not set: set it in .env`) ??
       declared.error(`${source} needs file, environment or content`)
     );
-  const bytes = file === undefined ? new TextEncoder().encode(text ?? "") : reader.bytes(file.text(), file.at);
+  const bytes = file === undefined ? new TextEncoder().encode(text ?? "") : reader.readBytes(file.text(), file.at);
   const files = [{ path, bytes, mode: worldReadableMode(grant) ?? projectFile(path, bytes).mode }];
   return mountOfVolume(
     addFileVolume(
@@ -160,7 +160,7 @@ function worldReadableMode(grant: Value): number | undefined {
 /** The name in the fleet of an external volume, secret or config. */
 export function readExternalName(declared: Value): string | undefined {
   const external = declared.get("external");
-  if (external === undefined || !(external.isMap || external.flag())) return undefined;
+  if (external === undefined || !(external.isMap || external.asBoolean())) return undefined;
   const name = declared.get("name");
   return toKubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
 }

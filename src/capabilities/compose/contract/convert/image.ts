@@ -21,7 +21,7 @@ export interface Build {
 export function readBuildSettings(service: Value, project: Project): Build | undefined {
   const build = service.get("build");
   if (build === undefined) return undefined;
-  const context = build.need("context").text();
+  const context = build.getRequired("context").text();
   const file = build.get("dockerfile")?.text() ?? "";
   const input = build.get("dockerfile_inline")?.text();
   const keyValueFlags = (key: string, flag: string) =>
@@ -32,8 +32,8 @@ export function readBuildSettings(service: Value, project: Project): Build | und
     `--file=${input === undefined ? (context.startsWith("/") ? resolvePath(context, file) : file) : "-"}`,
     ...keyValueFlags("args", "build-arg"),
     ...keyValueFlags("labels", "label"),
-    ...["target", "network"].flatMap((key) => (build.get(key) ? `--${key}=${build.need(key).text()}` : [])),
-    ...["no_cache", "pull"].flatMap((key) => (build.get(key)?.flag() ? `--${key.replace("_", "-")}` : [])),
+    ...["target", "network"].flatMap((key) => (build.get(key) ? `--${key}=${build.getRequired(key).text()}` : [])),
+    ...["no_cache", "pull"].flatMap((key) => (build.get(key)?.asBoolean() ? `--${key.replace("_", "-")}` : [])),
     context,
   ];
   const image = service.get("image")?.text() || `${project.name}-${service.key.toLowerCase()}`;
@@ -42,7 +42,7 @@ export function readBuildSettings(service: Value, project: Project): Build | und
 
 export function convertImage(service: Value, pod: DraftPod, conversion: Conversion): Fields {
   const build = readBuildSettings(service, conversion.project);
-  const image = build?.image ?? service.need("image").text();
+  const image = build?.image ?? service.getRequired("image").text();
   if (!/^[a-z\d][\w./:@-]*(?<![:/])$/i.test(image))
     throw (service.get("image") ?? service).error(
       `${JSON.stringify(image)} is not the name of an image: if it has a variable, set that in .env`,
@@ -51,7 +51,7 @@ export function convertImage(service: Value, pod: DraftPod, conversion: Conversi
   if (built !== undefined) pod.contents.push(built);
   else if (build !== undefined)
     conversion.note(
-      service.need("build"),
+      service.getRequired("build"),
       `${image} is not built here: \`bramble apply\` builds it, or use \`docker build\` and \`bramble image load\``,
     );
   const policy = service.get("pull_policy");

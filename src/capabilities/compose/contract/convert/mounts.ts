@@ -28,10 +28,10 @@ export function convertMounts(service: Value, pod: DraftPod, conversion: Convers
   const shm = service.get("shm_size");
   const mounts = [
     ...collectServiceVolumes(service, conversion).map(({ value, owner, isReadOnly }) => {
-      const readOnly = value.get("read_only")?.flag() || isReadOnly || undefined;
-      return convertMount({ value, mountPath: value.need("target").text(), readOnly, pod, conversion }, owner);
+      const readOnly = value.get("read_only")?.asBoolean() || isReadOnly || undefined;
+      return convertMount({ value, mountPath: value.getRequired("target").text(), readOnly, pod, conversion }, owner);
     }),
-    ...service.all("tmpfs").map((tmpfs) => {
+    ...service.itemsAt("tmpfs").map((tmpfs) => {
       const [path = "", options = ""] = tmpfs.text().split(":");
       const [, size] = /(?:^|,)size=(\d+[kmg]?)b?(?:,|$)/i.exec(options) ?? [];
       const others = options.split(",").filter((option) => !/^(|rw|exec|mode=1?777|size=\d+[kmg]?b?)$/i.test(option));
@@ -44,7 +44,7 @@ export function convertMounts(service: Value, pod: DraftPod, conversion: Convers
     }),
     ...(shm === undefined ? [] : [addMemoryVolume("/dev/shm", parseByteSize(shm), pod)]),
     ...(["secrets", "configs"] as const).flatMap((key) =>
-      service.all(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
+      service.itemsAt(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
     ),
   ];
   return [...new Map(mounts.map((mount) => [mount["mountPath"], mount])).values()];
@@ -63,11 +63,11 @@ const knownVolumes = new WeakMap<Value, readonly ServiceVolume[]>();
 function collectServiceVolumes(service: Value, conversion: Conversion): readonly ServiceVolume[] {
   const known = knownVolumes.get(service);
   if (known !== undefined) return known;
-  const inherited = service.all("volumes_from").flatMap((from) => {
+  const inherited = service.itemsAt("volumes_from").flatMap((from) => {
     const [name, mode] = from.text().split(":");
     const other = conversion.project.services.find(({ key }) => key === name);
     if (other === undefined)
-      throw from.error(`volumes_from names ${from.quoted()}, which is not a service: use a named volume`);
+      throw from.error(`volumes_from names ${from.quotedText()}, which is not a service: use a named volume`);
     conversion.note(
       from,
       `volumes_from brings the mounts of ${name}, but not the VOLUMEs of its image: list those under its volumes, too`,
@@ -77,22 +77,25 @@ function collectServiceVolumes(service: Value, conversion: Conversion): readonly
       isReadOnly: each.isReadOnly || mode === "ro",
     }));
   });
-  const all = [...inherited, ...service.all("volumes").map((value) => ({ value, owner: service, isReadOnly: false }))];
-  const unique = [...new Map(all.map((each) => [each.value.need("target").text(), each])).values()];
+  const all = [
+    ...inherited,
+    ...service.itemsAt("volumes").map((value) => ({ value, owner: service, isReadOnly: false })),
+  ];
+  const unique = [...new Map(all.map((each) => [each.value.getRequired("target").text(), each])).values()];
   knownVolumes.set(service, unique);
   return unique;
 }
 
 function convertMount(mount: Mount, owner: Value): Fields {
   const { value, mountPath, pod } = mount;
-  const type = value.need("type").text();
+  const type = value.getRequired("type").text();
   // Ignored: both options matter only on other operating systems.
   value.get("consistency");
   value.get("bind", "selinux");
-  if (type === "bind") return convertBindMount(mount, value.need("source").text());
+  if (type === "bind") return convertBindMount(mount, value.getRequired("source").text());
   if (type === "volume") return convertVolumeMount(mount, owner);
   if (type === "image") {
-    const name = pod.addVolume(baseName(mountPath), { image: { reference: value.need("source").text() } });
+    const name = pod.addVolume(baseName(mountPath), { image: { reference: value.getRequired("source").text() } });
     return { name, mountPath, subPath: value.get("image", "subpath")?.text() };
   }
   if (type !== "tmpfs")
@@ -113,9 +116,10 @@ function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod): Field
 function convertVolumeMount(mount: Mount, owner: Value): Fields {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const source = value.get("source")?.text() || undefined;
-  const declared = (source && conversion.project.model.need("volumes").get(source)) || value.with({}, source);
+  const declared =
+    (source && conversion.project.model.getRequired("volumes").get(source)) || value.withData({}, source);
   const subPath = value.get("volume", "subpath")?.text();
-  const copies = value.get("volume", "nocopy")?.flag() !== true && subPath === undefined;
+  const copies = value.get("volume", "nocopy")?.asBoolean() !== true && subPath === undefined;
   const external = readExternalName(declared);
   const elsewhere = convertDriverVolume(mount, declared);
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
@@ -222,13 +226,16 @@ function convertBindMount(mount: Mount, written: string): Fields {
   const { value, pod, conversion } = mount;
   const { folder, home } = conversion.project;
   const isOfProject =
-    value.need("source").isRelativePath || (folder !== "/" && isWithin(source, folder) && !systemPath.test(source));
+    value.getRequired("source").isRelativePath ||
+    (folder !== "/" && isWithin(source, folder) && !systemPath.test(source));
   const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
   if (isInPlace || !isOfProject) return mountHostPath(mount, source);
   const isOfHome = !isWithin(source, resolvePath(folder, "..")) && isWithin(source, home);
   // If the whole project folder is mounted, everything below it must be in the same claim.
   const isWhole = conversion.project.services.some((service) =>
-    service.all("volumes").some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.flag()),
+    service
+      .itemsAt("volumes")
+      .some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.asBoolean()),
   );
   if (isWhole && source !== folder && isWithin(source, folder))
     return mountProjectPath(mount, source, `./${relativePath(folder, source)}`);
@@ -248,18 +255,18 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
   else if (
     path.startsWith("/dev/") &&
     !/^\/dev\/(shm|log|u?random|null)/.test(path) &&
-    !pod.services.some((service) => service.get("privileged")?.flag())
+    !pod.services.some((service) => service.get("privileged")?.asBoolean())
   )
     conversion.note(value, `a mount does not let the container open ${path}: list it under devices`);
   if (!systemPath.test(path)) pod.dataPaths.set(path, value);
   if (!systemPath.test(path) && !readOnly && !isEngineSocket(path)) conversion.writtenPaths.set(path, value);
-  if (value.get("bind", "create_host_path")?.flag() === false)
+  if (value.get("bind", "create_host_path")?.asBoolean() === false)
     conversion.note(
       value,
       `create_host_path has no effect: ${path} is created if it is missing, so make sure that it exists`,
     );
   const propagation = value.get("bind", "propagation")?.text() ?? "";
-  const isPrivileged = pod.services.every((service) => service.get("privileged")?.flag());
+  const isPrivileged = pod.services.every((service) => service.get("privileged")?.asBoolean());
   if (/shared/.test(propagation) && !isPrivileged)
     conversion.note(value, "mounts that the container makes do not reach the board: that needs privileged: true");
   const mountPropagation =
@@ -300,12 +307,12 @@ function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
   value.get("bind", "create_host_path");
   const isFile = type !== "folder";
   const files = isFile
-    ? [projectFile(baseName(source), reader.bytes(source, value.at))]
+    ? [projectFile(baseName(source), reader.readBytes(source, value.at))]
     : readSmallFolder(source, value, conversion);
   const volume = { kind: "ConfigMap", source: shown === "." ? "files" : shown, files: files ?? [] } as const;
   // A mount inside a read-only folder fails unless its mount point exists.
   const hasInner = pod.services.some((service) =>
-    service.all("volumes").some((other) => other.need("target").text().startsWith(`${mountPath}/`)),
+    service.itemsAt("volumes").some((other) => other.getRequired("target").text().startsWith(`${mountPath}/`)),
   );
   if (files?.length && (isFile || pod.isGlobal || !(hasInner || isWritableByAnyService(source, conversion)))) {
     if (!readOnly)
@@ -332,10 +339,10 @@ function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
 
 function isWritableByAnyService(folder: string, { project }: Conversion): boolean {
   return project.services.some((service) =>
-    service.all("volumes").some((mount) => {
-      const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.need("source").text()) : "/";
+    service.itemsAt("volumes").some((mount) => {
+      const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.getRequired("source").text()) : "/";
       return (
-        source !== "/" && !mount.get("read_only")?.flag() && (isWithin(folder, source) || isWithin(source, folder))
+        source !== "/" && !mount.get("read_only")?.asBoolean() && (isWithin(folder, source) || isWithin(source, folder))
       );
     }),
   );

@@ -20,11 +20,11 @@ export interface Port {
 const isAddress = (text: string) => /^(\d{1,3}\.){3}\d{1,3}$|^[\da-f]*:[\da-f:.]+$/i.test(text);
 
 export function readPorts(pod: DraftPod, conversion: Conversion): Port[] {
-  const values = pod.services.flatMap((service) => service.all("ports"));
+  const values = pod.services.flatMap((service) => service.itemsAt("ports"));
   const ports = values.flatMap((value): Port[] => {
     const written = value.get("protocol")?.text();
     const protocol = written === "udp" ? "UDP" : written === "sctp" ? "SCTP" : undefined;
-    const target = value.need("target").count();
+    const target = value.getRequired("target").asCount();
     const published = Number.parseInt(value.get("published")?.text() ?? "", 10) || undefined;
     const address =
       value
@@ -139,14 +139,14 @@ export function addService(
 /** Adds a headless Service for the pod's names. They resolve to the pods themselves, so every port works. */
 export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
   const { services, name: project } = conversion.project;
-  const links = services.flatMap((service) => service.all("links")).map((link) => link.text().split(":"));
+  const links = services.flatMap((service) => service.itemsAt("links")).map((link) => link.text().split(":"));
   const names = pod.services.flatMap((service) => {
     service.get("expose");
     const networks = service.get("networks")?.entries() ?? [];
     return [
       service.key,
       ...["container_name", "hostname"].flatMap((key) => service.get(key)?.text() ?? []),
-      ...networks.flatMap(([, network]) => network.all("aliases").map((alias) => alias.text())),
+      ...networks.flatMap(([, network]) => network.itemsAt("aliases").map((alias) => alias.text())),
       ...links.flatMap(([name, alias]) => (name === service.key && alias) || []),
       // Docker's default container names. Added only if an environment variable uses them, to keep manifests short.
       ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) =>
@@ -193,16 +193,16 @@ export function buildNetworkFields(pod: DraftPod, conversion: Conversion): Field
   const mode = main.get("network_mode");
   if (mode !== undefined && !/^(|host|none|bridge|default)$/.test(mode.text()))
     conversion.note(mode, `network_mode ${mode.text()} has no effect, because all pods share one network: remove it`);
-  const servers = main.all("dns").filter((server) => isAddress(server.text()));
+  const servers = main.itemsAt("dns").filter((server) => isAddress(server.text()));
   const isAlone = conversion.project.services.length === pod.services.length || pod.isOnHostNetwork;
   const nameservers = isAlone ? omitIfEmpty(servers.slice(0, 3).map((server) => server.text())) : undefined;
-  for (const server of main.all("dns"))
+  for (const server of main.itemsAt("dns"))
     if (!nameservers?.includes(server.text()))
       conversion.note(
         server,
         `dns ${server.text()} has no effect, because the board's name server must find the other services: it asks the servers in the board's /etc/resolv.conf`,
       );
-  const options = main.all("dns_opt").map((option) => option.text().split(":"));
+  const options = main.itemsAt("dns_opt").map((option) => option.text().split(":"));
   return {
     hostNetwork: pod.isOnHostNetwork || undefined,
     hostname: convertHostname(pod, conversion),
@@ -211,7 +211,7 @@ export function buildNetworkFields(pod: DraftPod, conversion: Conversion): Field
       nameservers,
       searches: omitIfEmpty(
         main
-          .all("dns_search")
+          .itemsAt("dns_search")
           .map((domain) => domain.text())
           .filter((domain) => domain !== "."),
       ),
@@ -236,7 +236,7 @@ function convertHostname(pod: DraftPod, conversion: Conversion): string | undefi
 
 function convertExtraHosts(pod: DraftPod, conversion: Conversion): Fields[] {
   const hosts = pod.services
-    .flatMap((service) => service.all("extra_hosts"))
+    .flatMap((service) => service.itemsAt("extra_hosts"))
     .flatMap((host) => {
       const [name = "", ip = ""] = host.text().toLowerCase().split("=");
       if (dnsSubdomain(name) !== undefined) {
@@ -271,12 +271,12 @@ export function warnOfNetworkSettings(conversion: Conversion): void {
     const [external, driver, internal] = ["external", "driver", "internal", "name", "attachable"].map((key) =>
       network.get(key),
     );
-    if (external !== undefined && (external.isMap ? external.plain() : external.flag()))
+    if (external !== undefined && (external.isMap ? external.toPlainData() : external.asBoolean()))
       conversion.note(
         external,
         `the external network ${name} is not needed: other projects reach these services as SERVICE.${conversion.namespace}`,
       );
-    if (internal?.flag())
+    if (internal?.asBoolean())
       conversion.note(
         internal,
         `the network ${name} is not internal: block its services' access to the internet with a NetworkPolicy`,

@@ -115,7 +115,7 @@ function refuseContradictions(rules: readonly Rule[]): void {
 function readPlacementRules(service: Value, conversion: Conversion): Rule[] {
   const platform = service.get("platform");
   const architecture = platform?.text().split("/")[1];
-  const rules = (service.get("deploy", "placement")?.all("constraints") ?? []).flatMap((from): Rule[] => {
+  const rules = (service.get("deploy", "placement")?.itemsAt("constraints") ?? []).flatMap((from): Rule[] => {
     const [, name = "", sign, value = ""] = /^\s*([\w./-]+)\s*([=!]=)\s*(.*)$/.exec(from.text().trim()) ?? [];
     if (name === "node.role")
       return [
@@ -128,7 +128,7 @@ function readPlacementRules(service: Value, conversion: Conversion): Rule[] {
     const key = ownValue(nodeLabels, name) ?? /^node\.labels\.(.+)/.exec(name)?.[1];
     if (key === undefined || labelKey(key) !== undefined || labelValue(value) !== undefined)
       throw from.error(
-        `the constraint ${from.quoted()} cannot be met: compare node.hostname, node.role, node.platform.arch or node.labels.NAME with == or !=`,
+        `the constraint ${from.quotedText()} cannot be met: compare node.hostname, node.role, node.platform.arch or node.labels.NAME with == or !=`,
       );
     return [
       {
@@ -161,14 +161,14 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
   const placement = pod.main.get("deploy", "placement");
   const labelSelector = { matchLabels: { [appNameLabel]: pod.name } };
   const most = placement?.get("max_replicas_per_node");
-  if (most !== undefined && most.count() > 1)
+  if (most !== undefined && most.asCount() > 1)
     conversion.note(
       most,
       "max_replicas_per_node has an effect only if it is 1: replicas are spread over the boards anyway",
     );
-  const spread = (placement?.all("preferences") ?? []).map((each) =>
+  const spread = (placement?.itemsAt("preferences") ?? []).map((each) =>
     each
-      .need("spread")
+      .getRequired("spread")
       .text()
       .replace(/^node\.labels\./, ""),
   );
@@ -181,7 +181,7 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
         requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
       },
       podAntiAffinity:
-        most?.count() === 1
+        most?.asCount() === 1
           ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: hostnameLabel, labelSelector }] }
           : undefined,
     }),

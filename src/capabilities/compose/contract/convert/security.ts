@@ -23,15 +23,15 @@ const fixedGroups: Readonly<Record<string, number>> = {
 
 export function containerSecurityContext(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
   const capabilities = (key: string) =>
-    omitIfEmpty(service.all(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
-  const privileged = service.get("privileged")?.flag() || undefined;
+    omitIfEmpty(service.itemsAt(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
+  const privileged = service.get("privileged")?.asBoolean() || undefined;
   const add = capabilities("cap_add");
   const isAdmin = privileged === true || add?.includes("SYS_ADMIN") === true;
-  const options = service.all("security_opt").map((option) => convertSecurityOption(option, isAdmin, conversion));
+  const options = service.itemsAt("security_opt").map((option) => convertSecurityOption(option, isAdmin, conversion));
   return omitIfEmpty({
     ...convertUser(service, pod),
     privileged,
-    readOnlyRootFilesystem: service.get("read_only")?.flag() || undefined,
+    readOnlyRootFilesystem: service.get("read_only")?.asBoolean() || undefined,
     capabilities: omitIfEmpty({ add, drop: capabilities("cap_drop") }),
     ...Object.assign({}, ...options),
   });
@@ -42,7 +42,8 @@ function convertUser(service: Value, pod: DraftPod): Fields {
   if (user === undefined || /^:?$/.test(user.text())) return {};
   const [, uid, gid] = /^(\d{1,9})(?::(\d{1,9})?)?$/.exec(user.text().replaceAll(/(?<=^|:)root(?=:|$)/g, "0")) ?? [];
   if (uid !== undefined) return { runAsUser: Number(uid), runAsGroup: gid && Number(gid) };
-  if (!/^[\w.-]*(:[\w.-]*)?$/.test(user.text())) throw user.error(`user is ${user.quoted()}: write USER or USER:GROUP`);
+  if (!/^[\w.-]*(:[\w.-]*)?$/.test(user.text()))
+    throw user.error(`user is ${user.quotedText()}: write USER or USER:GROUP`);
   pod.annotations.set(userAnnotation(toKubernetesName(service.key)), user.text());
   return {};
 }
@@ -70,13 +71,13 @@ function convertSecurityOption(option: Value, isAdmin: boolean, conversion: Conv
 
 export function podSecurityContext(pod: DraftPod, conversion: Conversion): Fields | undefined {
   const groups = pod.services
-    .flatMap((service) => service.all("group_add"))
+    .flatMap((service) => service.itemsAt("group_add"))
     .flatMap((group) => {
-      const id = /^\d{1,9}$/.test(group.text()) ? group.count() : ownValue(fixedGroups, group.text());
+      const id = /^\d{1,9}$/.test(group.text()) ? group.asCount() : ownValue(fixedGroups, group.text());
       if (id === undefined)
         conversion.note(
           group,
-          `the group ${group.quoted()} is left out: write its number. The groups of devices are added anyway`,
+          `the group ${group.quotedText()} is left out: write its number. The groups of devices are added anyway`,
         );
       return id ?? [];
     });

@@ -29,7 +29,7 @@ function routerNames(labels: Labels): string[] {
 export function isRedundantTraefik(service: Value, services: readonly Value[]): boolean {
   return (
     /(^|\/)traefik([:@]|$)/.test(service.get("image")?.text() ?? "") &&
-    service.all("volumes").some((mount) => isEngineSocket(mount.get("source")?.text() ?? "")) &&
+    service.itemsAt("volumes").some((mount) => isEngineSocket(mount.get("source")?.text() ?? "")) &&
     services.some((other) => other !== service && routerNames(traefikLabels(other)).length > 0)
   );
 }
@@ -51,7 +51,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
     );
     if (rule === undefined) continue;
     const backend = `http.services.${named?.text().toLowerCase() ?? backends[0]}.loadbalancer.server`;
-    const port = consumeLabel(`${backend}.port`)?.count() ?? lowestContainerPort(service);
+    const port = consumeLabel(`${backend}.port`)?.asCount() ?? lowestContainerPort(service);
     const routes = parseRouterRule(rule.text())?.filter((route) => !served.has(JSON.stringify(route)));
     if (routes === undefined)
       conversion.note(
@@ -120,9 +120,10 @@ function mayRestrictAccess(middleware: string, labels: Labels): boolean {
 }
 
 function lowestContainerPort(service: Value): number | undefined {
-  const ports = [...service.all("expose"), ...service.all("ports").map((port) => port.need("target"))].map((port) =>
-    Number.parseInt(port.text(), 10),
-  );
+  const ports = [
+    ...service.itemsAt("expose"),
+    ...service.itemsAt("ports").map((port) => port.getRequired("target")),
+  ].map((port) => Number.parseInt(port.text(), 10));
   return ports.length > 0 ? Math.min(...ports) || undefined : undefined;
 }
 

@@ -58,7 +58,7 @@ export function warnOfUnreadKeys(conversion: Conversion): void {
   );
   for (const service of services) {
     service.get("profiles");
-    for (const { path, value } of service.unread()) {
+    for (const { path, value } of service.unreadKeys()) {
       if (!path.includes(".") && !known.includes(path)) throw unknownKeyError(value, nearestWord(path, known));
       const general = path.replace(/^networks\.[^.]+/, "networks");
       const found = remedies.find(([paths]) =>
@@ -66,10 +66,10 @@ export function warnOfUnreadKeys(conversion: Conversion): void {
       );
       conversion.note(value, `${path} has no effect: ${found?.[1] ?? "check its spelling, or remove it"}`);
     }
-    service.plain();
+    service.toPlainData();
   }
   model.get("name");
-  for (const { path, value } of model.unread()) {
+  for (const { path, value } of model.unreadKeys()) {
     const [section = "", name, key] = path.split(".");
     const isUnused = key === undefined && ["volumes", "secrets", "configs"].includes(section);
     if (isUnused && name === undefined && value.map().size === 0) continue;

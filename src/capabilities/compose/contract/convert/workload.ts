@@ -58,7 +58,7 @@ export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly Dra
 /** As with Compose, the old container ends before the new one starts, unless `update_config` says otherwise. */
 function deploymentStrategy({ main, replicas }: DraftPod): Fields {
   const update = main.get("deploy", "update_config");
-  const batch = update?.get("parallelism")?.count() ?? 1;
+  const batch = update?.get("parallelism")?.asCount() ?? 1;
   const count = batch === 0 ? "100%" : batch;
   if (update?.get("order")?.text() === "start-first")
     return { type: "RollingUpdate", rollingUpdate: { maxSurge: count, maxUnavailable: 0 } };
@@ -76,10 +76,10 @@ function jobRetryLimit(pod: DraftPod, pods: readonly DraftPod[], conversion: Con
   const [policy] = policies;
   const [, word = "", attempts] = /^([a-z-]+)(?::(\d+))?$/.exec(policy?.text() ?? "") ?? [];
   if (policy?.text() && !["always", "unless-stopped", "any", "no", "none", "false", "on-failure"].includes(word))
-    throw policy.error(`${policy.key} is ${policy.quoted()}: write always, unless-stopped, on-failure or "no"`);
+    throw policy.error(`${policy.key} is ${policy.quotedText()}: write always, unless-stopped, on-failure or "no"`);
   const mode = main.get("deploy", "mode");
   if (mode !== undefined && !/^(replicated(-job)?|global)$/.test(mode.text()))
-    throw mode.error(`the mode ${mode.quoted()} is not possible: write replicated, replicated-job or global`);
+    throw mode.error(`the mode ${mode.quotedText()} is not possible: write replicated, replicated-job or global`);
   const isAwaited = pods.some((other) =>
     other.services.some(
       (service) => service.get("depends_on", main.key, "condition")?.text() === "service_completed_successfully",
@@ -105,21 +105,21 @@ function jobRetryLimit(pod: DraftPod, pods: readonly DraftPod[], conversion: Con
     return undefined;
   }
   if (word !== "on-failure" && (mayEnd || word === "")) return 0;
-  return main.get("deploy", "restart_policy", "max_attempts")?.count() ?? Number(attempts ?? 1_000_000);
+  return main.get("deploy", "restart_policy", "max_attempts")?.asCount() ?? Number(attempts ?? 1_000_000);
 }
 
 function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion): void {
   const waits = new Map<string, string>();
   for (const [name, dependency] of pod.services.flatMap((service) => service.get("depends_on")?.entries() ?? [])) {
-    const written = dependency.need("condition");
+    const written = dependency.getRequired("condition");
     const condition = conditions.get(written.text());
     if (condition === undefined)
-      throw written.error(`the condition ${written.quoted()} is none of ${[...conditions.keys()].join(", ")}`);
+      throw written.error(`the condition ${written.quotedText()} is none of ${[...conditions.keys()].join(", ")}`);
     const other = pods.find(({ services }) => services.some(({ key }) => key === name));
     const service = other?.services.find(({ key }) => key === name);
     const restart = dependency.get("restart");
     // Do not warn about a `restart` that was implied by `links`. Such a value has the link's line number.
-    if (restart?.flag() && restart.at.line !== dependency.at.line)
+    if (restart?.asBoolean() && restart.at.line !== dependency.at.line)
       conversion.note(
         restart,
         `restart has no effect: after a change of ${name}, use \`bramble rollout restart\` for ${pod.name}`,
@@ -192,7 +192,7 @@ function buildPodTemplate(
       hostPID,
       hostIPC: usesHostNamespace("ipc"),
       // With a shared PID namespace, the pause process reaps zombie processes, as Docker's `init` does.
-      shareProcessNamespace: (all("init").filter((init) => init.flag()).length > 0 && !hostPID) || undefined,
+      shareProcessNamespace: (all("init").filter((init) => init.asBoolean()).length > 0 && !hostPID) || undefined,
       securityContext: podSecurityContext(pod, conversion),
       os: all("stop_signal").length > 0 ? { name: "linux" } : undefined,
       terminationGracePeriodSeconds: graces.length > 0 ? Math.max(...graces) : 10,

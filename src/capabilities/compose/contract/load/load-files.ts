@@ -32,20 +32,20 @@ export function withEnvFiles(
   const values = new Map<string, string>();
   const variables: Variables = (name) => outer(name) ?? values.get(name);
   for (const path of paths) {
-    const file = { text: reader.text(path, from), file: reader.shown(path) };
+    const file = { text: reader.readText(path, from), file: reader.shown(path) };
     for (const [name, value] of parseEnvFile(file, variables, reader.notes)) values.set(name, value);
   }
   return variables;
 }
 
 export function loadFiles(paths: readonly string[], loading: Loading, from: Value): Value {
-  let model = from.with({});
+  let model = from.withData({});
   for (const path of paths) {
     for (const document of readDocuments(path, loading, from.at)) {
       const services = document.get("services")?.map() ?? new Map<string, Value>();
       const extended = [...services.values()].map((service) => resolveExtends(service, services, path, loading, []));
       for (const service of extended) services.set(service.key, service);
-      for (const include of document.all("include"))
+      for (const include of document.itemsAt("include"))
         model = mergeInclude(model, include, { ...loading, including: [...loading.including, path] });
       document.map().delete("include");
       model = mergeOverride(model, document);
@@ -56,7 +56,7 @@ export function loadFiles(paths: readonly string[], loading: Loading, from: Valu
 }
 
 function readDocuments(path: string, loading: Loading, from: Place): Value[] {
-  return loading.reader.documents(path, from).map((document) => {
+  return loading.reader.readDocuments(path, from).map((document) => {
     refuseUnknownKeys(document);
     refuseTooManyServices(document);
     interpolateValues(document, loading.variables, loading.notes);
@@ -105,7 +105,7 @@ function resolveExtends(
   if (chain.includes(self))
     throw base.error(`extends has a cycle, ${[...chain, self].join(" → ")}: remove one of them`);
   if (chain.length > chainMax) throw base.error(`extends is ${tooDeepMessage(chainMax)}`);
-  const name = (base.isMap ? base.need("service") : base).text();
+  const name = (base.isMap ? base.getRequired("service") : base).text();
   const file = base.isMap ? base.get("file") : undefined;
   const basePath = file === undefined ? path : resolveHostPath(loading, file);
   const baseLoading = file === undefined ? loading : { ...loading, folder: parentFolder(basePath) };
@@ -125,10 +125,10 @@ function resolveExtends(
 }
 
 function mergeInclude(model: Value, include: Value, loading: Loading): Value {
-  const long = include.isMap ? include : include.with({ path: include });
+  const long = include.isMap ? include : include.withData({ path: include });
   const absolutePaths = (value: Value | undefined) =>
     (value ? asList(value).items() : []).map((each) => resolveHostPath(loading, each));
-  const paths = absolutePaths(long.need("path"));
+  const paths = absolutePaths(long.getRequired("path"));
   if (paths.some((path) => loading.including.includes(path)))
     throw include.error(
       `include has a cycle, ${[...loading.including, ...paths].map(loading.reader.shown).join(" → ")}: remove one of them`,

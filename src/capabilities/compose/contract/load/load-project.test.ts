@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { loaded, type TestFiles } from "../testing/converted.ts";
 
 const servicesOf = (...given: Parameters<typeof loaded>) =>
-  JSON.parse(JSON.stringify(loaded(...given).model.plain())).services;
+  JSON.parse(JSON.stringify(loaded(...given).model.toPlainData())).services;
 const service = (lines: string) => `services:\n  a:\n    image: a\n    ${lines.replaceAll("\n", "\n    ")}\n`;
 
 describe("variables", () => {

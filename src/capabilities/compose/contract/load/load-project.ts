@@ -69,7 +69,7 @@ export function loadProject(request: ProjectRequest): Project {
   for (const service of order) completeService(service, merged, loading);
   // The copy marks all keys as unread, so that only keys that the converter reads count as used.
   const model = merged.copy();
-  const services = order.map(({ key }) => model.need("services").need(key));
+  const services = order.map(({ key }) => model.getRequired("services").getRequired(key));
   const inactive = names.filter((each) => !services.some(({ key }) => key === each));
   return { name, folder, home, model, services, inactive, variables, reader, notes };
 }
@@ -90,7 +90,7 @@ function chooseProjectName(
   start: Value,
 ): string {
   const written = paths
-    .flatMap((path) => reader.documents(path, start.at).flatMap((file) => file.get("name") ?? []))
+    .flatMap((path) => reader.readDocuments(path, start.at).flatMap((file) => file.get("name") ?? []))
     .at(-1);
   if (written !== undefined) interpolateValues(written, variables, reader.notes);
   const chosen = request.name || variables("COMPOSE_PROJECT_NAME") || written?.text() || request.defaultName;
@@ -125,9 +125,10 @@ function completeService(service: Value, model: Value, loading: Loading): void {
   if (service.get("network_mode")?.text()) {
     if (networks?.map().size) throw networks.error("network_mode and networks exclude each other: remove one");
   } else if (!networks?.map().size) service.set("networks", { default: null });
-  for (const secret of service.all("secrets"))
-    if (secret.get("target") === undefined) secret.set("target", `/run/secrets/${secret.need("source").text()}`);
-  const named = (key: string) => service.all(key).filter((item) => (item.get("type")?.text() ?? "volume") === "volume");
+  for (const secret of service.itemsAt("secrets"))
+    if (secret.get("target") === undefined) secret.set("target", `/run/secrets/${secret.getRequired("source").text()}`);
+  const named = (key: string) =>
+    service.itemsAt(key).filter((item) => (item.get("type")?.text() ?? "volume") === "volume");
   const references = [
     ...[...(networks?.map() ?? [])]
       .filter(([name]) => name !== "default")
@@ -152,16 +153,16 @@ function mergeKeyValueFiles(service: Value, key: string, target: string, { reade
   const own = service.get(target)?.map() ?? new Map<string, Value>();
   const values = new Map<string, Value>();
   const known: Variables = (name) => variables(name) ?? (own.get(name) ?? values.get(name))?.text();
-  for (const item of service.all(key)) {
-    const long = item.isMap ? item : item.with({ path: item });
-    const path = long.need("path").text();
-    if (long.get("required")?.flag() === false && reader.stat(path, item.at) === undefined) continue;
+  for (const item of service.itemsAt(key)) {
+    const long = item.isMap ? item : item.withData({ path: item });
+    const path = long.getRequired("path").text();
+    if (long.get("required")?.asBoolean() === false && reader.stat(path, item.at) === undefined) continue;
     const file = {
-      text: reader.text(path, item.at),
+      text: reader.readText(path, item.at),
       file: reader.shown(path),
       isRaw: long.get("format")?.text() === "raw",
     };
-    for (const [name, value] of parseEnvFile(file, known, notes)) values.set(name, item.with(value, name));
+    for (const [name, value] of parseEnvFile(file, known, notes)) values.set(name, item.withData(value, name));
   }
   service.map().delete(key);
   for (const value of values.values()) reader.count(value.weight, value.at);

@@ -26,13 +26,13 @@ export function resolveHostPath({ folder, home }: FileContext, path: Value, text
 export function toLongForm(service: Value, context: FileContext): void {
   const path = (value: Value, text?: string) => resolveHostPath(context, value, text);
   const forEachItem = (long: (item: Value) => Value | Value[]) => (list: Value) =>
-    list.with(list.items().flatMap(long));
+    list.withData(list.items().flatMap(long));
   normalizeKeys(service, ["environment", "labels", "annotations", "sysctls"], normalizeKeyValues);
   normalizeKeys(service, ["dns", "dns_search", "tmpfs", "env_file", "label_file"], asList);
   normalizeKeys(
     service,
     ["expose", "group_add"],
-    forEachItem((item) => item.with(item.text())),
+    forEachItem((item) => item.withData(item.text())),
   );
   normalizeKeys(service, ["command", "entrypoint"], (command) => normalizeCommand(command, context.notes));
   normalizeKeys(
@@ -53,19 +53,19 @@ export function toLongForm(service: Value, context: FileContext): void {
   normalizeKeys(
     service,
     ["secrets", "configs"],
-    forEachItem((item) => (item.isMap ? item : item.with({ source: item }))),
+    forEachItem((item) => (item.isMap ? item : item.withData({ source: item }))),
   );
   normalizeKeys(
     service,
     ["label_file"],
-    forEachItem((item) => item.with(path(item))),
+    forEachItem((item) => item.withData(path(item))),
   );
   normalizeKeys(
     service,
     ["env_file"],
     forEachItem((item) => {
-      const long = item.isMap ? item : item.with({ path: item });
-      long.set("path", path(long.need("path")));
+      const long = item.isMap ? item : item.withData({ path: item });
+      long.set("path", path(long.getRequired("path")));
       return long;
     }),
   );
@@ -73,22 +73,24 @@ export function toLongForm(service: Value, context: FileContext): void {
     names.isList
       ? itemsToMapping(
           names,
-          names.items().map((name) => name.with(null, name.text())),
+          names.items().map((name) => name.withData(null, name.text())),
         )
       : names,
   );
   normalizeKeys(service, ["extra_hosts"], normalizeExtraHosts);
   normalizeKeys(service, ["build"], (build) => {
-    const long = build.isMap ? build : build.with({ context: build });
+    const long = build.isMap ? build : build.withData({ context: build });
     normalizeKeys(long, ["args", "labels"], normalizeKeyValues);
     normalizeKeys(long, ["context"], (folder) =>
-      /^(\w+:\/\/|git@)/.test(folder.text()) ? folder : folder.with(path(folder)),
+      /^(\w+:\/\/|git@)/.test(folder.text()) ? folder : folder.withData(path(folder)),
     );
     return long;
   });
   normalizeKeys(service.get("deploy"), ["labels"], normalizeKeyValues);
-  normalizeKeys(service.get("healthcheck"), ["test"], (test) => (test.isList ? test : test.with(["CMD-SHELL", test])));
-  for (const hook of [...service.all("post_start"), ...service.all("pre_stop")])
+  normalizeKeys(service.get("healthcheck"), ["test"], (test) =>
+    test.isList ? test : test.withData(["CMD-SHELL", test]),
+  );
+  for (const hook of [...service.itemsAt("post_start"), ...service.itemsAt("pre_stop")])
     normalizeKeys(hook, ["command"], (command) => normalizeCommand(command, context.notes));
 }
 
@@ -100,7 +102,7 @@ function normalizeKeys(parent: Value | undefined, keys: readonly string[], long:
 }
 
 export function asList(value: Value): Value {
-  return value.isList ? value : value.with([value]);
+  return value.isList ? value : value.withData([value]);
 }
 
 function itemsToMapping(parent: Value, items: readonly Value[]): Value {
@@ -117,37 +119,38 @@ function normalizeKeyValues(values: Value): Value {
     if (item.isMap)
       throw item.error(`an item of ${values.key} must be NAME=value: write = for the colon, or remove the \`-\``);
     const [name = "", ...rest] = item.text().split("=");
-    return item.with(rest.length === 0 ? null : rest.join("="), name);
+    return item.withData(rest.length === 0 ? null : rest.join("="), name);
   });
   return itemsToMapping(values, pairs);
 }
 
 function normalizeCommand(command: Value, notes: Notes): Value {
-  if (command.isList) return command.with(command.items().map((word) => word.with(word.text())));
+  if (command.isList) return command.withData(command.items().map((word) => word.withData(word.text())));
   const { words, rest } = splitCommand(command);
   if (rest !== "")
     notes.add(
       command.at,
       `${command.key} ends before ${JSON.stringify(rest.slice(0, 20))}, because no shell runs it: write sh -c '…'`,
     );
-  return command.with(words);
+  return command.withData(words);
 }
 
 /** Normalizes the entries to `name=address`. */
 function normalizeExtraHosts(hosts: Value): Value {
-  const pair = (at: Value, name: string, address: string) => at.with(`${name}=${address.replace(/^\[(.*)\]$/, "$1")}`);
+  const pair = (at: Value, name: string, address: string) =>
+    at.withData(`${name}=${address.replace(/^\[(.*)\]$/, "$1")}`);
   if (!hosts.isList)
-    return hosts.with(
+    return hosts.withData(
       hosts.entries().flatMap(([name, all]) =>
         asList(all)
           .items()
           .map((one) => pair(one, name, one.text())),
       ),
     );
-  return hosts.with(
+  return hosts.withData(
     hosts.items().map((item) => {
       const [, name, address] = /^([^=:]+)[=:](.+)$/.exec(item.text()) ?? [];
-      if (name === undefined || address === undefined) throw item.error(`${item.quoted()} is not NAME=ADDRESS`);
+      if (name === undefined || address === undefined) throw item.error(`${item.quotedText()} is not NAME=ADDRESS`);
       return pair(item, name, address);
     }),
   );

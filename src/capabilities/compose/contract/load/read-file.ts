@@ -45,7 +45,7 @@ export class FileReader {
     return this.#wrapReadErrors(path, from, () => this.files.list(path)).toSorted();
   }
 
-  bytes(path: string, from: Place): Uint8Array {
+  readBytes(path: string, from: Place): Uint8Array {
     const found = this.stat(path, from);
     const refuse = (why: string) => new ComposeError(from, `${this.shown(path)} ${why}`);
     if (found === undefined) throw refuse("does not exist: create it, or correct the path");
@@ -58,8 +58,8 @@ export class FileReader {
   }
 
   /** Reads a text file, with line endings normalized to `\n`. */
-  text(path: string, from: Place): string {
-    const bytes = this.bytes(path, from);
+  readText(path: string, from: Place): string {
+    const bytes = this.readBytes(path, from);
     this.count(Math.floor(bytes.length / bytesPerValue), from);
     return this.#wrapSyntaxErrors(path, () => textOfBytes(bytes).replaceAll(/\r\n?/g, "\n"));
   }
@@ -78,7 +78,7 @@ export class FileReader {
   }
 
   /** Returns one value per document of a YAML file. The caller may change them. */
-  documents(path: string, from: Place): Value[] {
+  readDocuments(path: string, from: Place): Value[] {
     const before = this.#values;
     const known = this.#parsed.get(path);
     this.count(known?.values ?? 0, from);
@@ -92,7 +92,7 @@ export class FileReader {
     if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
       throw new ComposeError(from, `${file} is larger than 250 kB: split it with include`);
     return this.#wrapSyntaxErrors(path, () =>
-      parseYaml(this.text(path, from)).map((document) => {
+      parseYaml(this.readText(path, from)).map((document) => {
         const { contents } = document.parsed;
         const at = { file, line: document.lineOf(contents) };
         return this.#convertNode(document, contents, "a Compose file", at, []);

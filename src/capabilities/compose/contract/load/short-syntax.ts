@@ -9,14 +9,14 @@ export function expandPortSyntax(port: Value): Value[] {
   if (port.isMap) {
     const published = port.get("published")?.text() || undefined;
     if (published !== undefined) parsePortRange(port, published);
-    const [target] = parsePortRange(port, port.need("target").text());
+    const [target] = parsePortRange(port, port.getRequired("target").text());
     const protocol = port.get("protocol")?.text().toLowerCase() ?? "tcp";
-    return [port.with({ mode: "ingress", ...Object.fromEntries(port.map()), target, published, protocol })];
+    return [port.withData({ mode: "ingress", ...Object.fromEntries(port.map()), target, published, protocol })];
   }
   const [, address, outer = "", inner, protocol = "tcp"] =
     /^(?:(?:\[?([\da-f.:]*?)\]?:)?([\d-]*):)?([\d-]+)(?:\/(tcp|udp|sctp))?$/i.exec(port.text().slice(0, 200)) ?? [];
   if (inner === undefined || (address && !/^(\d+\.){3}\d+$|:/.test(address)))
-    throw port.error(`the port ${port.quoted()} is not [ADDRESS:][PUBLISHED:]TARGET[/udp]: write it as "8080:80"`);
+    throw port.error(`the port ${port.quotedText()} is not [ADDRESS:][PUBLISHED:]TARGET[/udp]: write it as "8080:80"`);
   const [first, last] = parsePortRange(port, inner);
   const [from, to] = outer === "" ? [] : parsePortRange(port, outer);
   if (last - first >= portsInRangeMax)
@@ -24,7 +24,7 @@ export function expandPortSyntax(port: Value): Value[] {
   if (from !== undefined && last > first && to !== from + last - first)
     throw port.error(`the ranges ${outer} and ${inner} differ in length: make them equal`);
   return Array.from({ length: last - first + 1 }, (_, index) =>
-    port.with({
+    port.withData({
       mode: "ingress",
       host_ip: address || undefined,
       target: first + index,
@@ -43,37 +43,40 @@ function parsePortRange(port: Value, text: string): [number, number] {
 /** Converts a mount to the long syntax. `hostPath` resolves a relative source path. */
 export function expandMountSyntax(mount: Value, hostPath: (path: Value, text?: string) => string): Value {
   const resolveBindSource = (path: string) =>
-    Object.assign(mount.with(path.startsWith("/") ? path : hostPath(mount, path), "source"), {
+    Object.assign(mount.withData(path.startsWith("/") ? path : hostPath(mount, path), "source"), {
       isRelativePath: !path.startsWith("/"),
     });
   if (mount.isMap) {
-    if (mount.need("type").text() === "bind") mount.set("source", resolveBindSource(mount.need("source").text()));
-    mount.set("target", requireAbsoluteTarget(mount, mount.need("target").text()));
+    if (mount.getRequired("type").text() === "bind")
+      mount.set("source", resolveBindSource(mount.getRequired("source").text()));
+    mount.set("target", requireAbsoluteTarget(mount, mount.getRequired("target").text()));
     return mount;
   }
   if (/^[a-z]:\\|^[a-z]:\/.*:\//i.test(mount.text()))
-    throw mount.error(`${mount.quoted()} is a path of Windows, which no board has: use a relative path or a volume`);
+    throw mount.error(
+      `${mount.quotedText()} is a path of Windows, which no board has: use a relative path or a volume`,
+    );
   const parts = mount.text().split(":");
   if (parts.length > 3 || parts.includes(""))
     throw mount.error(
-      `the mount ${mount.quoted()} is not SOURCE:TARGET[:OPTIONS]: if it has a variable, set that in .env`,
+      `the mount ${mount.quotedText()} is not SOURCE:TARGET[:OPTIONS]: if it has a variable, set that in .env`,
     );
   const [source = "", target, written = ""] = parts;
   if (target === undefined)
-    return mount.with({ type: "volume", target: requireAbsoluteTarget(mount, source), volume: {} });
+    return mount.withData({ type: "volume", target: requireAbsoluteTarget(mount, source), volume: {} });
   const options = written.split(",");
   const option = (pattern: RegExp) => options.find((each) => pattern.test(each));
   const shared = { target: requireAbsoluteTarget(mount, target), read_only: options.includes("ro") || undefined };
   const bind = { selinux: option(/^z$/i), propagation: option(/^r?(shared|slave|private)$/) };
   if (!/^[./~]/.test(source))
-    return mount.with({
+    return mount.withData({
       type: "volume",
       source,
       ...shared,
       bind,
       volume: { nocopy: options.includes("nocopy") || undefined },
     });
-  return mount.with({ type: "bind", source: resolveBindSource(source), ...shared, bind });
+  return mount.withData({ type: "bind", source: resolveBindSource(source), ...shared, bind });
 }
 
 function requireAbsoluteTarget(mount: Value, path: string): string {
@@ -86,7 +89,7 @@ export function expandDeviceSyntax(device: Value): Value {
   const [source, second, third] = device.text().split(":");
   const isPermissions = third === undefined && /^[rwm]+$/.test(second ?? "");
   const permissions = (isPermissions ? second : third) ?? "rwm";
-  return device.with({ source, target: (!isPermissions && second) || source, permissions });
+  return device.withData({ source, target: (!isPermissions && second) || source, permissions });
 }
 
 /** Splits a command into words like a shell, without expansion. `rest` is the text from the first shell operator on. */

@@ -71,7 +71,7 @@ export class ComposeServices {
     if (service.replicas === undefined || this.claimsOf(service).length === 0) return create(addImageVolumeClaims());
     return this.#serviceLocks.run(`${service.namespace}/${service.name}`, async () => {
       const created = await create(addImageVolumeClaims());
-      await this.#pods.caughtUp(created.metadata.resourceVersion, signal);
+      await this.#pods.whenCaughtUp(created.metadata.resourceVersion, signal);
       return created;
     });
   }

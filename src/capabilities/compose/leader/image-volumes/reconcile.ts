@@ -46,7 +46,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
       // An earlier release's leader created this pod. It keeps running, and its board reports data without a claim.
       const metadata = { uid: pod.metadata.uid, annotations: { [imageVolumesAnnotation]: imageVolumeMode(service) } };
       const written = await client.mergePatch(podResource, pod.metadata, { metadata }, signal);
-      await pods.caughtUp(written.metadata.resourceVersion, signal);
+      await pods.whenCaughtUp(written.metadata.resourceVersion, signal);
       return done;
     }
     if (volumesAwaitingClaims(pod).length === 0) return done;
@@ -68,7 +68,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     const subject = `the claim ${claim.metadata.name} for the VOLUME ${readImageVolumeRecord(claim)?.path} of the image`;
     try {
       const written = await client.create(persistentVolumeClaimResource, claim, signal);
-      await claims.caughtUp(written.metadata.resourceVersion, signal);
+      await claims.whenCaughtUp(written.metadata.resourceVersion, signal);
       recorder.record(workload, { type: "Normal", reason: "ImageVolumeKept", message: `Created ${subject}` });
     } catch (thrown) {
       const message = `Cannot create ${subject}: ${messageOf(thrown)}`;
@@ -96,7 +96,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
 
   async function patchClaim(claim: PersistentVolumeClaim, metadata: object, signal: AbortSignal): Promise<void> {
     const written = await client.mergePatch(persistentVolumeClaimResource, claim.metadata, { metadata }, signal);
-    await claims.caughtUp(written.metadata.resourceVersion, signal);
+    await claims.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   return defineController(context, {

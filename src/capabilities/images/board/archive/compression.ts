@@ -25,7 +25,7 @@ export const gzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chu
 export const gunzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
 
 /** Decompresses the chunks. For zstd it runs an external program, because Node's decoder stops after one frame. */
-export function unpacked(
+export function unpackChunks(
   chunks: AsyncIterable<Uint8Array>,
   compression: Compression | undefined,
   unpackWith: UnpackWith,

@@ -2,11 +2,11 @@
 import { open, statfs } from "node:fs/promises";
 import { dirname, posix } from "node:path";
 import { hasErrorCode, messageOf, UsageError } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { imageBytesMax } from "../../contract/image-upload.ts";
 import type { FileRange } from "../bytes.ts";
 import type { UnpackWith } from "../ports.ts";
-import { detectCompression, unpacked } from "./compression.ts";
+import { detectCompression, unpackChunks } from "./compression.ts";
 import { type HashedEntry, scanTar, type TarEntry } from "./scan-tar.ts";
 
 export interface ArchiveSource {
@@ -47,7 +47,7 @@ export async function openArchive(
     const path = compression === undefined ? (source.path ?? unpackedPath) : unpackedPath;
     const disk = path === unpackedPath ? await statfs(dirname(path)) : undefined;
     const limits = new Limits(name, disk && disk.bavail * disk.bsize, dirname(path));
-    const plain = limits.limit(unpacked(chunks, compression, unpackWith));
+    const plain = limits.limitSize(unpackChunks(chunks, compression, unpackWith));
     for await (const entry of scanTar(path === unpackedPath ? teeToFile(plain, path) : plain, (each) =>
       limits.checkEntry(each),
     ))
@@ -57,7 +57,7 @@ export async function openArchive(
     if (cause instanceof UsageError) throw cause;
     if (hasErrorCode(cause, "ENOSPC")) throw noSpaceError(name, dirname(unpackedPath));
     const isCut = /unexpected end|premature end|truncated/i.test(messageOf(cause));
-    const what = isCut ? "is cut short" : `is damaged, or no tar archive (${oneLine(messageOf(cause), 200)})`;
+    const what = isCut ? "is cut short" : `is damaged, or is not a tar archive (${toOneLine(messageOf(cause), 200)})`;
     throw new UsageError(`${name} ${what}: save or copy it again`, { cause });
   }
 }
@@ -94,7 +94,7 @@ class Limits {
     const target =
       type === "symlink" && !linkname.startsWith("/") ? posix.join(posix.dirname(name), linkname) : linkname;
     if ([name, target].some((path) => /^(\/|\.\.(\/|$))/.test(posix.normalize(path)))) {
-      const what = `${oneLine(name, 100)}, which leads outside the archive`;
+      const what = `${toOneLine(name, 100)}, which leads outside the archive`;
       throw new UsageError(`${this.#name} contains ${what}, so it is not an image: save one with docker save`);
     }
     this.#entries += 1;
@@ -105,7 +105,7 @@ class Limits {
     if (this.#declaredBytes > (this.#freeBytes ?? imageBytesMax)) throw noSpaceError(this.#name, this.#directory);
   }
 
-  async *limit(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  async *limitSize(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     let bytes = 0;
     for await (const chunk of chunks) {
       bytes += chunk.length;
@@ -130,11 +130,11 @@ async function peekFirstBytes(source: AsyncIterable<Uint8Array>) {
     if (next.done === true) break;
     head = Buffer.concat([head, next.value]);
   }
-  async function* chunks(): AsyncIterable<Uint8Array> {
+  async function* readChunks(): AsyncIterable<Uint8Array> {
     yield head;
     yield* { [Symbol.asyncIterator]: () => iterator };
   }
-  return { head, chunks: chunks() };
+  return { head, chunks: readChunks() };
 }
 
 async function* teeToFile(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIterable<Uint8Array> {

@@ -1,7 +1,7 @@
 /** Finds the images in an archive of Docker, Podman or the OCI Image Layout. */
 import { z } from "zod";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { collectBytes, digestHex, readRange } from "../bytes.ts";
 import {
   type Descriptor,
@@ -56,7 +56,7 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
     );
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;
-    const why = cause instanceof z.ZodError ? "manifest.json has an unknown form" : oneLine(messageOf(cause), 200);
+    const why = cause instanceof z.ZodError ? "manifest.json has an unknown form" : toOneLine(messageOf(cause), 200);
     throw new UsageError(`${archive.name} cannot be read (${why}): save the image again`, { cause });
   }
 }
@@ -110,7 +110,7 @@ function findBlobFile(archive: Archive, { digest }: Descriptor): ArchiveFile | u
 function requireFile(archive: Archive, name: string): ArchiveFile {
   const file = archive.file(name);
   if (file !== undefined) return file;
-  throw new UsageError(`${archive.name} lacks ${oneLine(name, 100)}: it is cut short; save or copy it again`);
+  throw new UsageError(`${archive.name} lacks ${toOneLine(name, 100)}: it is cut short; save or copy it again`);
 }
 
 async function readArchiveImage(names: readonly string[], configFile: ArchiveFile, files: readonly ArchiveFile[]) {

@@ -20,7 +20,7 @@ export class BaseLayer {
   }
 
   /** Unpacks the layer and returns the hashes of its files, in order. */
-  async index(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  async indexChunks(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
     const hashes = Buffer.allocUnsafe(filesMax * hashBytes);
     for await (const entry of scanTar(chunks)) {
       const number = this.#starts.length;
@@ -34,7 +34,7 @@ export class BaseLayer {
   }
 
   /** Returns the piece hashes of each named file; none for a file that does not exist. */
-  async pieces(names: readonly number[]): Promise<Buffer> {
+  async pieceHashes(names: readonly number[]): Promise<Buffer> {
     const recordBytes = hashBytes + 2;
     const answer = Buffer.allocUnsafe(names.length * piecesHeadBytes + piecesMax * recordBytes);
     let at = 0;

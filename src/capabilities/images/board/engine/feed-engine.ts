@@ -134,7 +134,7 @@ function streamedLayerFile(
   signal: AbortSignal,
 ): TarFile {
   const { digest, size } = layer;
-  async function* content(): Chunks {
+  async function* streamContent(): Chunks {
     const arrived = Promise.resolve(arrival).then(() => true);
     arrived.catch(() => {});
     let at = 0;
@@ -155,7 +155,7 @@ function streamedLayerFile(
     if (store.truncationCount(digest) !== cuts)
       throw new ImageRefusedError("a damaged part of a layer was replaced while the engine was loading the layer");
   }
-  return { name: blobPath(layer), size, content };
+  return { name: blobPath(layer), size, content: streamContent };
 }
 
 function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage {

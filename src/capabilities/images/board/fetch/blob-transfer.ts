@@ -154,7 +154,7 @@ export class BlobTransfer {
     const { downloadPace, catalogue, onMoved } = this.#board;
     const isCrossing = counterpart !== "site";
     if (isCrossing) catalogue.markFetchedOverUplink(this.#question.digest);
-    return this.#spool.append(isCrossing ? downloadPace.limit(chunks, this.#signal) : chunks, (bytes) => {
+    return this.#spool.append(isCrossing ? downloadPace.throttle(chunks, this.#signal) : chunks, (bytes) => {
       onMoved(bytes, counterpart);
       this.#stats.recordBytes(bytes, source);
     });

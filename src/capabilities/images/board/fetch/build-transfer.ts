@@ -37,7 +37,7 @@ export class BuildTransfer implements TransferStats, Disposable {
   constructor(board: BoardBlobs, options: BuildTransferOptions, signal: AbortSignal) {
     this.#board = board;
     this.#options = options;
-    this.#held = board.uses.hold();
+    this.#held = board.uses.protectBlobs();
     this.#signal = AbortSignal.any([signal, this.#ending.signal]);
   }
 
@@ -142,7 +142,7 @@ export class BuildTransfer implements TransferStats, Disposable {
   #downloadBlob(blob: Blob): Promise<void> {
     const board = this.#board;
     const signal = this.#signal;
-    return board.store.complete(
+    return board.store.ensureDownloaded(
       blob,
       (spool) => new BlobTransfer(board, spool, this.#options.origin, this, signal).run(),
       signal,

@@ -50,9 +50,11 @@ describe("a pull", () => {
 
   it("leaves out layers that the engine has, although their blobs are gone", async () => {
     await pull(board, reference);
-    expect(await board.images.sweep({ isAsked: false, isInStep: true, isDiskShort: false })).toMatchObject({
-      isEmpty: true,
-    });
+    expect(await board.images.removeExpiredBlobs({ isAsked: false, isInStep: true, isDiskShort: false })).toMatchObject(
+      {
+        isEmpty: true,
+      },
+    );
     registry.put("2", await makeImage([base, [file("version", "2")]]));
     await pull(board, `${registry.host}/shop:2`);
     expect(registry.sentBytes - wholeBytes).toBeLessThan(2_000);

@@ -26,7 +26,7 @@ export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, re
   const findShortage = async (growth: number) => {
     // Add the size of the largest layer, because the engine copies a layer before it unpacks it.
     const engineBytes = packedBytes * growth + Math.max(0, ...sizes);
-    const own = await store.space();
+    const own = await store.readFreeSpace();
     const engines = engineBytes === 0 ? own : await engine.space();
     const isOneDisk = own.device === engines.device;
     return [

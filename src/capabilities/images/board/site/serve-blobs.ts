@@ -57,7 +57,7 @@ export class BlobServer implements BlobService {
     const { store, uses, onMoved } = this.#board;
     this.#readers += 1;
     try {
-      for await (const chunk of this.#pace.limit(store.read(digest, from, signal), signal)) {
+      for await (const chunk of this.#pace.throttle(store.read(digest, from, signal), signal)) {
         onMoved(chunk.length, peer.isOnSite ? "site" : "otherSite");
         yield chunk;
       }

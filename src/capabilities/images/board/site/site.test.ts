@@ -57,7 +57,7 @@ it("a board takes a blob while it still arrives, and takes over from the last by
 
 it("a later board needs no uplink", async () => {
   await fetch(first);
-  await first.images.sweep({ isAsked: true, isInStep: true, isDiskShort: false });
+  await first.images.removeExpiredBlobs({ isAsked: true, isInStep: true, isDiskShort: false });
   registry[Symbol.dispose]();
   expect([...(await fetch(second)).bytesFrom]).toEqual([["b1", wholeBytes]]);
 });

@@ -65,7 +65,7 @@ export class BlobStore {
    * Calls `fill` to download the blob into a partial file, unless the blob is complete. `fill` must return only after
    * `verifyAndFlush` has succeeded. Calls for the same blob run one at a time.
    */
-  async complete(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
+  async ensureDownloaded(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
     const path = this.pathOf(blob.digest);
     const work = this.#turns.run(blob.digest, async () => {
       signal.throwIfAborted();
@@ -158,7 +158,7 @@ export class BlobStore {
     });
   }
 
-  async space(): Promise<{ readonly device: number; readonly freeBytes: number }> {
+  async readFreeSpace(): Promise<{ readonly device: number; readonly freeBytes: number }> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     const [{ dev }, { bavail, bsize }] = await Promise.all([stat(this.#directory), statfs(this.#directory)]);
     return { device: dev, freeBytes: bavail * bsize };

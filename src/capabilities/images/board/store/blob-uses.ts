@@ -15,7 +15,7 @@ export class BlobUses {
   }
 
   /** Returns a set of digests whose blobs are protected from removal until the set is disposed of. */
-  hold(): Set<string> & Disposable {
+  protectBlobs(): Set<string> & Disposable {
     const held = new Set<string>();
     this.#holds.add(held);
     return Object.assign(held, {

@@ -43,12 +43,12 @@ class UploadSession implements AsyncDisposable {
     this.#link = link;
     this.#signal = signal;
     this.#reader = new ByteReader(link.input);
-    this.#held = board.uses.hold();
+    this.#held = board.uses.protectBlobs();
   }
 
   async serve(): Promise<void> {
     while (!(await this.#reader.hasEnded())) {
-      const request = uploadRequestSchema.parse(JSON.parse(await this.#reader.line(uploadLineBytesMax)));
+      const request = uploadRequestSchema.parse(JSON.parse(await this.#reader.readLine(uploadLineBytesMax)));
       await this.#link.write(encodeJsonLine(await this.#handleRequest(request)));
     }
   }
@@ -68,7 +68,7 @@ class UploadSession implements AsyncDisposable {
       case "base":
         return { hashes: (await this.#unpackBase(request.blob)).toString("base64") };
       case "pieces":
-        return { hashes: (await this.#requireBase().pieces(request.names)).toString("base64") };
+        return { hashes: (await this.#requireBase().pieceHashes(request.names)).toString("base64") };
       case "difference":
         return this.#rebuildLayer(request);
       case "complete":
@@ -93,7 +93,7 @@ class UploadSession implements AsyncDisposable {
     await this.#requireSpace(bytes);
     this.#recordUploadedBlob(blob.digest);
     const chunks = this.#reader.take(bytes);
-    await store.complete(
+    await store.ensureDownloaded(
       blob,
       async (spool) => {
         const from = blob.size - bytes;
@@ -131,7 +131,7 @@ class UploadSession implements AsyncDisposable {
     const packed = readRange({ path: store.pathOf(blob.digest), start: 0, size: blob.size });
     const { size } = await writeAndHashFile(path, counted(gunzipChunks(packed)));
     this.#base = new BaseLayer(path);
-    return this.#base.index(counted(readRange({ path, start: 0, size })));
+    return this.#base.indexChunks(counted(readRange({ path, start: 0, size })));
   }
 
   async #rebuildLayer({ diffID, size, bytes }: Request<"difference">): Promise<Blob> {
@@ -139,7 +139,7 @@ class UploadSession implements AsyncDisposable {
     const base = this.#requireBase();
     const hash = newHash();
     const difference = this.#reader.take(bytes);
-    async function* hashed() {
+    async function* hashedChunks() {
       for await (const chunk of base.apply(difference, size)) {
         hash.update(chunk);
         onMoved(chunk.length, "disk");
@@ -147,7 +147,7 @@ class UploadSession implements AsyncDisposable {
       }
     }
     const path = join(this.#scratch ?? "", "layer");
-    const blob = await writeAndHashFile(path, gzipChunks(hashed()));
+    const blob = await writeAndHashFile(path, gzipChunks(hashedChunks()));
     onMoved(bytes, "upload");
     if (finishDigest(hash) !== diffID) throw new Error("the layer that was rebuilt from the delta has a wrong digest");
     this.#recordUploadedBlob(blob.digest);

@@ -11,8 +11,8 @@ const anything = z.unknown();
 export async function sendDocument(client: UploadClient, content: string | Buffer): Promise<Blob> {
   const bytes = Buffer.from(content);
   const blob = describeBlob(bytes);
-  if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < blob.size)
-    await client.ask({ type: "blob", blob, bytes: blob.size }, anything, { chunks: [bytes], onSent: () => {} });
+  if ((await client.request({ type: "held", blob }, heldAnswerSchema)).bytes < blob.size)
+    await client.request({ type: "blob", blob, bytes: blob.size }, anything, { chunks: [bytes], onSent: () => {} });
   return blob;
 }
 
@@ -24,10 +24,10 @@ export async function sendBlob(
   onHeld: (bytes: number) => void,
 ): Promise<Blob> {
   const blob = { digest, size: range.size };
-  const { bytes: from } = await client.ask({ type: "held", blob }, heldAnswerSchema);
+  const { bytes: from } = await client.request({ type: "held", blob }, heldAnswerSchema);
   if (from >= blob.size) return blob;
   const chunks = readRange({ path: range.path, start: range.start + from, size: range.size - from });
-  await client.ask({ type: "blob", blob, bytes: blob.size - from }, anything, {
+  await client.request({ type: "blob", blob, bytes: blob.size - from }, anything, {
     chunks,
     onSent: (bytes) => onHeld(from + bytes),
   });

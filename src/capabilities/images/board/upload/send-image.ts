@@ -6,7 +6,7 @@ import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { blobSchema, hashesAnswerSchema, heldAnswerSchema, imageBytesMax } from "../../contract/image-upload.ts";
 import type { ImagePlatform } from "../../contract/loaded-image.ts";
-import { type Compression, detectCompression, gzipChunks, unpacked } from "../archive/compression.ts";
+import { type Compression, detectCompression, gzipChunks, unpackChunks } from "../archive/compression.ts";
 import { tooLargeError } from "../archive/open-archive.ts";
 import type { ArchiveImage, ArchiveLayer } from "../archive/read-images.ts";
 import { collectBytes, type FileRange, finishDigest, newHash, readRange, writeAndHashFile } from "../bytes.ts";
@@ -74,7 +74,7 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
     platforms.push({ architecture: platform.architecture, layers });
   }
   const index = await sendDocument(client, serializeIndex(manifests));
-  await client.ask({ type: "complete", blob: index, holders: [...holders] }, anything);
+  await client.request({ type: "complete", blob: index, holders: [...holders] }, anything);
   return { index, platforms };
 }
 
@@ -108,7 +108,7 @@ class LayerSender {
     const compression = detectCompression(await collectBytes(readRange({ ...file, size: Math.min(8, file.size) })));
     const size = await this.#verifyLayer(compression);
     const plain = (doing: SendProgress["doing"]) =>
-      unpacked(this.#readWithProgress(file, doing), compression, unpackWith);
+      unpackChunks(this.#readWithProgress(file, doing), compression, unpackWith);
     try {
       if (base !== undefined && size >= differenceBytesMin) {
         const unpacked = { path: join(scratch, "plain"), start: 0, size };
@@ -142,7 +142,7 @@ class LayerSender {
     const hash = newHash();
     let size = 0;
     try {
-      for await (const chunk of unpacked(
+      for await (const chunk of unpackChunks(
         this.#readWithProgress(file, "reading"),
         compression,
         this.#options.unpackWith,
@@ -161,19 +161,19 @@ class LayerSender {
   async #sendDifference(plain: FileRange, base: Blob): Promise<Blob | undefined> {
     const { client, scratch, onProgress } = this.#options;
     const blob = { digest: base.digest, size: base.size };
-    if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < base.size) return undefined;
+    if ((await client.request({ type: "held", blob }, heldAnswerSchema)).bytes < base.size) return undefined;
     onProgress({ what: this.#what, doing: "comparing", bytes: 0, totalBytes: plain.size });
     const decodeHashes = ({ hashes }: { hashes: string }) => Buffer.from(hashes, "base64");
     const difference = await makeDifference(plain, {
-      files: async () => decodeHashes(await client.ask({ type: "base", blob }, hashesAnswerSchema)),
+      files: async () => decodeHashes(await client.request({ type: "base", blob }, hashesAnswerSchema)),
       pieces: async (names) =>
-        decodeHashes(await client.ask({ type: "pieces", names: [...names] }, hashesAnswerSchema)),
+        decodeHashes(await client.request({ type: "pieces", names: [...names] }, hashesAnswerSchema)),
     });
     if (difference === undefined) return undefined;
     const path = join(scratch, "packed");
     const { size: bytes } = await writeAndHashFile(path, difference);
     const request = { type: "difference", diffID: this.#layer.diffID, size: plain.size, bytes } as const;
-    return client.ask(request, blobSchema, {
+    return client.request(request, blobSchema, {
       chunks: readRange({ path, start: 0, size: bytes }),
       onSent: this.#progressCallback(bytes),
     });

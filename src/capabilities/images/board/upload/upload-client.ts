@@ -1,7 +1,7 @@
 /** The requests of `bramble image load` to the board that receives an image. */
 import type { z } from "zod";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { type UploadRequest, uploadFailureSchema, uploadLineBytesMax } from "../../contract/image-upload.ts";
 import { ByteReader } from "../bytes.ts";
 import { encodeJsonLine, type UploadLink } from "./upload-link.ts";
@@ -22,7 +22,7 @@ export class UploadClient implements Disposable {
   }
 
   /** Sends a request with an optional body, and parses the answer. Throws `UsageError`, or `ApiError` if refused. */
-  async ask<T>(
+  async request<T>(
     request: UploadRequest,
     schema: z.ZodType<T>,
     body?: { readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; onSent(bytes: number): void },
@@ -44,7 +44,7 @@ export class UploadClient implements Disposable {
     // The board may refuse before it has read everything. Its reason is more useful than the write error.
     send().catch(() => link[Symbol.dispose]());
     try {
-      const line = await reader.line(uploadLineBytesMax).catch(() => {
+      const line = await reader.readLine(uploadLineBytesMax).catch(() => {
         throw new Error("the connection was lost: run the command again, which continues where it stopped");
       });
       this.bytes += line.length;
@@ -54,7 +54,7 @@ export class UploadClient implements Disposable {
       return schema.parse(answer);
     } catch (cause) {
       this[Symbol.dispose]();
-      throw new UsageError(`${this.#board} has not received the image: ${oneLine(messageOf(cause))}`, { cause });
+      throw new UsageError(`${this.#board} has not received the image: ${toOneLine(messageOf(cause))}`, { cause });
     }
   }
 

@@ -111,8 +111,8 @@ it("any difference gives the new layer byte for byte", async () => {
     const next = await saved("new", after);
     const layer = new BaseLayer(old.range.path);
     const difference = await makeDifference(next.range, {
-      files: () => layer.index(readRange(old.range)),
-      pieces: (names) => layer.pieces(names),
+      files: () => layer.indexChunks(readRange(old.range)),
+      pieces: (names) => layer.pieceHashes(names),
     });
     return (
       difference !== undefined && (await collectBytes(layer.apply(difference, next.bytes.length))).equals(next.bytes)
@@ -131,31 +131,31 @@ it("a keeper at another site copies all architectures, and its copy stays when t
   const sent = await load(await ociArchive(await makeImage([base], ["amd64", "arm64"])));
   const keeper = Object.assign(await site.add(), { site: "barn" });
   const builds = [{ ...sent.index, holders: [board.name] }];
-  await expect.poll(async () => (await keeper.images.keep(builds)).whole).toEqual([sent.index.digest]);
+  await expect.poll(async () => (await keeper.images.setStoredBuilds(builds)).whole).toEqual([sent.index.digest]);
   site.speed = 1e6;
   const short = { isAsked: true, isInStep: true, isDiskShort: true };
-  await keeper.images.sweep(short);
+  await keeper.images.removeExpiredBlobs(short);
   board.shares = false;
   expect([...(await runOn(await site.add(), sent, [keeper.name])).bytesFrom.keys()]).toEqual([keeper.name]);
-  await keeper.images.keep([]);
-  expect(await keeper.images.sweep({ ...short, isInStep: false })).toMatchObject({ isEmpty: false });
-  expect(await keeper.images.sweep(short)).toMatchObject({ isEmpty: true });
+  await keeper.images.setStoredBuilds([]);
+  expect(await keeper.images.removeExpiredBlobs({ ...short, isInStep: false })).toMatchObject({ isEmpty: false });
+  expect(await keeper.images.removeExpiredBlobs(short)).toMatchObject({ isEmpty: true });
 });
 
 it("a keeper without its catalogue removes no blob before a voter says what it keeps", async () => {
   const sent = await load(await ociArchive(await makeImage([base], ["amd64"])));
-  await board.images.keep([{ ...sent.index, holders: [board.name] }]);
+  await board.images.setStoredBuilds([{ ...sent.index, holders: [board.name] }]);
   await rm(join(board.directory, "catalogue.json"), { force: true });
   const { images } = await site.add(board.directory);
   const alone = { isAsked: false, isInStep: false, isDiskShort: true };
-  expect(await images.sweep(alone)).toEqual({ isEmpty: false, nextMs: Number.POSITIVE_INFINITY });
-  expect((await images.sweep({ ...alone, isInStep: true })).nextMs).toBeLessThan(Number.POSITIVE_INFINITY);
+  expect(await images.removeExpiredBlobs(alone)).toEqual({ isEmpty: false, nextMs: Number.POSITIVE_INFINITY });
+  expect((await images.removeExpiredBlobs({ ...alone, isInStep: true })).nextMs).toBeLessThan(Number.POSITIVE_INFINITY);
 });
 
 it("a keeper says why it has no copy", async () => {
   const builds = [{ digest: `sha256:${"1".repeat(64)}`, size: 100, holders: [board.name] }];
   const keeper = await site.add();
   await expect
-    .poll(async () => [...(await keeper.images.keep(builds)).failures.values()])
+    .poll(async () => [...(await keeper.images.setStoredBuilds(builds)).failures.values()])
     .toEqual([expect.stringContaining("b1 does not give it away")]);
 });

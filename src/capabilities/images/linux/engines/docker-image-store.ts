@@ -58,7 +58,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
 
     async load(archive, signal) {
       let unread: { readonly error: unknown } | undefined;
-      async function* watched(): Chunks {
+      async function* readArchive(): Chunks {
         try {
           yield* archive;
         } catch (error) {
@@ -67,7 +67,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
         }
       }
       // An error from the archive's source does not count as a refusal by the engine.
-      await detectRefusal(() => postArchive(socketPath, watched(), signal), signal).catch((thrown: unknown) => {
+      await detectRefusal(() => postArchive(socketPath, readArchive(), signal), signal).catch((thrown: unknown) => {
         throw unread === undefined ? thrown : unread.error;
       });
     },

@@ -28,7 +28,7 @@ export function ingressAddressController(context: ControllerContext): Controller
   const services = informers.for(serviceResource);
   const configMaps = informers.for(configMapResource);
   const slices = informers.for(endpointSliceResource);
-  const slicesByService = slices.cache.indexBy(byServiceKey);
+  const slicesByService = slices.cache.indexBy(indexByServiceKey);
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const all = Array.from(classes.cache.values());
@@ -50,7 +50,7 @@ export function ingressAddressController(context: ControllerContext): Controller
     const written =
       (plan.create && (await client.create(serviceResource, plan.create, signal))) ??
       (plan.update && (await client.update(serviceResource, plan.update, signal)));
-    if (written !== undefined) await services.caughtUp(written.metadata.resourceVersion, signal);
+    if (written !== undefined) await services.whenCaughtUp(written.metadata.resourceVersion, signal);
     if (plan.remove !== undefined) await client.remove(serviceResource, plan.remove, {}, signal);
     await writeSlices(context, plan.slices, signal);
     return done;
@@ -67,7 +67,7 @@ export function ingressAddressController(context: ControllerContext): Controller
       watch(configMaps, ({ key }) => (key === rangeKey ? classNames() : [])),
       watch(services, ({ object }) => classOfService(object) ?? []),
       watch(slices, ({ object }) =>
-        byServiceKey(object).flatMap((key) => {
+        indexByServiceKey(object).flatMap((key) => {
           const service = services.cache.get(key);
           return service === undefined ? [] : (classOfService(service) ?? []);
         }),
@@ -77,6 +77,6 @@ export function ingressAddressController(context: ControllerContext): Controller
   });
 }
 
-function byServiceKey(slice: EndpointSlice): readonly string[] {
+function indexByServiceKey(slice: EndpointSlice): readonly string[] {
   return serviceKeyOfSlice(slice, managedByThis);
 }

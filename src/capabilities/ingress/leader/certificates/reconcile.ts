@@ -116,7 +116,7 @@ export function ingressCertificatesController(
       const data = { "tls.crt": base64OfText(certificate), "tls.key": base64OfText(privateKey) };
       const next = newCertificateSecret(key, issuer, data);
       const written = await writeSecret(key, secret, next, signal);
-      await secrets.caughtUp(written.metadata.resourceVersion, signal);
+      await secrets.whenCaughtUp(written.metadata.resourceVersion, signal);
       if (cachedFailedOrders(key) !== undefined) await saveFailedOrders(key, null, signal);
       const facts = authority.factsOf(written);
       const renewal = facts === undefined ? "" : `; it will be renewed on ${formatTime(renewalTimeMs(facts))}`;
@@ -186,7 +186,7 @@ export function ingressCertificatesController(
       if (each === undefined || readClassThumbprint(each) === thumbprint) continue;
       const patch = { metadata: { annotations: { [thumbprintAnnotation]: thumbprint } } };
       const patched = await client.mergePatch(ingressClassResource, each.metadata, patch, signal);
-      await classes.caughtUp(patched.metadata.resourceVersion, signal);
+      await classes.whenCaughtUp(patched.metadata.resourceVersion, signal);
     }
   }
 
@@ -204,7 +204,7 @@ export function ingressCertificatesController(
       });
     }
     const written = await client.mergePatch(configMapResource, failures, { data }, signal);
-    await configMaps.caughtUp(written.metadata.resourceVersion, signal);
+    await configMaps.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   const orderedSecretKeys = (each: Iterable<Ingress>) => Array.from(each).flatMap(secretsOrderedFor);

@@ -138,7 +138,7 @@ export class ProxyUnderTest implements AsyncDisposable {
     const planWithout = (leftOut: ReadonlySet<string>) =>
       alter(this.#onLoopback(planProxy(ingresses, { services, classes, secrets: certificates }, leftOut)));
     const wanted = { ingresses: ingresses.map(ingressKey), planWithout, certificates, forwarded: new Map() };
-    this.proxy.want(ingresses.length === 0 ? undefined : wanted);
+    this.proxy.setWanted(ingresses.length === 0 ? undefined : wanted);
     while (this.states.length === before) await new Promise((resolve) => setTimeout(resolve, 10));
   }
 

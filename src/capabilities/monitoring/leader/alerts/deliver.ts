@@ -48,7 +48,7 @@ async function sendToDestination(
       { clientId: `bramble-${random.below(2 ** 32).toString(16)}` },
       signal,
     );
-    await session.deliver(topic, formatJsonMessage(fleet, batch), false).finally(() => session.close());
+    await session.publishAcknowledged(topic, formatJsonMessage(fleet, batch), false).finally(() => session.close());
     return undefined;
   }
   const request = {

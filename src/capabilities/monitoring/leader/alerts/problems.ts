@@ -3,7 +3,7 @@
  * degraded only by an offline board belongs to that board's problem. Pure.
  */
 
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import type { Attention } from "../../../../protocol/telemetry/news.ts";
 import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
 import type { Application } from "../../../../telemetry/verdicts/application.ts";
@@ -73,15 +73,15 @@ export function trackProblems(
       ],
       namespaces: [first, ...concerned].flatMap(({ namespace }) => namespace ?? []),
       severity: all.some(({ severity }) => severity === "critical") ? "critical" : "warning",
-      title: oneLine(first.title, 300) + (all.length > 1 ? ` (and ${all.length - 1} more of this application)` : ""),
-      advice: oneLine(first.advice, 600),
+      title: toOneLine(first.title, 300) + (all.length > 1 ? ` (and ${all.length - 1} more of this application)` : ""),
+      advice: toOneLine(first.advice, 600),
       logLines: first.log
         ? first.log
             .split("\n")
             .slice(-10)
-            .map((line) => oneLine(line, 200))
+            .map((line) => toOneLine(line, 200))
         : [],
-      ...(first.impact !== undefined && { impact: oneLine(first.impact, 600) }),
+      ...(first.impact !== undefined && { impact: toOneLine(first.impact, 600) }),
       ...(first.namespace !== undefined && { namespace: first.namespace }),
       ...(nodes.length === 1 && { node: nodes[0] }),
       nodes,

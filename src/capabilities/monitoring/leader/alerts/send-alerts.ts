@@ -3,7 +3,7 @@
 import { formatTime } from "../../../../api/meta/time.ts";
 import { backoffMs } from "../../../../lib/backoff.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
 import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
@@ -37,7 +37,7 @@ export async function sendAlerts(context: DestinationContext, job: DestinationJo
   const unwatch = context.telemetry.watchAttention((attentions, view) => sender.updateProblems(attentions, view));
   try {
     while (!job.signal.aborted) {
-      const delayMs = await sender.step().catch((thrown: unknown) => {
+      const delayMs = await sender.runNextAction().catch((thrown: unknown) => {
         context.log.debug("cannot write the status of a receiver", { reason: messageOf(thrown) });
         return retry.delayMsMin;
       });
@@ -88,7 +88,7 @@ class AlertSender {
   }
 
   /** Runs the next due action, and resolves with the time until the following one. Throws `ApiError`. */
-  async step(): Promise<number> {
+  async runNextAction(): Promise<number> {
     const { clock } = this.#context;
     const receiver = this.#job.current();
     this.#resetBackoffOnChange(receiver);
@@ -143,7 +143,7 @@ class AlertSender {
   async #sendTestAlert(receiver: AlertReceiver, id: string): Promise<number> {
     const { clock } = this.#context;
     const alert = {
-      id: `test-${oneLine(id, 40).replace(/\W/g, "")}`,
+      id: `test-${toOneLine(id, 40).replace(/\W/g, "")}`,
       problem: "test",
       severity: "warning" as const,
       title: "This is a test",
@@ -160,7 +160,7 @@ class AlertSender {
     await this.#writeStatus(
       failure === undefined
         ? { test: { id }, ...this.#deliveryStatus(undefined) }
-        : { test: { id, error: oneLine(failure.cause, 300) } },
+        : { test: { id, error: toOneLine(failure.cause, 300) } },
     );
     return 0;
   }

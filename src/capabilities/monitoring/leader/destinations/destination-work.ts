@@ -4,7 +4,7 @@ import { withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import type { ApiClient } from "../../../../client/api-client.ts";
 import type { Clock } from "../../../../lib/clock.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import type { LeaderContext } from "../../../../telemetry/extension.ts";
 import { deliveringCondition } from "../../contract/destination.ts";
 import type { TelemetryExport } from "../../contract/telemetry-export.ts";
@@ -65,7 +65,7 @@ export function withDeliveryCondition(conditions: Conditions, cause: string | un
   const next =
     cause === undefined
       ? ({ status: "True", reason: "Delivered" } as const)
-      : ({ status: "False", reason: "DeliveryFailed", message: oneLine(cause, causeLengthMax) } as const);
+      : ({ status: "False", reason: "DeliveryFailed", message: toOneLine(cause, causeLengthMax) } as const);
   return withCondition(conditions, { type: deliveringCondition, ...next }, formatTime(nowMs));
 }
 

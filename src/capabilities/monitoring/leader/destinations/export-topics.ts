@@ -89,7 +89,7 @@ async function publishUntilDisconnected(
   try {
     // Finds retained topics to clear: objects and problems may have gone while the fleet was disconnected.
     const retained = await session.retainedTopics([`${telemetryRoot(fleet)}/#`, discoveryFilter]);
-    outlet.setSpeaking(true);
+    outlet.setPublishing(true);
     for (const topic of retained) if (isFleetTopic(fleet, topic) && !outlet.has(topic)) outlet.retain(topic, undefined);
     while (cause === undefined && isSame()) {
       const isWritten = await writeDeliveryCondition(context, job, undefined);
@@ -115,7 +115,7 @@ async function openSession(
     signal,
   );
   try {
-    await session.deliver(topic, "online", true);
+    await session.publishAcknowledged(topic, "online", true);
     return session;
   } catch (thrown) {
     session.close();

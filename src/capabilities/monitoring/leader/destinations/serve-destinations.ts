@@ -81,7 +81,7 @@ async function runJob<T extends DestinationObject>(
   signal.addEventListener("abort", () => bell.ring(), { once: true });
   const writeStatus = async (next: T) => {
     const { metadata } = await client.updateStatus(resource, next, signal);
-    await own.caughtUp(metadata.resourceVersion, signal);
+    await own.whenCaughtUp(metadata.resourceVersion, signal);
   };
   try {
     await work(

@@ -31,7 +31,7 @@ export async function changeValues(
     );
   const writes = planValueChange(base, variants, selector, changes);
   for (const { variant, outcome, request } of writes) {
-    await session.ask(request);
+    await session.request(request);
     session.io.out(`${formatKindAndName(kind, variant)} ${outcome}\n`);
   }
   if (writes.length > 0) return;

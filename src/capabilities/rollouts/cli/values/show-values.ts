@@ -2,7 +2,7 @@
 
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { type OutputFormat, textTable } from "../../../../cli/output.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import {
   describeSelectedBoards,
   listVariantProblems,
@@ -46,8 +46,8 @@ export async function showValues(session: ObjectSession, word: string | undefine
   else if (rows.length > 0) {
     const cells = rows.map((row) => {
       const value =
-        "value" in row ? oneLine(row.value, valueLengthMax) || '""' : "hidden" in row ? "<hidden>" : "<binary>";
-      return [row.object, row.key, value, row.from, oneLine(row.boards)];
+        "value" in row ? toOneLine(row.value, valueLengthMax) || '""' : "hidden" in row ? "<hidden>" : "<binary>";
+      return [row.object, row.key, value, row.from, toOneLine(row.boards)];
     });
     io.out(textTable([["OBJECT", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
   } else if (families.length > 0) io.err("There are no values.\n");
@@ -55,5 +55,5 @@ export async function showValues(session: ObjectSession, word: string | undefine
   const boards = board === undefined ? await readBoards(session) : [board];
   if (boards === undefined) return;
   for (const family of families)
-    for (const fault of listVariantProblems(family, boards, board)) io.err(`Warning: ${oneLine(fault)}\n`);
+    for (const fault of listVariantProblems(family, boards, board)) io.err(`Warning: ${toOneLine(fault)}\n`);
 }

@@ -28,12 +28,12 @@ export class RolloutGates {
   }
 
   /** Returns the rollout's limits, if any. `pending`: the RolloutState is outdated, so no pod may change yet. */
-  of(workload: Workload, version: () => string): TimedGate | "pending" | undefined {
+  gateFor(workload: Workload, version: () => string): TimedGate | "pending" | undefined {
     if (!isUnderRollout(workload)) return undefined;
     const status = this.findState(workload)?.status;
     if (status?.version !== version()) return "pending";
     const terms = this.settingsFor(workload);
-    return { ...buildGate(status, terms), closedFor: this.closedFor(terms) };
+    return { ...buildGate(status, terms), closedFor: this.hoursCheckFor(terms) };
   }
 
   findState(workload: ApiObject): RolloutState | undefined {
@@ -54,7 +54,7 @@ export class RolloutGates {
     return readRolloutSettings(workload, (name) => this.#policies.cache.get(name));
   }
 
-  closedFor({ hours }: RolloutSettings): ClosedFor {
+  hoursCheckFor({ hours }: RolloutSettings): ClosedFor {
     return createHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
   }
 
@@ -64,7 +64,7 @@ export class RolloutGates {
   }
 
   /** Returns the watches that wake a workload's controller when its RolloutState or RolloutPolicy changes. */
-  watches<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[] {
+  watchesFor<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[] {
     return [
       watch(this.#states, ({ object }) => [controllerKey(object, kind) ?? []].flat()),
       watch(this.#policies, ({ object }) =>

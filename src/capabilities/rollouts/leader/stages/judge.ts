@@ -19,7 +19,7 @@ export interface Case {
 export class RolloutJudge {
   readonly #times = new MemberTimes();
 
-  plan({ previous, view, terms, closedFor }: Case, moment: Moment): RolloutPlan {
+  planFromCase({ previous, view, terms, closedFor }: Case, moment: Moment): RolloutPlan {
     const { version } = view;
     const running = new Map<string, number>();
     for (const pod of view.pods) {

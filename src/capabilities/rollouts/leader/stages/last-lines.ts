@@ -3,7 +3,7 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { parseLogOptions } from "../../../../apiserver/streams/log/log-options.ts";
 import { openBoardLog } from "../../../../apiserver/streams/log/serve-log.ts";
 import { queryBoard } from "../../../../apiserver/streams/read-answer.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { type BoardRun, boardRunsSchema } from "../../../../protocol/log-runs.ts";
 import { wentBackReason } from "../../contract/trial.ts";
@@ -33,7 +33,7 @@ export async function readLastLogLines(
     return undefined;
   }
   const lines = Buffer.concat(chunks).toString().trimEnd().split("\n");
-  return lines.map((line) => oneLine(line, lineLengthMax).trimEnd()).join("\n");
+  return lines.map((line) => toOneLine(line, lineLengthMax).trimEnd()).join("\n");
 }
 
 function logRequest({ metadata: { name, namespace = "", uid = "" } }: Pod, container: string | undefined) {

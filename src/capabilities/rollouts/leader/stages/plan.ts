@@ -1,5 +1,5 @@
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { describeFailure } from "../../contract/failure-text.ts";
 import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
 import { type Cause, findMemberFailure, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
@@ -97,7 +97,7 @@ function findNewFailures(
       revision,
       member: member.name,
       node: member.node?.metadata.name,
-      cause: oneLine(cause.words, causeLengthMax),
+      cause: toOneLine(cause.words, causeLengthMax),
       log: cause.log,
       returnsTo: returnsTo(member.name),
     };

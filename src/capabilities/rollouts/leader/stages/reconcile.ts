@@ -16,7 +16,7 @@ import { controllerKey, defineController, watch } from "../../../../client/defin
 import { objectKey } from "../../../../client/object-cache.ts";
 import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
-import { byControllerUid } from "../../../../controllers/indexes.ts";
+import { indexByControllerUid } from "../../../../controllers/indexes.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { needsRolloutState, undoneAnnotation } from "../../contract/annotations.ts";
 import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
@@ -42,8 +42,8 @@ export function rolloutControllers(
   gates: RolloutGates,
   boards: BoardStreams,
 ): readonly Controller[] {
-  const revisions = context.informers.for(controllerRevisionResource).cache.indexBy(byControllerUid);
-  const sets = context.informers.for(replicaSetResource).cache.indexBy(byControllerUid);
+  const revisions = context.informers.for(controllerRevisionResource).cache.indexBy(indexByControllerUid);
+  const sets = context.informers.for(replicaSetResource).cache.indexBy(indexByControllerUid);
   const objectUid = ({ metadata }: ApiObject) => metadata.uid ?? "";
   const shared = { context, gates, boards, writer: new StateWriter(context) };
   return [
@@ -76,7 +76,7 @@ function rolloutController<T extends Workload>(
   const workloads = informers.for(resource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const podsByController = pods.cache.indexBy(byControllerUid);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
   /** The rollout evaluator of each workload, by key. Changes of pods and boards wake only these workloads. */
   const judges = new Map<string, RolloutJudge>();
 
@@ -96,7 +96,10 @@ function rolloutController<T extends Workload>(
     const state = gates.findState(workload);
     const terms = gates.settingsFor(workload);
     const moment = { monotonicMs: clock.monotonicMs(), nowMs: context.timeMs() };
-    const plan = judge.plan({ previous: state?.status, view, terms, closedFor: gates.closedFor(terms) }, moment);
+    const plan = judge.planFromCase(
+      { previous: state?.status, view, terms, closedFor: gates.hoursCheckFor(terms) },
+      moment,
+    );
     const status = await addFailureLogs(plan.status, plan.found, signal);
     // Write the state first: it stops further stages, and a new leader continues from it.
     await writer.write(workload, state, status, signal);
@@ -134,7 +137,7 @@ function rolloutController<T extends Workload>(
   ) {
     const good = view.revisions.find(({ version }) => version === status.good);
     if (good !== undefined && terms.goesBack) {
-      await change(rolledBackWorkload(workload, good, status), signal);
+      await updateWorkload(rolledBackWorkload(workload, good, status), signal);
       writer.record(
         workload,
         "Warning",
@@ -173,13 +176,14 @@ function rolloutController<T extends Workload>(
 
   async function removeUndoneAnnotation(workload: T, signal: AbortSignal): Promise<void> {
     const { [undoneAnnotation]: mark, ...annotations } = workload.metadata.annotations ?? {};
-    if (mark !== undefined) await change({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
+    if (mark !== undefined)
+      await updateWorkload({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
   }
 
   /** Updates the workload and waits for the cache. Fails if the workload has changed meanwhile. */
-  async function change(workload: T, signal: AbortSignal): Promise<void> {
+  async function updateWorkload(workload: T, signal: AbortSignal): Promise<void> {
     const written = await client.update(resource, workload, signal);
-    await workloads.caughtUp(written.metadata.resourceVersion, signal);
+    await workloads.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   const trackedWorkloadKeys = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);
@@ -195,7 +199,7 @@ function rolloutController<T extends Workload>(
     concurrency: 4,
     for: resource,
     watches: [
-      ...gates.watches(resource.kind, workloads),
+      ...gates.watchesFor(resource.kind, workloads),
       watch(pods, ({ object }) => trackedWorkloadKeys(ownerKey(object)), gatherMs),
       watch(informers.for(controllerRevisionResource), byOwner),
       watch(informers.for(replicaSetResource), byOwner, gatherMs),

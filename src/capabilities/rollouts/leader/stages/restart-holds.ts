@@ -15,7 +15,7 @@ export function createRestartHolds({ informers }: ControllerContext, gates: Roll
       const held = new Map<string, string>();
       if (!isUnderRollout(workload)) return { held };
       const terms = gates.settingsFor(workload);
-      const closedFor = gates.closedFor(terms);
+      const closedFor = gates.hoursCheckFor(terms);
       const always = terms.isPaused
         ? "the rollout is paused"
         : terms.missingPolicy && `the RolloutPolicy ${terms.missingPolicy} does not exist`;

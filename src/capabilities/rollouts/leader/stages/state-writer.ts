@@ -39,7 +39,7 @@ export class StateWriter {
       ? this.#create(workload, next, signal)
       : client.update(rolloutStateResource, { ...state, status: next }, signal));
     this.#recordChangeEvents(workload, state?.status, next);
-    await informers.for(rolloutStateResource).caughtUp(written.metadata.resourceVersion, signal);
+    await informers.for(rolloutStateResource).whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   record(workload: Workload, type: "Normal" | "Warning", reason: string, message: string): void {

@@ -42,7 +42,7 @@ export function describeStageWait(
   }
   if (recheckMs === undefined) return undefined;
   return {
-    message: `${subject} is watched until its pods have been Ready for ${shortDuration(steadySeconds * 1000)}`,
+    message: `${subject} waits until its pods have been Ready for ${shortDuration(steadySeconds * 1000)}`,
   };
 }
 

@@ -57,7 +57,7 @@ export class FleetValues {
     });
   }
 
-  stored(kind: ValuesKind, namespace: string, name: string) {
+  findStored(kind: ValuesKind, namespace: string, name: string) {
     return this.#kinds[kind].informer.cache.get(`${namespace}/${name}`);
   }
 

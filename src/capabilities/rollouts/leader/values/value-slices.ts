@@ -15,7 +15,7 @@ export const valueSlices: SliceExtension = ({ informers, touch }) => {
     const { kind, metadata } = object;
     if (kind !== "ConfigMap" && kind !== "Secret") return object;
     const { namespace = "", name } = metadata;
-    const stored = values.stored(kind, namespace, name);
+    const stored = values.findStored(kind, namespace, name);
     if (stored === undefined) return object;
     if (variantBaseName(stored) !== undefined) return values.isWithheld(board, stored) ? undefined : object;
     if (values.variantsOn(board, kind, namespace, name).length === 0) return object;

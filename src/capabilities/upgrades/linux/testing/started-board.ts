@@ -75,7 +75,7 @@ export class StartedBoard {
     await this.stage(version);
     await this.slots.start(version, "");
     await this.run();
-    await this.slots.confirm();
+    await this.slots.confirmTrial();
   }
 
   #runAndReadVersion([program = "", ...words]: readonly string[]): Promise<string> {

@@ -19,7 +19,7 @@ export class ArchiveSummer {
     this.#bytes += chunk.byteLength;
   }
 
-  async *of(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  async *hashChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of chunks) {
       this.add(chunk);
       yield chunk;

@@ -39,7 +39,7 @@ async function sendArchive(
   stream.accept();
   await stream.write(2, encodeNote({ type: "size", bytes: sizeBytes }));
   const sum = new ArchiveSummer();
-  for await (const chunk of sum.of(archive)) await stream.write(1, chunk);
+  for await (const chunk of sum.hashChunks(archive)) await stream.write(1, chunk);
   if (more > 0) problems.push(`and ${more} more`);
   await stream.write(2, encodeNote({ type: "whole", ...sum.result(), problems }));
 }

@@ -6,7 +6,7 @@
 import { dirname } from "node:path";
 import type { Archiver } from "../../../../agent/ports/files.ts";
 import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
-import { isThere } from "../../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../../agent/volumes/make-path.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { incomingPrefix } from "../../contract/directory-names.ts";
@@ -44,8 +44,8 @@ export class VolumeArchives {
   ) {
     const directory = await this.#resolveDirectory(source);
     if (!source.live) this.#requireUnused(source);
-    await this.#options.directories.settle(directory);
-    if (!(await isThere(directory))) {
+    await this.#options.directories.recoverReplacement(directory);
+    if (!(await pathExists(directory))) {
       throw new StreamRefusal("NotFound", `this board has no data of persistentvolume "${source.volume}"`);
     }
     const { archiver } = this.#options;
@@ -91,7 +91,7 @@ export class VolumeArchives {
     return {
       unpack: async (archive) => {
         const sum = new ArchiveSummer();
-        await this.#options.archiver.unpack(sum.of(archive), place, signal);
+        await this.#options.archiver.unpack(sum.hashChunks(archive), place, signal);
         return sum.result();
       },
       keep: async () => {
@@ -110,7 +110,7 @@ export class VolumeArchives {
       throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
     }
     // Not marked as redundant data: the new board may have got different data, such as from an archive file.
-    await this.#options.directories.giveUp(directory, "reassigned");
+    await this.#options.directories.moveToTrash(directory, "reassigned");
   }
 
   async #resolveDirectory(place: VolumePlace): Promise<string> {

@@ -59,7 +59,7 @@ export class BoardCopies {
   update(volumes: readonly PlannedVolume[], isInStep: boolean, unreadable: readonly string[] = []): void {
     const byName = new Map(volumes.map((volume) => [volume.name, volume]));
     this.#unreadable = unreadable;
-    this.#senders.follow(volumes);
+    this.#senders.updateSenders(volumes);
     for (const { name, directory, plan } of volumes.filter((volume) => !this.#damaged.includes(volume.name)))
       if (!this.#duties.has(name) && hasRoleInPlan(plan, this.#options.node))
         this.#addVolumeDuty(name, { directory }, undefined);
@@ -90,7 +90,7 @@ export class BoardCopies {
     const add = (name: string, report: CopyReport) =>
       reports.set(name, { ...reports.get(name), ...report, format: copyReportFormat });
     for (const [name, { report }] of this.#duties) {
-      const sameMoment = this.#moments.sharedWith(name);
+      const sameMoment = this.#moments.volumesOfSameMoment(name);
       if (report !== undefined) add(name, { ...report, ...(sameMoment.length > 0 && { sameMoment }) });
     }
     for (const name of this.#unreadable) add(name, { problem: unreadablePlanText(name) });

@@ -5,7 +5,7 @@
 
 import { delay } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
 import { forMove, verificationRequests } from "../../contract/copy-verification.ts";
 import type { CheckScope, PassChecks, PassFindings } from "../transfer/ports.ts";
@@ -87,7 +87,7 @@ export class CopyChecks {
   }
 
   /** Runs one pass of copying, together with the checks that are due, and records their findings. */
-  async during<T extends { readonly findings?: PassFindings }>(
+  async runPassWithChecks<T extends { readonly findings?: PassFindings }>(
     offer: Offer,
     pass: (checks: PassChecks) => Promise<T>,
   ): Promise<T> {
@@ -141,7 +141,7 @@ export class CopyChecks {
   /** Checks the copy and records any damage. A check that fails counts as damage. */
   async #checkCopy(scope: CheckScope, signal: AbortSignal): Promise<void> {
     const health = await this.#context.copier.check(this.#place, scope, signal).catch((thrown: unknown) => ({
-      damage: `it cannot be checked: ${oneLine(messageOf(thrown), 300)}`,
+      damage: `it cannot be checked: ${toOneLine(messageOf(thrown), 300)}`,
       lacksSums: false,
     }));
     signal.throwIfAborted();

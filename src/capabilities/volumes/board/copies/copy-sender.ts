@@ -3,7 +3,7 @@
 import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import type { Semaphore } from "../../../../lib/semaphore.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import type { SendFailure } from "../../contract/copy-report.ts";
@@ -50,7 +50,7 @@ export class CopySender {
     });
   }
 
-  sends(volume: string): boolean {
+  sendsVolume(volume: string): boolean {
     return this.#options.shipment.volumes.some(({ name }) => name === volume);
   }
 
@@ -187,6 +187,6 @@ function toSendFailure(keeper: string, thrown: unknown): SendFailure {
   const message =
     reason === "SourceEmpty"
       ? `the volume is empty, and does not replace a copy that has files. To allow that, annotate the claim with ${copyEmptyAnnotation}=true`
-      : oneLine(messageOf(thrown), 400);
+      : toOneLine(messageOf(thrown), 400);
   return { keeper, message, isKeepersFault: reason !== undefined && keeperFaults.includes(reason) };
 }

@@ -26,7 +26,7 @@ export class CopySenders {
   }
 
   /** Starts and stops senders to match `volumes`: all volumes of the slice that have a plan. */
-  follow(volumes: readonly PlannedVolume[]): void {
+  updateSenders(volumes: readonly PlannedVolume[]): void {
     this.#volumes = volumes;
     const shipments = planShipments(volumes, this.#context.node, this.#present);
     const wanted = new Map(shipments.map((shipment) => [shipmentKey(shipment), shipment]));
@@ -49,7 +49,7 @@ export class CopySenders {
   async notePresence(volume: string, isThere: boolean): Promise<void> {
     if (isThere) this.#present.add(volume);
     else this.#present.delete(volume);
-    this.follow(this.#volumes);
+    this.updateSenders(this.#volumes);
     await this.#waitForStoppingSenders(volume);
   }
 
@@ -59,11 +59,11 @@ export class CopySenders {
   }
 
   async stop(): Promise<void> {
-    this.follow([]);
+    this.updateSenders([]);
     await Promise.all(Array.from(this.#ending, (sender) => sender.stop()));
   }
 
   #waitForStoppingSenders(volume: string): Promise<unknown> {
-    return Promise.all([...this.#ending].filter((sender) => sender.sends(volume)).map((sender) => sender.stop()));
+    return Promise.all([...this.#ending].filter((sender) => sender.sendsVolume(volume)).map((sender) => sender.stop()));
   }
 }

@@ -1,7 +1,7 @@
 /** One line of JSON in each direction before a copy: the source names the volume, and the keeper accepts or refuses. */
 import { z } from "zod";
-import { type Clock, deadline } from "../../../../lib/clock.ts";
-import { jsonOf } from "../../../../lib/json-of.ts";
+import { type Clock, startDeadline } from "../../../../lib/clock.ts";
+import { parseJsonOrUndefined } from "../../../../lib/json-of.ts";
 import { encodeJsonLine } from "../../../../protocol/json-lines.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 
@@ -35,7 +35,7 @@ export async function readLine<T>(
   { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<{ readonly message: T; readonly rest: CopyLink }> {
   const chunks = link[Symbol.asyncIterator]();
-  const cancel = deadline(clock, timeoutMs, () => link.close());
+  const cancel = startDeadline(clock, timeoutMs, () => link.close());
   let bytes = Buffer.alloc(0);
   try {
     while (!bytes.includes(lineFeed) && bytes.length < lineBytesMax) {
@@ -47,7 +47,7 @@ export async function readLine<T>(
     cancel();
   }
   const end = bytes.indexOf(lineFeed);
-  const parsed = schema.safeParse(jsonOf(bytes.toString("utf8", 0, end)));
+  const parsed = schema.safeParse(parseJsonOrUndefined(bytes.toString("utf8", 0, end)));
   if (!parsed.success) throw new Error("the other board's first message cannot be read: both need the same release");
   const rest: CopyLink = {
     write: (more) => link.write(more),

@@ -52,23 +52,26 @@ export class KeptVolume {
       this.forget();
       throw thrown;
     }
-    this.#moments.note(this.#name, this.#state?.time);
+    this.#moments.checkCopyTime(this.#name, this.#state?.time);
     if (this.#state === undefined) this.forget();
   }
 
   forget(): void {
     this.#state = undefined;
     this.#confirmed = undefined;
-    this.#moments.note(this.#name, undefined);
+    this.#moments.checkCopyTime(this.#name, undefined);
   }
 
   /** Receives one pass. `offeredMs` is when the offer arrived, by the monotonic clock. */
   async receive(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
     const { copier, clock } = this.#context;
     const { group } = offer;
-    const agree: Agree | undefined = group && ((time, lost) => this.#moments.agree(group, this.#name, time, lost));
-    const result = await this.checks.during(offer, (checks) => copier.receive(this.place, link, signal, checks, agree));
-    if (result.hasChanged) this.#moments.note(this.#name, result.time);
+    const agree: Agree | undefined =
+      group && ((time, lost) => this.#moments.commitGroupTime(group, this.#name, time, lost));
+    const result = await this.checks.runPassWithChecks(offer, (checks) =>
+      copier.receive(this.place, link, signal, checks, agree),
+    );
+    if (result.hasChanged) this.#moments.checkCopyTime(this.#name, result.time);
     this.#state = result;
     // Computes the delay from offer to pass. Both times are from the source's clock, so clock skew has no effect.
     const afterOfferMs = Math.max(0, result.time - offer.nowMs);
@@ -79,7 +82,7 @@ export class KeptVolume {
   }
 
   /** The time until the copy is stale; zero or less if it is stale already. */
-  freshMs(staleAfterMs: number): number {
+  msUntilStale(staleAfterMs: number): number {
     return (this.#confirmed?.atMs ?? this.#startedMs) + staleAfterMs - this.#context.clock.monotonicMs();
   }
 
@@ -99,7 +102,7 @@ export class KeptVolume {
       round: this.checks.isReadyForMove ? this.#confirmed?.lastPass : undefined,
       ...this.checks.report,
       ...(this.#state.files === 0 && { isEmpty: true }),
-      ...(this.freshMs(staleAfterMs) <= 0 && { isStale: true, time: this.age?.time }),
+      ...(this.msUntilStale(staleAfterMs) <= 0 && { isStale: true, time: this.age?.time }),
     };
   }
 }

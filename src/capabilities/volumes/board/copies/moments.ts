@@ -34,20 +34,20 @@ export class Moments {
   }
 
   /** Compares the time of the copy on the disk with the record. `time` is undefined if there is no copy. */
-  note(volume: string, time: number | undefined): void {
+  checkCopyTime(volume: string, time: number | undefined): void {
     const recorded = this.timeOf(volume);
     if (recorded === undefined || recorded === time) this.#differing.delete(volume);
     else this.#differing.add(volume);
   }
 
   /** Lists the other volumes whose copies were taken at the same moment as this one's. */
-  sharedWith(volume: string): readonly string[] {
+  volumesOfSameMoment(volume: string): readonly string[] {
     const names = Object.keys(this.#findMoment(volume) ?? {}).filter((name) => !this.#differing.has(name));
     return names.includes(volume) ? names.filter((name) => name !== volume).sort() : [];
   }
 
   /** Waits until all volumes of the group are ready, then records their times. From then on `signal` is ignored. */
-  async agree({ id, size }: Group, volume: string, time: number, signal: AbortSignal): Promise<void> {
+  async commitGroupTime({ id, size }: Group, volume: string, time: number, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const pending = this.#pendingPasses.get(id) ?? {
       times: new Map<string, number>(),

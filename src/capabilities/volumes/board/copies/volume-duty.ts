@@ -1,7 +1,7 @@
 /** Carries out this board's role for one copied volume: sends it, keeps a copy, promotes it, or clears old data. */
 
 import { messageOf } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { type Outcome, PartLoop } from "../../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { Semaphore } from "../../../../lib/semaphore.ts";
@@ -70,7 +70,7 @@ export class VolumeDuty {
       onChange: () => this.wake(),
     });
     // Discards health reports: a volume's problem is shown on its claim, and does not degrade the board.
-    const health = { set() {}, repaired() {} };
+    const health = { set() {}, recordRepair() {} };
     const failure = { reason: "CopyFailed", message: "", remedy: "", condition: "Degraded" } as const;
     const part = { name: `copy of ${options.name}`, failure, reconcileMsMax: Number.POSITIVE_INFINITY };
     this.#loop = new PartLoop({ ...part, reconcile: () => this.#reconcile() }, { ...context, health });
@@ -128,7 +128,7 @@ export class VolumeDuty {
       await this.#updateRecord({ copy: this.#record.copy ?? { epoch: 0 } });
       if (!this.#isOpen) await this.kept.open();
     } catch (thrown) {
-      return writeLine(link, { refusal: oneLine(messageOf(thrown), 400) });
+      return writeLine(link, { refusal: toOneLine(messageOf(thrown), 400) });
     }
     await writeLine(link, {});
     this.#isOpen = false;
@@ -147,10 +147,10 @@ export class VolumeDuty {
       if (!isReceiving) await this.#turns.run(() => this.#reconcileDirectories(volume, this.#isInStep));
       if (this.#isOpen || this.kept.isComplete) this.#publishReport(volume, this.#absence);
       if (this.#absence !== undefined) return { againMs: diskEveryMs };
-      const staleMs = volume && this.kept.isComplete ? this.kept.freshMs(staleAfterMs(volume.plan)) : 0;
+      const staleMs = volume && this.kept.isComplete ? this.kept.msUntilStale(staleAfterMs(volume.plan)) : 0;
       return { againMs: sendMs ?? (this.isOrphan ? orphanEveryMs : staleMs > 0 ? staleMs : undefined) };
     } catch (thrown) {
-      this.#publishReport(volume, oneLine(messageOf(thrown), 400));
+      this.#publishReport(volume, toOneLine(messageOf(thrown), 400));
       throw thrown;
     }
   }

@@ -76,7 +76,7 @@ export class VolumeBench {
       directories,
       clock,
       log: silentLogger,
-      health: { set, repaired() {} },
+      health: { set, recordRepair() {} },
       knownStrays: [],
       wanted: () => ({ volumes: this.volumes, discarded: this.discarded, disks: this.disks, isInStep: this.isInStep }),
       isUsed: () => this.isUsed,
@@ -125,7 +125,7 @@ export class VolumeBench {
 
   /** Deletes the volume as the agent does. */
   async delete(number: number): Promise<void> {
-    await this.directories.giveUp(this.directoryOf(number), "deleted");
+    await this.directories.moveToTrash(this.directoryOf(number), "deleted");
     this.forget(number);
   }
 

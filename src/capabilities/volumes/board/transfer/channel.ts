@@ -1,7 +1,7 @@
 /** One board's end of a copy's link: the greeting, messages, heartbeats, and the exchange of errors. */
-import { type Clock, deadline, endsWithin } from "../../../../lib/clock.ts";
+import { type Clock, endsWithin, startDeadline } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { oneLine } from "../../../../lib/one-line.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import { badPeerError, CopyError } from "./copy-error.ts";
 import { ByteReader, emptyFrame, MessageWriter, readMessages } from "./frames.ts";
@@ -104,7 +104,7 @@ export class Channel {
     const first = await reader.read(greeting.length + 1);
     if (first !== undefined) requireGreeting(first);
     for await (const received of readMessages(reader)) {
-      if (received.type === "failed") throw new CopyError(received.reason, oneLine(received.message));
+      if (received.type === "failed") throw new CopyError(received.reason, toOneLine(received.message));
       this.#onBytes(received.payload.length);
       const take = await this.#taker.promise;
       if (!this.#isClosing) this.#taker = Promise.withResolvers();
@@ -116,7 +116,7 @@ export class Channel {
   #nextChunk(chunks: AsyncIterator<Uint8Array>): Promise<IteratorResult<Uint8Array>> {
     if (!this.#isClosing) {
       const onSilence = () => this.#abortWithError(`nothing has arrived for ${silenceMsMax / 1_000} s`);
-      this.#cancelSilence = deadline(this.#clock, silenceMsMax, onSilence);
+      this.#cancelSilence = startDeadline(this.#clock, silenceMsMax, onSilence);
     }
     return chunks.next().finally(this.#cancelSilence);
   }

@@ -87,7 +87,7 @@ export class PageCutter {
       // An entry replaced during the listing may appear twice. Keeps one line, and prefers a directory.
       if (path === this.#lastPath && kind !== "d") continue;
       if (path === this.#lastPath) this.#lines.pop();
-      else if (this.#isPageFull()) pages.push(this.cut());
+      else if (this.#isPageFull()) pages.push(this.finishPage());
       this.#lastPath = path;
       this.#lines.push(line);
       this.#pageBytes += line.length;
@@ -101,7 +101,7 @@ export class PageCutter {
     return this.#lines.length > 0;
   }
 
-  cut(): Buffer {
+  finishPage(): Buffer {
     const page = encodePage(this.#lines);
     this.#lines = [];
     this.#pageBytes = 0;

@@ -1,5 +1,5 @@
 /** Empties the trash: when a directory expires, when a user asks for it, and when a disk needs space. */
-import { type Clock, pulseMs, untilNext } from "../../../../lib/clock.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "../../../../lib/clock.ts";
 import type { Part } from "../../../../lib/parts/part-loop.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
 import { isBelowFreeSpaceReserve, isExpired } from "./plan.ts";
@@ -44,7 +44,7 @@ export function trashCleanerPart({ directories: { trash, calls }, clock, discard
       }
       for (const disk of new Set(trash.entries.map((entry) => entry.disk))) await attempt(freeReservedSpace(disk));
       if (failures.length > 0) throw failures[0];
-      return { againMs: trash.entries.length === 0 ? undefined : untilNext(clock, checkMs) };
+      return { againMs: trash.entries.length === 0 ? undefined : msUntilNextInterval(clock, checkMs) };
     },
   };
 }

@@ -37,7 +37,7 @@ beforeEach(async () => {
   trash = directories.trash;
   for (const name of ["first", "second", "third"]) {
     await mkdir(join(disk, name));
-    await directories.giveUp(join(disk, name), "deleted");
+    await directories.moveToTrash(join(disk, name), "deleted");
   }
   for (const entry of trash.entries) await trash.measure(entry);
   options = {
@@ -76,7 +76,7 @@ it("the trash goes before a pod would, also with a threshold above that for imag
   const part = pressurePart({
     ...options,
     thresholds: { ...defaultUpkeep.evictionHard, "imagefs.available": "75%" },
-    health: { set() {}, repaired() {} },
+    health: { set() {}, recordRepair() {} },
     boardCapacity: undefined,
     volumesOf: directoryUse,
     freeDisk: async () => {},

@@ -7,11 +7,11 @@ import { readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { SpareSpace } from "../../../../agent/disk/spare-space.ts";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
-import { isThere, listDirectory } from "../../../../agent/volumes/is-there.ts";
+import { listDirectory, pathExists } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
 import type { Clock } from "../../../../lib/clock.ts";
 import { hasErrorCode } from "../../../../lib/errors.ts";
-import { jsonOf } from "../../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../../lib/json-of.ts";
 import { Semaphore } from "../../../../lib/semaphore.ts";
 import { trashName } from "../../contract/directory-names.ts";
 import { defaultTrashMs } from "../../contract/trash-time.ts";
@@ -170,7 +170,7 @@ export class Trash implements SpareSpace {
     const { calls, isWanted, onRemoved } = this.#options;
     const doomed = await this.#renames.run(async () => {
       const entry = this.#entries.get(id);
-      if (entry === undefined || isWanted(id) || !(await isThere(entry.path))) return undefined;
+      if (entry === undefined || isWanted(id) || !(await pathExists(entry.path))) return undefined;
       const path = join(dirname(entry.path), removingPrefix + id);
       await rename(entry.path, path);
       this.#entries.delete(id);
@@ -223,7 +223,7 @@ export class Trash implements SpareSpace {
 }
 
 async function readNote(path: string): Promise<TrashNote | undefined> {
-  return trashNoteSchema.safeParse(jsonOf(await readFile(path, "utf8").catch(() => ""))).data;
+  return trashNoteSchema.safeParse(parseJsonOrUndefined(await readFile(path, "utf8").catch(() => ""))).data;
 }
 
 /** Builds the metadata for a trashed directory that has no readable one: default retention, sorted as newest. */

@@ -20,10 +20,10 @@ export class ArchiveClient {
   constructor(socket: WebSocket, clock: Clock) {
     this.#socket = socket;
     const reading = new BoundedReading(socket, clock, unreadBytesMax);
-    this.#inbox = new Inbox((_, cost) => reading.taken(cost));
+    this.#inbox = new Inbox((_, cost) => reading.recordRead(cost));
     socket.on("message", (data, isBinary) => {
       const bytes = messageBytes(data);
-      if (isBinary) return reading.arrived(this.#inbox.put(bytes));
+      if (isBinary) return reading.recordReceived(this.#inbox.put(bytes));
       const note = jsonAs(volumeNoteSchema, bytes);
       if (note?.type === "whole") this.#whole = note;
       this.#inbox.end();
@@ -44,7 +44,7 @@ export class ArchiveClient {
         if (this.#whole === undefined) throw new LinkClosedError("the client did not send the whole archive");
         return this.#whole;
       },
-      close: () => this.#inbox.ignore(),
+      close: () => this.#inbox.discardInput(),
     };
   }
 

@@ -13,7 +13,7 @@ import type { ControllerContext } from "../../../../client/controller-context.ts
 import { defineController, watch } from "../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
-import { byClaimKey } from "../../../../controllers/indexes.ts";
+import { indexByClaimKey } from "../../../../controllers/indexes.ts";
 import { unreachable } from "../../../../lib/assert.ts";
 import { claimMetadataAnnotation } from "../../contract/volume-origin.ts";
 import { bindCompletedAnnotation, boundByControllerAnnotation, claimProtectionFinalizer } from "./names.ts";
@@ -26,7 +26,7 @@ export function claimsController(context: ControllerContext): Controller {
   const classes = informers.for(storageClassResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const podsByClaim = pods.cache.indexBy(byClaimKey);
+  const podsByClaim = pods.cache.indexBy(indexByClaimKey);
   const recorder = new EventRecorder(context, "persistentvolume-controller");
   /** The last message for each waiting claim, so that it is recorded only once. */
   const explained = new Map<string, string>();
@@ -100,7 +100,7 @@ export function claimsController(context: ControllerContext): Controller {
           { ...claim, status: next.status },
           signal,
         );
-        await claims.caughtUp(written.metadata.resourceVersion, signal);
+        await claims.whenCaughtUp(written.metadata.resourceVersion, signal);
         return again;
       }
       default:
@@ -109,12 +109,12 @@ export function claimsController(context: ControllerContext): Controller {
 
     async function updateClaim(wanted: PersistentVolumeClaim): Promise<Outcome> {
       const written = await client.update(persistentVolumeClaimResource, wanted, signal);
-      await claims.caughtUp(written.metadata.resourceVersion, signal);
+      await claims.whenCaughtUp(written.metadata.resourceVersion, signal);
       return again;
     }
 
     async function waitForVolumeCache(volume: PersistentVolume): Promise<Outcome> {
-      await volumes.caughtUp(volume.metadata.resourceVersion, signal);
+      await volumes.whenCaughtUp(volume.metadata.resourceVersion, signal);
       return again;
     }
   }
@@ -146,7 +146,7 @@ export function claimsController(context: ControllerContext): Controller {
           change.type === "updated" &&
           change.old.spec.nodeName === change.object.spec.nodeName &&
           change.old.status.phase === change.object.status.phase;
-        return isSame ? [] : byClaimKey(change.object);
+        return isSame ? [] : indexByClaimKey(change.object);
       }),
       watch(volumes, ({ object: { spec } }) =>
         spec.claimRef === undefined

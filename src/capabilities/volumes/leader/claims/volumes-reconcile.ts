@@ -11,7 +11,7 @@ import type { ControllerContext } from "../../../../client/controller-context.ts
 import { defineController, watch } from "../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
-import { byClaimKey } from "../../../../controllers/indexes.ts";
+import { indexByClaimKey } from "../../../../controllers/indexes.ts";
 import { unreachable } from "../../../../lib/assert.ts";
 import { planVolume } from "./plan.ts";
 
@@ -21,7 +21,7 @@ export function volumesController(context: ControllerContext): Controller {
   const volumes = informers.for(persistentVolumeResource);
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
-  const podsByClaim = pods.cache.indexBy(byClaimKey);
+  const podsByClaim = pods.cache.indexBy(indexByClaimKey);
   const recorder = new EventRecorder(context, "persistentvolume-controller");
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
@@ -51,7 +51,7 @@ export function volumesController(context: ControllerContext): Controller {
       case "setPhase": {
         const status = { ...volume.status, phase: plan.phase, lastPhaseTransitionTime: formatTime(clock.nowMs()) };
         const written = await client.updateStatus(persistentVolumeResource, { ...volume, status }, signal);
-        await volumes.caughtUp(written.metadata.resourceVersion, signal);
+        await volumes.whenCaughtUp(written.metadata.resourceVersion, signal);
         return { kind: "after", delayMs: 0 };
       }
       case "delete":
@@ -100,7 +100,9 @@ export function volumesController(context: ControllerContext): Controller {
       ),
       watch(pods, (change) => {
         const isSame = change.type === "updated" && change.old.spec.nodeName === change.object.spec.nodeName;
-        return isSame ? [] : byClaimKey(change.object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? []);
+        return isSame
+          ? []
+          : indexByClaimKey(change.object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? []);
       }),
       watch(nodes, ({ type, object: { metadata: node } }) =>
         type === "deleted"

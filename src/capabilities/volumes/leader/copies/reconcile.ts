@@ -19,7 +19,7 @@ import { endPod } from "../../../../client/end-pod.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { AwayBoards } from "../../../../controllers/away-boards.ts";
-import { byClaimKey } from "../../../../controllers/indexes.ts";
+import { indexByClaimKey } from "../../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import {
@@ -59,8 +59,10 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   const classes = informers.for(storageClassResource);
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
-  const podsByClaim = pods.cache.indexBy(byClaimKey);
-  const claimUsers = pods.cache.indexBy((pod) => (byClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : []));
+  const podsByClaim = pods.cache.indexBy(indexByClaimKey);
+  const claimUsers = pods.cache.indexBy((pod) =>
+    indexByClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : [],
+  );
   /** Given a claim's key, finds the volumes of the other claims that the same pods use. */
   const bySibling = volumes.cache.indexBy((volume) =>
     (getCopyPlan(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
@@ -70,7 +72,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
   const away = new AwayBoards();
   nodes.onChange(({ type, key, object }) =>
-    away.note(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
+    away.recordBoard(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
   );
   /** When this leader first saw the current stage of each volume's copy plan, by volume name. */
   const rounds = new Map<string, { readonly round: string; readonly sinceMs: number }>();
@@ -189,7 +191,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       ...(plan.source !== facts.board && { spec: { nodeAffinity: nodeAffinityForBoard(plan.source) } }),
     };
     const written = await client.mergePatch(persistentVolumeResource, { name }, patch, signal);
-    await volumes.caughtUp(written.metadata.resourceVersion, signal);
+    await volumes.whenCaughtUp(written.metadata.resourceVersion, signal);
     return true;
   }
 
@@ -240,7 +242,9 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       ),
       watch(classes, () => Array.from(volumes.cache.values(), objectKey)),
       watch(nodes, () => planned.get("").map(objectKey)),
-      watch(pods, ({ object }) => byClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? [])),
+      watch(pods, ({ object }) =>
+        indexByClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? []),
+      ),
     ],
     reconcile,
   });

@@ -17,7 +17,7 @@ import type { ControllerContext } from "../../../../client/controller-context.ts
 import { defineController, watch } from "../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
-import { byClaimKey } from "../../../../controllers/indexes.ts";
+import { indexByClaimKey } from "../../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { dataMissingCondition, volumeReportAnnotation } from "../../contract/volume-names.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
@@ -32,7 +32,7 @@ export function volumeDataController(context: ControllerContext): Controller {
   const classes = informers.for(storageClassResource);
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
-  const podsByClaim = pods.cache.indexBy(byClaimKey);
+  const podsByClaim = pods.cache.indexBy(indexByClaimKey);
   const recorder = new EventRecorder(context, "persistentvolume-controller");
   const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
 
@@ -57,7 +57,7 @@ export function volumeDataController(context: ControllerContext): Controller {
       const { uid, resourceVersion } = volume.metadata;
       const patch = { metadata: { uid, resourceVersion, annotations } };
       const written = await client.mergePatch(persistentVolumeResource, { name }, patch, signal);
-      await volumes.caughtUp(written.metadata.resourceVersion, signal);
+      await volumes.whenCaughtUp(written.metadata.resourceVersion, signal);
     }
     return claim?.status.phase === "Bound"
       ? writeDataMissingCondition(claim, describeMissingData(facts, claim), signal)
@@ -94,7 +94,9 @@ export function volumeDataController(context: ControllerContext): Controller {
         const reportOf = ({ metadata }: typeof change.object) => metadata.annotations?.[volumeReportAnnotation];
         return change.type === "updated" && reportOf(change.old) === reportOf(change.object) ? [] : all();
       }),
-      watch(pods, ({ object }) => byClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? [])),
+      watch(pods, ({ object }) =>
+        indexByClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? []),
+      ),
     ],
     reconcile,
   });

@@ -37,16 +37,16 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
 
 export const volumeTroubles: TroubleSource = {
   findInBoard: (found, node, { volumes }) =>
-    found.note(`node.${node.metadata.name}.strays`, findStrayDataProblem(node, volumes)),
+    found.add(`node.${node.metadata.name}.strays`, findStrayDataProblem(node, volumes)),
   findInFleet(found, { volumes, claims, allClaims = [] }) {
-    for (const volume of volumes) found.note(`volume.${volume.metadata.name}`, findUnclaimedVolumeProblem(volume));
+    for (const volume of volumes) found.add(`volume.${volume.metadata.name}`, findUnclaimedVolumeProblem(volume));
     for (const claim of claims) {
       const id = `claim.${claim.namespace}.${claim.name}`;
-      found.note(id, findFullClaimProblem(claim, found.lasts(id)));
+      found.add(id, findFullClaimProblem(claim, found.wasFoundBefore(id)));
     }
     for (const { trouble, fromMs } of allClaims.flatMap((claim) => findCopyProblem(claim, allClaims) ?? []))
-      found.noteFrom(`copy.${trouble.namespace}.${trouble.name}`, trouble, fromMs);
+      found.addFrom(`copy.${trouble.namespace}.${trouble.name}`, trouble, fromMs);
     for (const claim of allClaims)
-      found.note(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataProblem(claim));
+      found.add(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataProblem(claim));
   },
 };

@@ -139,7 +139,7 @@ export class BlockCopier implements VolumeCopier {
       using calls = new FileCalls();
       const place = new Place(directory, this.#makeSpace);
       if (agreedTime !== undefined) await place.commitPrepared(agreedTime);
-      await place.settle(calls);
+      await place.recoverJournal(calls);
       return await action(place, calls);
     });
   }

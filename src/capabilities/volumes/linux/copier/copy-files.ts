@@ -1,9 +1,9 @@
 /** File operations for copies: stores the board's records of them, and renames or trashes whole directories. */
 import { readdir, readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { isThere } from "../../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
-import { jsonOf } from "../../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../../lib/json-of.ts";
 import { syncDirectory, writeDurably } from "../../../../platform/host/write-durably.ts";
 import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/copies/ports.ts";
 import type { VolumeDirectories } from "../../board/volume-directories.ts";
@@ -21,31 +21,31 @@ export interface CopyFilesOptions {
 export function createCopyFiles({ recordsDirectory, directories }: CopyFilesOptions): CopyFiles {
   const writeJson = async (name: string, value: unknown) => {
     const path = join(recordsDirectory, name);
-    if (value === undefined) return (await isThere(path)) ? unlink(path) : undefined;
+    if (value === undefined) return (await pathExists(path)) ? unlink(path) : undefined;
     if (await makeDirectories(recordsDirectory, 0o700)) await syncDirectory(dirname(recordsDirectory));
     await writeDurably(path, JSON.stringify(value));
   };
   return {
     async readRecords() {
-      const names = (await isThere(recordsDirectory)) ? await readdir(recordsDirectory) : [];
+      const names = (await pathExists(recordsDirectory)) ? await readdir(recordsDirectory) : [];
       const read = async (name: string) => {
         const text = await readFile(join(recordsDirectory, name), "utf8").catch(() => "");
-        return [name.slice(0, -suffix.length), volumeRecordSchema.safeParse(jsonOf(text)).data] as const;
+        return [name.slice(0, -suffix.length), volumeRecordSchema.safeParse(parseJsonOrUndefined(text)).data] as const;
       };
       return new Map(await Promise.all(names.filter((name) => name.endsWith(suffix)).map(read)));
     },
     writeRecord: (volume, record) => writeJson(volume + suffix, record),
     async readMoments() {
       const text = await readFile(join(recordsDirectory, momentsName), "utf8").catch(() => "");
-      return momentsSchema.safeParse(jsonOf(text)).data ?? [];
+      return momentsSchema.safeParse(parseJsonOrUndefined(text)).data ?? [];
     },
     writeMoments: (moments) => writeJson(momentsName, moments.length === 0 ? undefined : moments),
-    requireDisk: (directory) => directories.disks.require(dirname(directory)),
-    isThere,
+    requireDisk: (directory) => directories.disks.requireMounted(dirname(directory)),
+    isThere: pathExists,
     async rename(from, to) {
       await rename(from, to);
       await syncDirectory(dirname(to));
     },
-    giveUp: (path, reason) => directories.giveUp(path, reason),
+    giveUp: (path, reason) => directories.moveToTrash(path, reason),
   };
 }

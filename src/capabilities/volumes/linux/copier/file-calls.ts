@@ -102,7 +102,7 @@ export class FileCalls implements Disposable {
    * Ensures that every later write changes the file's times. A seek waits for any write in progress. Flushing dirty
    * pages makes the next write to a mapped page cause a page fault, which updates the times.
    */
-  async settle(file: FileHandle): Promise<void> {
+  async waitForWrites(file: FileHandle): Promise<void> {
     await this.#runSystemCall("settle", file);
   }
 

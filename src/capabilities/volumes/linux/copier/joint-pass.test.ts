@@ -42,7 +42,7 @@ async function pair() {
     const passes = Object.entries(volumes).map(async ([name, { copier, volume, place }]) => {
       const [near, far] = await linkPair();
       const agree: Agree = async (time, lost) => {
-        if (!dropsLink || name !== "files") return moments.agree({ id: "pass", size: 2 }, name, time, lost);
+        if (!dropsLink || name !== "files") return moments.commitGroupTime({ id: "pass", size: 2 }, name, time, lost);
         far.close();
         throw new Error("the link is lost");
       };
@@ -69,7 +69,7 @@ it("a volume without changes is looked at in the pause of the other, and written
   expect(await pass()).toEqual({ changed: [true, false], pauses: 1 });
   await db.run("echo 3 >n");
   expect(await pass({ beforePause: () => files.run("echo 3 >n") })).toEqual({ changed: [true, true], pauses: 1 });
-  expect([await copied(), moments.sharedWith("db")]).toEqual([["3\n", "3\n"], ["files"]]);
+  expect([await copied(), moments.volumesOfSameMoment("db")]).toEqual([["3\n", "3\n"], ["files"]]);
   await files.expectEqual();
 });
 
@@ -91,8 +91,8 @@ it.each([
   });
   const restarted = new Moments({ writeMoments: async () => {} }, written.at(record) ?? []);
   for (const [name, { copier, place }] of Object.entries({ db, files })) {
-    restarted.note(name, (await copier.open(`${place}-cut`, restarted.timeOf(name)))?.time);
+    restarted.checkCopyTime(name, (await copier.open(`${place}-cut`, restarted.timeOf(name)))?.time);
     expect(await readFile(`${place}-cut/files/n`, "utf8")).toBe(expected);
   }
-  expect(restarted.sharedWith("files")).toEqual(["db"]);
+  expect(restarted.volumesOfSameMoment("files")).toEqual(["db"]);
 });

@@ -16,7 +16,7 @@ export class Overlap implements AsyncDisposable {
     this.#running.push(running);
   }
 
-  async finish(): Promise<void> {
+  async waitForAll(): Promise<void> {
     while (this.#running.length > 0) await this.#running.shift();
   }
 

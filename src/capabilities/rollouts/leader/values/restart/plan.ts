@@ -131,7 +131,7 @@ function planRestarts(
   const unavailable = live.filter((pod) => !isOnAbsentBoard(snapshot, pod) && !isAvailable(snapshot, pod));
   const working = due.filter((pod) => isAvailable(snapshot, pod));
   const budget = Math.max(0, rules.atOnceMax - unavailable.length);
-  const why = `no more pods may be unavailable than ${formatPodNames(unavailable)}: repair them, or raise maxUnavailable`;
+  const why = `${formatPodNames(unavailable)} must become available before more pods restart: repair them, or raise maxUnavailable`;
   return restartOrWait([...broken, ...working.slice(0, budget)], why);
 }
 

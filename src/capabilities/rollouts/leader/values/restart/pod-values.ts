@@ -61,7 +61,7 @@ export function createPodValuesReader(values: FleetValues): (pod: Pod) => PodVal
     const namespace = pod.metadata.namespace ?? "";
     const board = pod.spec.nodeName ?? "";
     const findBase = ({ kind, name }: Use) => {
-      const stored = values.stored(kind, namespace, name);
+      const stored = values.findStored(kind, namespace, name);
       return stored === undefined || values.isWithheld(board, stored) ? undefined : stored;
     };
     const inputs = listValueReferences(pod).flatMap((use) => [

@@ -16,7 +16,7 @@ import type { Change, Informer } from "../../../../../client/informer.ts";
 import { objectKey } from "../../../../../client/object-cache.ts";
 import { waitForDeletion } from "../../../../../client/wait-for-deletion.ts";
 import { shortestWaitMs } from "../../../../../controllers/earliest.ts";
-import { byControllerUid } from "../../../../../controllers/indexes.ts";
+import { indexByControllerUid } from "../../../../../controllers/indexes.ts";
 import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
 import { inParallel } from "../../../../../lib/in-parallel.ts";
@@ -66,8 +66,8 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   ]);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const podsByController = pods.cache.indexBy(byControllerUid);
-  const setsByController = informers.for(replicaSetResource).cache.indexBy(byControllerUid);
+  const podsByController = pods.cache.indexBy(indexByControllerUid);
+  const setsByController = informers.for(replicaSetResource).cache.indexBy(indexByControllerUid);
   const values = new FleetValues(informers);
   const valuesOf = createPodValuesReader(values);
   const recorder = new EventRecorder(context, "values-controller");
@@ -143,7 +143,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   async function patchPod(pod: Pod, metadata: object, spec: object | undefined, signal: AbortSignal): Promise<void> {
     const body = { metadata: { ...metadata, uid: pod.metadata.uid }, ...(spec && { spec }) };
     const written = await client.mergePatch(podResource, pod.metadata, body, signal);
-    await pods.caughtUp(written.metadata.resourceVersion, signal);
+    await pods.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
   async function deletePod(pod: Pod, signal: AbortSignal): Promise<void> {

@@ -33,10 +33,10 @@ export function variantController(context: ControllerContext): Controller {
   async function reconcile(key: string): Promise<Outcome> {
     const [kindName, namespace = "", name = ""] = key.split("/");
     const kind = kindName === "Secret" ? kindName : "ConfigMap";
-    const variant = values.stored(kind, namespace, name);
+    const variant = values.findStored(kind, namespace, name);
     const baseName = variant && variantBaseName(variant);
     if (variant === undefined || baseName === undefined) return done;
-    const base = values.stored(kind, namespace, baseName);
+    const base = values.findStored(kind, namespace, baseName);
     const faults = findVariantFaults(variant, base, values.boardsOf(variant), (found, board) =>
       values.resolve(board.name, kind, found),
     );
@@ -64,7 +64,7 @@ export function variantController(context: ControllerContext): Controller {
     if (type === "deleted" || nodeName === undefined || !hasVariants()) return;
     const [named] = referencesOf(pod).flatMap(({ kind, name }) => {
       const object =
-        kind === "PersistentVolumeClaim" ? undefined : values.stored(kind, pod.metadata.namespace ?? "", name);
+        kind === "PersistentVolumeClaim" ? undefined : values.findStored(kind, pod.metadata.namespace ?? "", name);
       return object !== undefined && values.isWithheld(nodeName, object) ? [object] : [];
     });
     const message =

@@ -9,11 +9,11 @@ import { SealedListing } from "./sealed-listing.ts";
 const lines = Array.from({ length: 256 }, (_, line) => line);
 
 class MadeUpListing extends SealedListing {
-  override async page(digest: string): Promise<Buffer> {
+  override async readPage(digest: string): Promise<Buffer> {
     return encodePage(lines.map((line) => `${"album/".repeat(25)}${digest}/${line}//f 1 1 1 1.0 1.0`));
   }
 
-  override async seals() {
+  override async readSeals() {
     return lines.map(() => ({ mark: 1, sum: "sum" }));
   }
 }

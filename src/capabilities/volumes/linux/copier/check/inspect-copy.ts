@@ -27,7 +27,7 @@ export async function compareStatusChecksums(listing: SealedListing, signal: Abo
   let lacksSums = false;
   for (const digest of listing.record.pages) {
     signal.throwIfAborted();
-    const seals = (await listing.page(digest)) && (await listing.seals(digest));
+    const seals = (await listing.readPage(digest)) && (await listing.readSeals(digest));
     if (seals === undefined) return { isAsSealed: false, lacksSums: true };
     for (const { mark, sum } of seals) {
       if (typeof mark === "number") balance = (balance + mark) % 2 ** 48;
@@ -67,7 +67,7 @@ export async function inspectCopy(
       const page = await listing.read(digest);
       if (page === undefined) {
         damage.addText("its list of files is damaged");
-        repair?.lose(digest);
+        repair?.markLost(digest);
         isListLost = true;
         continue;
       }

@@ -99,7 +99,7 @@ async function readEachEntry<T>(
       if (entry.size > smallBytesMax) await readOne(entry, locating);
       else await overlap.start(() => readOne(entry, locating));
     }
-    await overlap.finish();
+    await overlap.waitForAll();
   }
   return entries.map((entry) => results.get(entry));
 }

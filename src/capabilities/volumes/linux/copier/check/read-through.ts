@@ -54,7 +54,7 @@ async function requestSourceChecksums(
   await channel.send({ type: "askSums", ...question });
   let answer = await channel.expect("askPage", "sums");
   if (answer.type === "askPage") {
-    await channel.send({ type: "page" }, await listing.page(answer.digest));
+    await channel.send({ type: "page" }, await listing.readPage(answer.digest));
     answer = await channel.expect("sums");
   }
   const changed = new Set(answer.changed);

@@ -44,7 +44,7 @@ export class RepairListing implements AsyncDisposable {
     this.#hasChanges = false;
   }
 
-  lose(digest: string): void {
+  markLost(digest: string): void {
     this.isNeeded = true;
     this.replaced.add(digest);
     this.lost.add(digest);

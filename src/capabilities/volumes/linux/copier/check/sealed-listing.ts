@@ -27,18 +27,18 @@ export class SealedListing {
 
   /** Returns a listing page's files with their recorded checksums; undefined if the page is missing or damaged. */
   async read(digest: string): Promise<readonly SealedEntry[] | undefined> {
-    const page = await this.page(digest);
+    const page = await this.readPage(digest);
     if (page === undefined) return undefined;
-    const seals = await this.seals(digest);
+    const seals = await this.readSeals(digest);
     return parsePage(page).map((entry, index) => ({ entry, seal: seals?.[index] ?? noSeal }));
   }
 
-  async page(digest: string): Promise<Buffer | undefined> {
+  async readPage(digest: string): Promise<Buffer | undefined> {
     const page = await this.#readFile(digest);
     return page !== undefined && computeDigest(page) === digest ? page : undefined;
   }
 
-  async seals(digest: string): Promise<readonly Seal[] | undefined> {
+  async readSeals(digest: string): Promise<readonly Seal[] | undefined> {
     const { lasting, dated } = sealFileNames(digest, this.record);
     const text = (await this.#readFile(lasting)) ?? (await this.#readFile(dated));
     return text && parseSeals(text.toString());
@@ -48,7 +48,7 @@ export class SealedListing {
   async write(digest: string, page: readonly SealedEntry[]): Promise<void> {
     const seals = page.map(({ seal }) => seal);
     const text = formatSeals(seals);
-    if (text === formatSeals((await this.seals(digest)) ?? page.map(() => noSeal))) return;
+    if (text === formatSeals((await this.readSeals(digest)) ?? page.map(() => noSeal))) return;
     const { lasting, dated } = sealFileNames(digest, this.record);
     const name = page.some(({ entry }) => entry.doubt !== undefined) ? dated : lasting;
     const hasDamage = seals.some(({ mark }) => typeof mark === "string");

@@ -21,7 +21,7 @@ export async function answerChecksumRequests(
   using calls = new FileCalls();
   await using pages = new ListingPages(channel, scratchDirectory);
   // Lists the volume first, so that listing pages that both boards have need not be transferred.
-  await listVolume(root, scratchDirectory, channel.signal, async (page) => void (await pages.keep(page)));
+  await listVolume(root, scratchDirectory, channel.signal, async (page) => void (await pages.storePage(page)));
   const reader = { calls, signal: channel.signal, pace: bufferCollector() };
   let sums: readonly (string | undefined)[] = [];
   while (message.type !== "copy") {

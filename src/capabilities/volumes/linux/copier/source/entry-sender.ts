@@ -173,7 +173,7 @@ export class EntrySender {
       for (; old !== undefined && old.index < index; old = (await oldSegments.next()).value)
         await putRuns(old.index, old.hashes, none, none);
     };
-    const record = sent.record(content, Number(stats.size));
+    const record = sent.createHashWriter(content, Number(stats.size));
     for await (const { index, bytes } of segments()) {
       this.#options.signal.throwIfAborted();
       await clearUpTo(index);

@@ -48,7 +48,7 @@ export async function listVolume(
     sort.child.kill();
     await feeding;
   }
-  if (cutter.hasLines) await onPage(cutter.cut());
+  if (cutter.hasLines) await onPage(cutter.finishPage());
   return { ...(await survey()), files: cutter.files, bytes: cutter.bytes };
 }
 
@@ -71,7 +71,7 @@ function startFind(root: FileHandle, signal: AbortSignal) {
   );
   const hash = createHash("sha256");
   let isRead = false;
-  async function* read(): AsyncGenerator<Buffer, void, undefined> {
+  async function* readPages(): AsyncGenerator<Buffer, void, undefined> {
     for await (const chunk of find.child.stdout) {
       hash.update(chunk);
       yield chunk;
@@ -83,7 +83,7 @@ function startFind(root: FileHandle, signal: AbortSignal) {
     signal.throwIfAborted();
     return { digest: hash.digest("hex").slice(0, 32), problem };
   };
-  return { lines: read(), survey };
+  return { lines: readPages(), survey };
 }
 
 interface Program {

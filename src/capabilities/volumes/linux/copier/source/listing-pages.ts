@@ -17,7 +17,7 @@ export class ListingPages implements AsyncDisposable {
   }
 
   /** Stores the page in scratch space, and returns its digest. */
-  async keep(page: Buffer): Promise<string> {
+  async storePage(page: Buffer): Promise<string> {
     const digest = computeDigest(page);
     if (!this.#kept.has(digest)) this.#kept.set(digest, await this.#scratch.append(page));
     return digest;

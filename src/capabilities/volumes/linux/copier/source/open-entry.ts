@@ -44,7 +44,7 @@ export async function openListedEntry(
   if (target === undefined) return undefined;
   // Opened for reading only now, when the entry is known not to be a device or a FIFO.
   const file = stats.isFile() ? stack.use(await openToRead(descriptorPath(held))) : undefined;
-  if (file !== undefined && settles) await calls.settle(file);
+  if (file !== undefined && settles) await calls.waitForWrites(file);
   const attributes = attributesOf(stats, await calls.extendedAttributes(held));
   const isAsListed = async () => isStillAsListed(await held.stat({ bigint: true }), entry);
   const opened = { stats, attributes, target, isAsListed };

@@ -26,7 +26,7 @@ export async function runPass(source: Source, before: readonly string[], options
   const startMs = clock.monotonicMs();
   const fresh: string[] = [];
   const listed = await listVolume(root, source.scratchDirectory, options.signal, async (page) => {
-    fresh.push(await source.pages.keep(page));
+    fresh.push(await source.pages.storePage(page));
   });
   source.check(listed);
   const listingMs = clock.monotonicMs() - startMs;
@@ -68,7 +68,7 @@ async function sendDifference(
       if (previous?.stamp !== entry.stamp || previous.doubt !== undefined) suspects.push({ entry, previous });
     }
     const doubts = await sender.send(suspects);
-    return pages.keep(encodePage(entries.map((entry) => formatEntry(entry, doubts.get(entry)))));
+    return pages.storePage(encodePage(entries.map((entry) => formatEntry(entry, doubts.get(entry)))));
   };
   const result: string[] = [];
   for (const digest of fresh) result.push(inBefore.has(digest) ? digest : await sendPage(digest));

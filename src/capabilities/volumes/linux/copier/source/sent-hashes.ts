@@ -78,7 +78,7 @@ export class SentHashes implements AsyncDisposable {
   }
 
   /** Returns a function that stores the file's new block hashes in place of the old ones. One file at a time. */
-  record(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
+  createHashWriter(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
     const key = contentKey(content);
     if (!this.#files.has(key) && this.#files.size >= (size > smallBytesMax ? filesMax.large : filesMax.small)) {
       const { byte, mask } = bitmapPosition(key);

@@ -29,7 +29,7 @@ export async function applyPass(passFile: string, place: Directories, calls: Fil
   for await (const change of changes) {
     if (change.type === "remove") await entries.remove(change.path);
     else if (change.type === "directory") await entries.makeDirectory(change.path);
-    else if (change.type === "staged") await entries.moveIn(change);
+    else if (change.type === "staged") await entries.moveIntoCopy(change);
     else if (change.type === "file") await entries.patch(change, changes);
   }
   await entries.finish();
@@ -89,7 +89,7 @@ class Entries implements AsyncDisposable {
   }
 
   /** Moves a staged entry from the journal into the copy. A missing one was already moved before a power cut. */
-  async moveIn({ name, path }: MessageOf<"staged">): Promise<void> {
+  async moveIntoCopy({ name, path }: MessageOf<"staged">): Promise<void> {
     const staged = join(this.#place.journal, String(name));
     const at = await this.#ensureParentAndLocate(path);
     await this.#siblings.start(() =>
@@ -116,7 +116,7 @@ class Entries implements AsyncDisposable {
   }
 
   finish(): Promise<void> {
-    return this.#siblings.finish();
+    return this.#siblings.waitForAll();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

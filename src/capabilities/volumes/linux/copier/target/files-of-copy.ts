@@ -5,6 +5,6 @@ import { Place } from "./place.ts";
 export async function filesOfCopy(directory: string): Promise<string | undefined> {
   using calls = new FileCalls();
   const place = new Place(directory);
-  await place.settle(calls);
+  await place.recoverJournal(calls);
   return (await place.read()) === undefined ? undefined : place.files;
 }

@@ -103,7 +103,7 @@ export class Journal implements AsyncDisposable {
   async commit(record: CopyRecord, agreement?: () => Promise<void>): Promise<void> {
     if (!record.pages.every((digest) => this.#pages.has(digest))) throw badPeerError("an incomplete list of files");
     await this.endPass();
-    await this.#staging.finish();
+    await this.#staging.waitForAll();
     await this.#requireSpace();
     await this.#place.commit(record, this.#passes, this.#calls, agreement);
   }
@@ -182,7 +182,7 @@ export class Journal implements AsyncDisposable {
   }
 
   async #appendFrame(frame: Buffer): Promise<void> {
-    this.#passFile ??= await open(this.#place.passFile(this.#passes), "ax", 0o600);
+    this.#passFile ??= await open(this.#place.passFilePath(this.#passes), "ax", 0o600);
     await this.#passFile.appendFile(frame);
   }
 

@@ -75,7 +75,7 @@ it("a journal of random changes leads to the same copy, wherever applying it is 
     ]);
     for (let allowed = 0; ; allowed += 1) {
       calls.callsLeft = allowed;
-      const failure = await place.settle(calls).catch((thrown: unknown) => thrown);
+      const failure = await place.recoverJournal(calls).catch((thrown: unknown) => thrown);
       if (failure === undefined) break;
       expect(failure).toBe(interruption);
       interruptions += 1;

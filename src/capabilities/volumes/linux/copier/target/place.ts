@@ -49,7 +49,7 @@ export class Place {
     this.#preparedRecord = join(this.journal, "prepared.json");
   }
 
-  passFile(pass: number): string {
+  passFilePath(pass: number): string {
     return join(this.journal, `pass-${pass}`);
   }
 
@@ -75,13 +75,13 @@ export class Place {
     await this.commitPrepared(record.time);
   }
 
-  /** Marks a prepared journal as complete, if its copy has this time. `settle` then syncs that change to disk. */
+  /** Marks a prepared journal as complete, if its copy has this time. `recoverJournal` then syncs that change to disk. */
   async commitPrepared(time: number): Promise<void> {
     if ((await readRecord(this.#preparedRecord))?.time === time) await rename(this.#preparedRecord, this.#nextRecord);
   }
 
   /** Applies a complete journal, or drops an incomplete one. `onApplied` runs before old listing pages are removed. */
-  async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
+  async recoverJournal(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
     if (!(await pathExists(this.journal))) return;
     const next = await readRecord(this.#nextRecord);
     if (next !== undefined) {
@@ -99,7 +99,7 @@ export class Place {
       await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
   }
 
-  /** Renames the copy's files to `directory`, and returns its record. Call `settle` first. Safe to repeat. */
+  /** Renames the copy's files to `directory`, and returns its record. Call `recoverJournal` first. Safe to repeat. */
   async moveTo(directory: string): Promise<CopyRecord | undefined> {
     const record = await readRecord(this.#record);
     if (record !== undefined && (await pathExists(this.files))) {
@@ -117,10 +117,10 @@ export class Place {
 
   /** Applies one pass and deletes it durably. A pass may be applied twice, but never after a later pass. */
   async #applyAndDeletePass(pass: number, calls: FileCalls): Promise<void> {
-    if (!(await pathExists(this.passFile(pass)))) return;
-    await applyPass(this.passFile(pass), this, calls);
+    if (!(await pathExists(this.passFilePath(pass)))) return;
+    await applyPass(this.passFilePath(pass), this, calls);
     await this.#syncFileSystem(calls);
-    await unlink(this.passFile(pass));
+    await unlink(this.passFilePath(pass));
     await syncDirectory(this.journal);
   }
 

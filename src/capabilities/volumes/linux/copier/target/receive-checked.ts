@@ -38,14 +38,14 @@ export async function checkAndReceive(
   const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
     async (thrown: unknown) => {
       // The first failure is the one to report. The next call tries again to drop the journal.
-      await place.settle(calls).catch(() => {});
+      await place.recoverJournal(calls).catch(() => {});
       throw thrown;
     },
   );
   const isSuspect = isQuickCheckDue && (await glancing)?.isAsSealed !== true;
   const repairedPages = repair?.replaced ?? new Set<string>();
   const depth = checks.isLast ? "status" : "cache";
-  await place.settle(calls, (record) =>
+  await place.recoverJournal(calls, (record) =>
     // Ignores errors: the copy is complete without checksums, and a later comparison with the source adds them.
     recordChecksums(
       new SealedListing(place, record),
