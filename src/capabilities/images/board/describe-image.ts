@@ -1,6 +1,6 @@
 /** Resolves a tag to a build and its architectures. Writes nothing to disk. */
 import { collectBytes, describeBlob } from "./bytes.ts";
-import { documentBytesMax, linuxArchitectures, parseConfig, parseManifest } from "./manifests.ts";
+import { type Descriptor, documentBytesMax, linuxArchitectures, parseConfig, parseManifest } from "./manifests.ts";
 import type { Blob, Chunks, Repository } from "./ports.ts";
 
 /** Architectures by digest. Cached because manifest reads are rate-limited, and a CronJob asks on every run. */
@@ -11,22 +11,28 @@ const knownMax = 200;
 export async function describeImage(repository: Repository, version: string, signal: AbortSignal) {
   const { digest, size } = await repository.resolve(version, signal);
   const architectures =
-    known.get(digest) ?? (await readArchitectures(repository, { digest, size }, signal).catch(() => []));
+    known.get(digest) ??
+    (await readManifestEntries(repository, { digest, size }, signal).then(linuxArchitectures, () => []));
   if (architectures.length === 0) return { digest, size };
   if (known.size >= knownMax) known.clear();
   known.set(digest, architectures);
   return { digest, size, architectures };
 }
 
-async function readArchitectures(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
+/** Returns the entries of an index, or the single manifest with its platform. */
+export async function readManifestEntries(
+  repository: Repository,
+  root: Blob,
+  signal: AbortSignal,
+): Promise<readonly Descriptor[]> {
   const read = async (blob: Blob) => {
     const bytes = await collectBytes(limitBytes(repository.read(blob, 0, signal), documentBytesMax));
     if (describeBlob(bytes).digest !== blob.digest) throw new Error("the content does not match its digest");
     return bytes;
   };
   const document = parseManifest(await read({ ...root, isManifest: true }));
-  if ("manifests" in document) return linuxArchitectures(document.manifests);
-  return linuxArchitectures([{ ...root, platform: parseConfig(await read(document.config)) }]);
+  if ("manifests" in document) return document.manifests;
+  return [{ ...root, platform: parseConfig(await read(document.config)) }];
 }
 
 async function* limitBytes(chunks: Chunks, bytesMax: number): Chunks {

@@ -4,49 +4,63 @@ import { pullCredentials } from "../../../agent/pod/pull-credentials.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { splitImageName } from "../../../api/rules/images/image-name.ts";
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
+import type { RegistryAccess, RegistryReader } from "../contract/registry-reader.ts";
 import type { LookUpImage } from "../leader/image-pinner.ts";
 import { imageSlices } from "../leader/image-slices.ts";
 import { imagesLeader } from "../leader/images-leader.ts";
 import { readBoardSecret } from "./read-board-secret.ts";
+import type { ListingRepository } from "./registry-repository.ts";
 
 /** The lookup timeout is short, because a pod is waiting. */
 const lookUpMsMax = 8_000;
 
-const lookUpImage: LookUpImage = (pod, image, client, ended) => {
+async function openRepository(
+  { image, namespace, pullSecrets, board }: RegistryAccess,
+  client: ApiClient,
+  signal: AbortSignal,
+): Promise<ListingRepository> {
+  const [{ readEngineNetwork }, { registryRepository }] = await Promise.all([
+    import("./engine-network.ts"),
+    import("./registry-repository.ts"),
+  ]);
+  const secrets = await Promise.all(
+    pullSecrets.map((name) => readBoardSecret(client, board, { namespace, name }, signal)),
+  );
+  const { settings } = readImageSettings((await client.find(configMapResource, imageSettingsMap, signal))?.data);
+  const credentials = (reference: string) =>
+    pullCredentials(
+      reference,
+      secrets.flatMap((secret) => secret ?? []),
+    );
+  return registryRepository(image, credentials, settings, await readEngineNetwork(engineSocketPath(process.env)));
+}
+
+const lookUpImage: LookUpImage = ({ metadata: { namespace }, spec }, image, client, ended) => {
   const signal = AbortSignal.any([ended, AbortSignal.timeout(lookUpMsMax)]);
-  const { namespace } = pod.metadata;
   const lookUp = async () => {
-    const [{ readEngineNetwork }, { registryRepository }, { describeImage }] = await Promise.all([
-      import("./engine-network.ts"),
-      import("./registry-repository.ts"),
-      import("../board/describe-image.ts"),
-    ]);
-    const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
-    const secrets = await Promise.all(
-      names.map((name) => readBoardSecret(client, pod.spec.nodeName, { namespace, name }, signal)),
-    );
-    const { settings } = readImageSettings((await client.find(configMapResource, imageSettingsMap, signal))?.data);
-    const credentials = (reference: string) =>
-      pullCredentials(
-        reference,
-        secrets.flatMap((secret) => secret ?? []),
-      );
-    const repository = registryRepository(
-      image,
-      credentials,
-      settings,
-      await readEngineNetwork(engineSocketPath(process.env)),
-    );
+    const { describeImage } = await import("../board/describe-image.ts");
+    const pullSecrets = (spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
+    const repository = await openRepository({ image, namespace, pullSecrets, board: spec.nodeName }, client, signal);
     return describeImage(repository, splitImageName(image).version, signal);
   };
   return untilAborted(lookUp(), signal);
 };
+
+export async function openRegistryReader(
+  access: RegistryAccess,
+  client: ApiClient,
+  signal: AbortSignal,
+): Promise<RegistryReader> {
+  const { registryReader } = await import("./registry-reader.ts");
+  return registryReader(await openRepository(access, client, signal));
+}
 
 export const registryImageSlices: SliceExtension = (context) => imageSlices(context, lookUpImage);
 

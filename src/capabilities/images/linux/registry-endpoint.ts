@@ -109,7 +109,7 @@ export class RegistryEndpoint {
     authorization: string | undefined,
   ): Promise<IncomingMessage> {
     const { host, mirrorOf } = this.#place;
-    const place = `${host}/v2/${this.#place.path}/${path}${mirrorOf === undefined ? "" : `?ns=${mirrorOf}`}`;
+    const place = `${host}/v2/${this.#place.path}/${path}${mirrorOf === undefined ? "" : `${path.includes("?") ? "&" : "?"}ns=${mirrorOf}`}`;
     const send = async (scheme: string) => {
       const response = await this.#fetchUrl(
         new URL(`${scheme}//${place}`),

@@ -8,16 +8,21 @@ import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
 import { type Blob, type Chunks, isFetchFailure, type Repository } from "../board/ports.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
 import type { EngineNetwork } from "./engine-network.ts";
+import { listTags } from "./list-tags.ts";
 import { RegistryEndpoint } from "./registry-endpoint.ts";
 
 const accept = [mediaTypes.index, mediaTypes.dockerIndex, mediaTypes.manifest, mediaTypes.dockerManifest].join(", ");
+
+export interface ListingRepository extends Repository {
+  listTags(signal: AbortSignal): Promise<readonly string[]>;
+}
 
 export function registryRepository(
   reference: string,
   credentials: Credentials,
   { mirrors }: Pick<ImageSettings, "mirrors">,
   network: EngineNetwork,
-): Repository {
+): ListingRepository {
   const { registry, path } = splitImageName(reference);
   const isHub = registry === "docker.io";
   const ofMirrors = [...(mirrors.get(registry.toLowerCase()) ?? []), ...(isHub ? network.mirrors : [])].flatMap(
@@ -59,6 +64,7 @@ export function registryRepository(
 
   return {
     resolve: (version, signal) => tryEndpoints((endpoint) => resolveVersion(endpoint, version, signal)),
+    listTags: (signal) => tryEndpoints((endpoint) => listTags(endpoint, signal)),
     async *read(blob, from, signal) {
       yield* await tryEndpoints((endpoint) => readBlob(endpoint, blob, from, signal));
     },

@@ -1,0 +1,41 @@
+/** Lists a repository's tags, page by page (OCI Distribution Specification, "Listing Tags"). */
+import { z } from "zod";
+import { FetchError } from "../../../agent/ports/images.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
+import { readLimitedBody } from "../../../platform/http/http-exchange.ts";
+import type { RegistryEndpoint } from "./registry-endpoint.ts";
+
+const pagesMax = 1_000;
+const tagsMax = 100_000;
+/** The limit for all pages together. Some registries send all tags in one page. */
+const bytesMax = 16 * 2 ** 20;
+
+const pageSchema = z.object({ tags: z.array(z.string()).nullable() });
+
+/** Returns all tags, or throws `FetchError`: a part of the list could hide the newest ones. */
+export async function listTags(endpoint: RegistryEndpoint, signal: AbortSignal): Promise<readonly string[]> {
+  const options = endpoint.exchangeOptions(signal);
+  const pages: string[][] = [];
+  let count = 0;
+  let bytes = 0;
+  let query: string | undefined = "?n=1000";
+  while (query !== undefined) {
+    const response = await endpoint.request({ method: "GET", path: `tags/list${query}`, headers: {}, signal });
+    const body = await readLimitedBody(response, options, bytesMax);
+    const page = jsonAs(pageSchema, body.toString());
+    if (page === undefined) throw new FetchError("unsupported", `${options.who} sends an unreadable list of tags`);
+    pages.push(page.tags ?? []);
+    count += page.tags?.length ?? 0;
+    bytes += body.length;
+    query = findNextQuery(String(response.headers["link"] ?? ""));
+    if (count > tagsMax || bytes > bytesMax || (pages.length === pagesMax && query !== undefined))
+      throw new FetchError("final", `${options.who} lists more than ${tagsMax} tags, ${pagesMax} pages or 16 MiB`);
+  }
+  return pages.flat();
+}
+
+/** Returns the query of the link to the next page. Its host and path are ignored, so that it leads nowhere else. */
+function findNextQuery(header: string): string | undefined {
+  const next = header.split("<").find((link) => /;\s*rel="?next\b/i.test(link));
+  return next && URL.parse(next.split(">")[0] ?? "", "https://registry.invalid")?.search;
+}
