@@ -9,7 +9,7 @@
  */
 import { z } from "zod";
 import { TerminalError } from "../lib/errors.ts";
-import { parseJsonOrUndefined } from "../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../lib/parse-json.ts";
 import type { BackendEntry, BackendOperation, BackendRange } from "./state-backend.ts";
 import { type Revision, revision } from "./types.ts";
 import type { Version } from "./version.ts";

@@ -1,7 +1,7 @@
 /** Sends requests of one kind to the home voter over the board's link. Each is answered or times out. */
 import type { z } from "zod";
 import type { Clock } from "../../lib/clock.ts";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import type { Random } from "../../lib/random.ts";
 import type { AgentLink, DownKind, UpKind } from "../../protocol/board-link.ts";
 

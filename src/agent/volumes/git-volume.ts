@@ -4,8 +4,8 @@ import { basename, dirname, join } from "node:path";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CloneRepository } from "../ports/files.ts";
-import { pathExists } from "./is-there.ts";
 import { makeDirectory } from "./make-path.ts";
+import { pathExists } from "./path-exists.ts";
 import { failedMountError } from "./volume-files.ts";
 
 interface Cloning {

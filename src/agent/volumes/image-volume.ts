@@ -8,9 +8,9 @@ import type { Volume } from "../../api/kinds/volume.ts";
 import { configError } from "../pod/step-error.ts";
 import type { Archiver } from "../ports/files.ts";
 import type { RuntimeMount } from "../ports/runtime.ts";
-import { pathExists } from "./is-there.ts";
 import { makeDirectory } from "./make-path.ts";
 import { subPathNames } from "./open-sub-path.ts";
+import { pathExists } from "./path-exists.ts";
 import { failedMountError } from "./volume-files.ts";
 
 /** Gives one pod access to the board's images. */

@@ -1,6 +1,6 @@
 /** The `continue` token of a list: the position of its next part, as opaque text. */
 import { ApiError } from "../../api/api-error.ts";
-import { parseJsonOrUndefined } from "../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
 import { type Revision, revision, type StoreKey } from "../../store/types.ts";
 
 export interface ListPosition {

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import type { Clock } from "../../lib/clock.ts";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import type { BoardLinks } from "../../protocol/board-link.ts";
 import { defaultTiming, type PresenceTiming, type VoterReport } from "./plan.ts";
 

@@ -3,7 +3,7 @@ import type { HomeLink } from "../../platform/board/board-part.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
 import { MqttAgentLink } from "../../platform/mqtt/mqtt-agent-link.ts";
 import { SharedAgentLink } from "../../platform/mqtt/shared/shared-agent-link.ts";
-import { createRekeyDetector } from "../rekey/notice-rekey.ts";
+import { createRekeyDetector } from "../rekey/rekey-detector.ts";
 import { sharedBrokerOf } from "./shared-broker.ts";
 
 /** The MQTT keep-alive on a metered link. A lost board is noticed after one and a half intervals. */

@@ -5,8 +5,8 @@ import { type Clock, delay, msUntilNextInterval, pulseMs } from "../../lib/clock
 import { isPrivate } from "../../lib/ipv4.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import { readKernelFile } from "../../platform/host/measurements/kernel-text.ts";
+import { findCurrentAddress } from "../../platform/host/network/current-address.ts";
 import type { Interfaces } from "../../platform/host/network/own-address.ts";
-import { findCurrentAddress } from "../../platform/host/network/present-address.ts";
 
 const checkEveryMs = 2 * pulseMs;
 /** How long a new address must last. A reconnected cable brings the old address back within this time. */

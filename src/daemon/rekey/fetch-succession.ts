@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { TLSSocket } from "node:tls";
 import { OperationalError } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import { type Succession, successionPath, successionSchema } from "../../protocol/rekey-exchange.ts";
 
 const answerMsMax = 10_000;

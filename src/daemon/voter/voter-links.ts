@@ -15,7 +15,7 @@ import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts
 import type { VoterId, VoterTransport } from "../../replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { sharedBrokerOf } from "../board/shared-broker.ts";
-import { createRekeyDetector } from "../rekey/notice-rekey.ts";
+import { createRekeyDetector } from "../rekey/rekey-detector.ts";
 
 export interface VoterLinks {
   readonly transport: VoterTransport;

@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import { writeDurably } from "../../platform/host/write-durably.ts";
 import { lastIndex } from "../../raft/log.ts";
 import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";

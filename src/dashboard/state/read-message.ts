@@ -1,6 +1,6 @@
 /** Parses an MQTT message with the schema of its topic. */
 import type { z } from "zod";
-import { parseJsonOrUndefined } from "../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
 import { fleetSummarySchema } from "../../protocol/telemetry/fleet-summary.ts";
 import { attentionSchema, eventNewsSchema } from "../../protocol/telemetry/news.ts";
 import {

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { diskRemedy, withDiskRemedy } from "../../lib/disk-faults.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import { type FirstSignIn, firstSignInSchema } from "../../protocol/first-sign-in.ts";
 import { type BoardIdentity, parseIdentity, serializeIdentity } from "./board-identity.ts";
 import { requireNewFile } from "./new-file.ts";

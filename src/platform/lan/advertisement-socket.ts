@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { z } from "zod";
 import { lanAdvertisementPort } from "../../api/services/kept-ports.ts";
 import { messageOf, OperationalError } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import type { Advertisement, Advertisements } from "../../network/lan-addresses/ports.ts";
 
 const termMax = 2 ** 31;

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { toDataView } from "../../lib/byte-arrays.ts";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import {
   type StreamChannel,
   type StreamEnd,

@@ -1,6 +1,6 @@
 /** Messages between voters about the boards connected to them. */
 import { z } from "zod";
-import { jsonAs } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/parse-json.ts";
 import { type BoardTelemetry, boardTelemetrySchema } from "../../protocol/telemetry/carriers.ts";
 
 const voterWordSchema = z.discriminatedUnion("type", [

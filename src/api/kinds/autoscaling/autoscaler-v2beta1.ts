@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";

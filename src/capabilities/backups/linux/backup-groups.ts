@@ -2,7 +2,7 @@
 
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { pathExists } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/path-exists.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";

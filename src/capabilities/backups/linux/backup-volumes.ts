@@ -2,8 +2,8 @@
 import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
+import { pathExists } from "../../../agent/volumes/path-exists.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { oldDataName } from "../../volumes/contract/copy-plan.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";

@@ -4,8 +4,8 @@ import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "nod
 import { dirname, join } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
 import { NoSuchPathError } from "../../../agent/ports/runtime.ts";
-import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
+import { pathExists } from "../../../agent/volumes/path-exists.ts";
 import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";

@@ -7,8 +7,8 @@ import { z } from "zod";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the

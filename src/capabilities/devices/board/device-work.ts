@@ -13,8 +13,8 @@ import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/po
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
 import { ownValue } from "../../../lib/own-value.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { PartLoop } from "../../../lib/parts/part-loop.ts";
 import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { checkDevicePath, devicePathAnnotation } from "../contract/device-names.ts";

@@ -1,7 +1,7 @@
 /** Lists a repository's tags, page by page (OCI Distribution Specification, "Listing Tags"). */
 import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { readLimitedBody } from "../../../platform/http/http-exchange.ts";
 import type { RegistryEndpoint } from "./registry-endpoint.ts";
 

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
 import type { BoardFacts } from "./plan.ts";
 

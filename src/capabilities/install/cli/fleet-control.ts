@@ -9,7 +9,7 @@ import { successBody } from "../../../client/reply.ts";
 import { hostOf } from "../../../lib/endpoint.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { parseJoinToken } from "../../../lib/join-token.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { fleetVotersSchema } from "../../../protocol/operations-exchange.ts";
 import type { BoardLink } from "./board-link.ts";

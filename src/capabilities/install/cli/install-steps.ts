@@ -5,7 +5,7 @@ import { byteText } from "../../../lib/byte-text.ts";
 import type { EngineName } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardLink, outputOrThrow } from "./board-link.ts";

@@ -5,7 +5,7 @@ import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
 import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { HttpsTransport } from "../../../platform/host/clients/https-transport.ts";
 import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
 import { randomHex } from "../../../platform/host/secure-random.ts";

@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import {
   checkReleaseFile,

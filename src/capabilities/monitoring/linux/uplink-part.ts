@@ -8,7 +8,7 @@ import { textServer } from "../../../agent/streams/stream-servers.ts";
 import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { formatPrefix } from "../../../lib/ipv4.ts";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type ContextFor, definePart, startLoop } from "../../../platform/board/board-part.ts";
 import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";

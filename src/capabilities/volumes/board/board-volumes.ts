@@ -3,7 +3,7 @@
  * reports trashed, stray and missing directories (`docs/design/trash.md`).
  */
 import { dirname, isAbsolute, resolve } from "node:path";
-import { pathExists } from "../../../agent/volumes/is-there.ts";
+import { pathExists } from "../../../agent/volumes/path-exists.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";

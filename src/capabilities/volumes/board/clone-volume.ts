@@ -1,8 +1,8 @@
 /** Clones: volumes that begin with the data of another one of the same board. */
 import { dirname } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
-import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
+import { pathExists } from "../../../agent/volumes/path-exists.ts";
 import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { incomingPrefix } from "../contract/directory-names.ts";

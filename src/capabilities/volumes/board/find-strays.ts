@@ -1,7 +1,7 @@
 /** Finds the volume and copy directories that the board's slice does not name. */
 import { unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { listDirectory } from "../../../agent/volumes/is-there.ts";
+import { listDirectory } from "../../../agent/volumes/path-exists.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { contentVersion } from "../../../lib/content-version.ts";

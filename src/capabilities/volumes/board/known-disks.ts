@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { parseJsonOrUndefined } from "../../../lib/json-of.ts";
+import { pathExists } from "../../../agent/volumes/path-exists.ts";
+import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 

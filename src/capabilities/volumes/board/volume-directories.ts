@@ -6,8 +6,8 @@
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
-import { listDirectory, pathExists } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
+import { listDirectory, pathExists } from "../../../agent/volumes/path-exists.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { assert } from "../../../lib/assert.ts";
 import { formatMegabytes } from "../../../lib/byte-text.ts";

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { siblingPath } from "../../../agent/volumes/make-path.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
-import { parseJsonOrUndefined } from "../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
 import { volumeOriginSchema } from "../contract/volume-origin.ts";
 
 export const markerPrefix = ".marker-";

@@ -3,7 +3,7 @@ import { Agent } from "node:https";
 import WebSocket from "ws";
 import { ApiError } from "../../../api/api-error.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { parseJsonOrUndefined } from "../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 

@@ -1,7 +1,7 @@
 /** Announcements of voters and boards on a shared broker: retained, and withdrawn by their last will. */
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
-import { jsonAs } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import type { VoterId } from "../../../replication/ports.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 

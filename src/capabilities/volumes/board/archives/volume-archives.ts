@@ -6,8 +6,8 @@
 import { dirname } from "node:path";
 import type { Archiver } from "../../../../agent/ports/files.ts";
 import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
-import { pathExists } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../../agent/volumes/make-path.ts";
+import { pathExists } from "../../../../agent/volumes/path-exists.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { incomingPrefix } from "../../contract/directory-names.ts";
 import type { VolumePlace } from "../../contract/volume-access.ts";

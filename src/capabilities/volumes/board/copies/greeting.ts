@@ -1,7 +1,7 @@
 /** One line of JSON in each direction before a copy: the source names the volume, and the keeper accepts or refuses. */
 import { z } from "zod";
 import { type Clock, startDeadline } from "../../../../lib/clock.ts";
-import { parseJsonOrUndefined } from "../../../../lib/json-of.ts";
+import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
 import { encodeJsonLine } from "../../../../protocol/json-lines.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 

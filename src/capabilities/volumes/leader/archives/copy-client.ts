@@ -5,7 +5,7 @@ import { Inbox } from "../../../../apiserver/streams/inbox.ts";
 import { BoundedReading } from "../../../../apiserver/streams/websocket/bounded-reading.ts";
 import { messageBytes } from "../../../../apiserver/streams/websocket/message-bytes.ts";
 import type { Clock } from "../../../../lib/clock.ts";
-import { jsonAs } from "../../../../lib/json-of.ts";
+import { jsonAs } from "../../../../lib/parse-json.ts";
 import { type NoteOf, type VolumeNote, volumeNoteSchema } from "../../contract/volume-copy.ts";
 import type { ArchiveSink, ArchiveSource } from "./archive-ends.ts";
 

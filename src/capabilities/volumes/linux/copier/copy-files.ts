@@ -1,9 +1,9 @@
 /** File operations for copies: stores the board's records of them, and renames or trashes whole directories. */
 import { readdir, readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { pathExists } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
-import { parseJsonOrUndefined } from "../../../../lib/json-of.ts";
+import { pathExists } from "../../../../agent/volumes/path-exists.ts";
+import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
 import { syncDirectory, writeDurably } from "../../../../platform/host/write-durably.ts";
 import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/copies/ports.ts";
 import type { VolumeDirectories } from "../../board/volume-directories.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { findCurrentAddress } from "./present-address.ts";
+import { findCurrentAddress } from "./current-address.ts";
 
 const ipv4 = (address: string, internal = false) => ({ address, family: "IPv4" as const, internal });
 const lo = [ipv4("127.0.0.1", true)];
