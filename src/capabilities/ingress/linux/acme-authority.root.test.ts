@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -70,15 +70,36 @@ it("a certificate is issued for a host that the proxy serves", async () => {
   expect(await readdir(directory)).toEqual([]);
 });
 
+it("a registered customer's key stays out of lego's command line", async () => {
+  const spy = await mkdtemp(join(tmpdir(), "lego-"));
+  const script = `#!/bin/sh\necho "$@" >>${spy}/lines\nPATH=\${PATH#*:} exec lego "$@"\n`;
+  await writeFile(join(spy, "lego"), script, { mode: 0o700 });
+  vi.stubEnv("PATH", `${spy}:${process.env["PATH"]}`);
+  onTestFinished(async () => {
+    vi.unstubAllEnvs();
+    await rm(spy, { recursive: true });
+  });
+  await order(["a.example.org"]);
+  const lines = await readFile(join(spy, "lines"), "utf8");
+  expect(lines).toContain("--domains a.example.org");
+  expect(lines).not.toContain(externalAccount.hmacKey);
+});
+
 it.each([
   ["a name without an address", ["site.none"], {}, /it finds no address of site\.none \(.*\): create the name/],
   ["a server that nobody trusts", ["a.example.org"], { caBundle: undefined }, /cannot be verified .* into ca-bundle/],
-  ["an unknown customer", ["a.example.org"], { externalAccount: undefined }, /set eab-key-id/],
   ["no authority", ["a.example.org"], { directory: "https://127.77.4.3:14000/dir" }, /does not answer/],
 ])("the reason is named: %s", async (_, hosts, changes, reason) => {
   const error = await order(hosts, changes).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(OrderError);
   expect(String(error)).toMatch(reason);
+});
+
+it("the reason is named: an unknown customer", async () => {
+  const { directory, caBundle } = server;
+  const issuer = { directory, caBundle, email: "me@example.org", externalAccount: undefined };
+  const unknown = { issuer, accountKey: authority.makeAccountKey(), hosts: ["a.example.org"], boards: [] };
+  await expect(authority.order(unknown, new AbortController().signal)).rejects.toThrow("set eab-key-id");
 });
 
 it("the authority is reached through the board's proxy", async () => {

@@ -72,11 +72,13 @@ function parseRetryTime(output: string): number | undefined {
 
 function explainConnectionFailure(output: string, directory: string): string {
   const lines = output.split("\n").filter((line) => line.trim() !== "");
-  const message = (lines.at(-1) ?? "no message").replace(/^[\d/]+ [\d:]+ /, "").slice(0, detailLengthMax);
-  if (/External Account Binding/i.test(message)) return accountRequiredMessage;
-  if (/x509: /.test(message))
+  const line = (lines.at(-1) ?? "no message").replace(/^[\d/]+ [\d:]+ /, "");
+  // Keep the end of a long line, because lego prints the cause last.
+  const message = line.length > detailLengthMax ? `…${line.slice(-detailLengthMax)}` : line;
+  if (/External Account Binding/i.test(line)) return accountRequiredMessage;
+  if (/x509: /.test(line))
     return `the certificate of ${directory} cannot be verified (${message}): put the certificate of its authority into ca-bundle of the issuer`;
-  if (/dial tcp|no such host|timeout|connection refused|EOF/i.test(message))
+  if (/dial tcp|no such host|timeout|connection refused|EOF/i.test(line))
     return `${directory} does not answer (${message}): check the address, and the leader's connection to it`;
   return `the order failed: ${message}`;
 }

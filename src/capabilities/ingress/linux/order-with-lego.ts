@@ -9,6 +9,7 @@ import { toOrderError } from "./order-failure.ts";
 
 const timeoutMs = 5 * 60_000;
 const outputLengthMax = 100_000;
+const unknownAccount = "acme:error:accountDoesNotExist";
 
 interface LegoResult {
   readonly isDone: boolean;
@@ -27,17 +28,23 @@ export async function orderWithLego(
   order: CertificateOrder,
   signal: AbortSignal,
 ): Promise<IssuedCertificate> {
-  const { directory, caBundle } = order.issuer;
+  const { directory, caBundle, externalAccount: customer } = order.issuer;
   await mkdir(runDirectory, { recursive: true, mode: 0o700 });
   const place = await mkdtemp(join(runDirectory, "order-"));
   try {
     const trusted = join(place, "authority.pem");
     if (caBundle !== undefined) await writeFile(trusted, caBundle);
     await mkdir(join(place, "web"));
-    const lego = createLegoRunner(place, caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted }, signal);
+    const settings = {
+      ...(caBundle !== undefined && { LEGO_CA_CERTIFICATES: trusted }),
+      // Other users of the board can read a command line, but not the environment.
+      ...(customer !== undefined && { LEGO_EAB_KID: customer.keyId, LEGO_EAB_HMAC: customer.hmacKey }),
+    };
+    const lego = createLegoRunner(place, settings, signal);
+    const { output: help } = await lego.run(["--help"]);
     // Detect lego 5 by its command `accounts`, because Debian's builds report their version as "dev".
-    const isRelease5 = /^\s+accounts\s/m.test((await lego.run(["--help"])).output);
-    const { isDone, output } = await (isRelease5 ? runRelease5 : runRelease4)(lego, order);
+    const isRelease5 = /^\s+accounts\s/m.test(help);
+    const { isDone, output } = await (isRelease5 ? runRelease5(lego, order) : runRelease4(lego, order, help));
     if (!isDone) throw toOrderError(output, directory, order.hosts);
     const issued = join(place, "certificates");
     const names = await readdir(issued);
@@ -70,11 +77,25 @@ function createLegoRunner(place: string, settings: NodeJS.ProcessEnv, signal: Ab
   };
 }
 
-async function runRelease4({ place, run }: Lego, order: CertificateOrder): Promise<LegoResult> {
-  const { externalAccount: customer } = order.issuer;
-  await writeAccountKey(join(accountDirectory(place, order), "keys"), order);
-  const binding = customer === undefined ? [] : ["--eab", "--kid", customer.keyId, "--hmac", customer.hmacKey];
-  return run([...accountOptions(place, order), ...binding, ...orderOptions(place, order), "run"]);
+/**
+ * Runs the order with lego 4. Before 4.14, it takes a customer's key only on its command line. So that key is given only
+ * if the account is not registered yet. With an `account.json`, lego looks the account up instead of registering it.
+ */
+async function runRelease4({ place, run }: Lego, order: CertificateOrder, help: string): Promise<LegoResult> {
+  const { email, externalAccount: customer } = order.issuer;
+  const account = accountDirectory(place, order);
+  await writeAccountKey(join(account, "keys"), order);
+  const runOrder = (...binding: string[]) =>
+    run([...accountOptions(place, order), ...binding, ...orderOptions(place, order), "run"]);
+  if (customer === undefined) return runOrder();
+  if (help.includes("LEGO_EAB_HMAC")) return runOrder("--eab");
+
+  const accountFile = join(account, "account.json");
+  await writeFile(accountFile, JSON.stringify({ email }));
+  const first = await runOrder("--eab");
+  if (first.isDone || !first.output.includes(unknownAccount)) return first;
+  await rm(accountFile);
+  return runOrder("--eab", "--kid", customer.keyId, "--hmac", customer.hmacKey);
 }
 
 /**
@@ -88,10 +109,10 @@ async function runRelease5({ place, run }: Lego, order: CertificateOrder): Promi
   await writeFile(join(account, "account.json"), JSON.stringify({ id: email, email, server }));
   const runOrder = () => run(["run", ...accountOptions(place, order), ...orderOptions(place, order)]);
   const first = await runOrder();
-  if (first.isDone || !first.output.includes("acme:error:accountDoesNotExist")) return first;
+  if (first.isDone || !first.output.includes(unknownAccount)) return first;
 
   const newAccount = accountOptions(join(place, "new"), order);
-  const binding = customer === undefined ? [] : ["--eab", "--eab.kid", customer.keyId, "--eab.hmac", customer.hmacKey];
+  const binding = customer === undefined ? [] : ["--eab"];
   const registered = await run(["accounts", "register", ...newAccount, ...binding, "--accept-tos"]);
   if (!registered.isDone) return registered;
   const exchanged = await run(["accounts", "keyrollover", ...newAccount, "--private-key", keyFile], "Y\n");
