@@ -1,6 +1,6 @@
 /** The package beside others: the real apt and dpkg-query, on a system that consists of a list of packages. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -74,4 +74,21 @@ it("keeps the programs that Bramble runs from an autoremove that ignores recomme
   const env = { ...process.env, APT_CONFIG: join(root, "apt.conf") };
   const plan = execFileSync("apt-get", ["--simulate", "autopurge"], { env, encoding: "utf8", stdio: "pipe" });
   expect(Array.from(plan.matchAll(/^Purg (\S+)/gm), ([, name]) => name)).toEqual(["gitk"]);
+});
+
+it.each([
+  ["with its key", "other.asc", []],
+  ["but not a key that a source of the user names", "bramble-keyring.asc", ["bramble-keyring.asc"]],
+])("a purge removes install.sh's apt source, %s", (_, ownKey, kept) => {
+  const apt = system({
+    "keyrings/bramble-keyring.asc": "",
+    "sources.list.d/bramble.sources": "# Written by Bramble's install.sh\n",
+  });
+  writeFileSync(join(apt, "sources.list.d/own.list"), `deb [signed-by=${apt}/keyrings/${ownKey}] file:/srv ./`);
+  // Only this function runs, because the rest of the script would change this machine.
+  const script = readFileSync(join(tree, "DEBIAN/postrm"), "utf8");
+  const [remove = ""] = /^remove_apt_source\(\) \{.*?^\}$/ms.exec(script) ?? [];
+  execFileSync("sh", ["-ec", `${remove.replaceAll("/etc/apt", apt)}\nremove_apt_source`]);
+  expect(readdirSync(join(apt, "sources.list.d"))).toEqual(["own.list"]);
+  expect(readdirSync(join(apt, "keyrings"))).toEqual(kept);
 });
