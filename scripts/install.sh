@@ -15,6 +15,7 @@
 #   --engine NAME     BRAMBLE_ENGINE    docker, or podman, which takes less memory; a board keeps its engine unless given
 #   --files DIR       BRAMBLE_FILES     the release's files; those beside this script unless given
 #   --url URL         BRAMBLE_URL       where to download them, https://…
+#   --apt-url URL     BRAMBLE_APT_URL   where apt finds newer versions; that of --url unless given
 #   --sums SHA256     BRAMBLE_SUMS      what SHA256SUMS itself must be, to trust nobody on the way
 #   --registry-ca HOST=FILE  BRAMBLE_REGISTRY_CA  pull images from HOST, whose certificate is of the CA in FILE
 #   --no-packages     BRAMBLE_PACKAGES=0   do not install what is missing from the distribution
@@ -39,6 +40,7 @@ chosen_engine=docker
 engine=${BRAMBLE_ENGINE:-$chosen_engine}
 files=${BRAMBLE_FILES:-}
 url=${BRAMBLE_URL:-}
+apt_url=${BRAMBLE_APT_URL:-}
 sums=${BRAMBLE_SUMS:-}
 registry_ca=${BRAMBLE_REGISTRY_CA:-}
 packages=${BRAMBLE_PACKAGES:-1}
@@ -88,7 +90,7 @@ while [ $# -gt 0 ]; do
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p;}' "$0"
       exit 0
       ;;
-    --join | --token | --token-file | --fleet | --name | --address | --engine | --files | --url | --sums | --wait | --registry-ca)
+    --join | --token | --token-file | --fleet | --name | --address | --engine | --files | --url | --apt-url | --sums | --wait | --registry-ca)
       [ $# -ge 2 ] || stop "$1 needs a value: see $0 --help"
       case $1 in
         --join) join=$2 ;;
@@ -100,6 +102,7 @@ while [ $# -gt 0 ]; do
         --engine) engine=$2 ;;
         --files) files=$2 ;;
         --url) url=$2 ;;
+        --apt-url) apt_url=$2 ;;
         --sums) sums=$2 ;;
         --wait) wait_seconds=$2 ;;
         --registry-ca) registry_ca=$2 ;;
@@ -154,6 +157,7 @@ if [ -z "$files" ] && [ -z "$url" ]; then
     stop "there is no release beside $0: say where it is with --files DIR, or --url https://…"
   fi
 fi
+[ -n "$files" ] || apt_url=${apt_url:-$url}
 fetch() {
   if [ -n "$files" ]; then
     [ -e "$files/$1" ] || stop "$files/$1 is missing: copy the whole release there, SHA256SUMS too"
@@ -323,15 +327,15 @@ add_apt_source() {
   local mark="# Written by Bramble's install.sh, and removed when the package is purged."
   if [ -e "$source" ] && ! grep -qxF "$mark" "$source"; then return; fi
   if grep -rqsF --exclude="${source##*/}" "$keyring" /etc/apt/sources.list /etc/apt/sources.list.d; then return; fi
-  if [[ $url =~ ^[^/]*//[^/]*@ ]]; then
+  if [[ $apt_url =~ ^[^/]*//[^/]*@ ]]; then
     note "apt's sources are not changed, because every user could read the URL's password there: see 'man apt_auth.conf'"
     return
   fi
   fetch_checked bramble-keyring.asc
   install -D -m 644 "$scratch/bramble-keyring.asc" "$keyring"
-  printf '%s\n' "$mark" "Types: deb" "URIs: ${url%/}/" "Suites: ./" "Signed-By: $keyring" |
+  printf '%s\n' "$mark" "Types: deb" "URIs: ${apt_url%/}/" "Suites: ./" "Signed-By: $keyring" |
     install -D -m 644 /dev/stdin "$source"
-  note "apt takes newer versions from ${url%/}/"
+  note "apt takes newer versions from ${apt_url%/}/"
 }
 
 step "program"
@@ -344,7 +348,7 @@ if have dpkg; then
       stop "the package could not be installed: the end of what dpkg said is above"
     note "installed $version"
   fi
-  if [ -z "$files" ] && grep -q '  bramble-keyring[.]asc$' "$scratch/SHA256SUMS"; then add_apt_source; fi
+  if [ -n "$apt_url" ] && grep -q '  bramble-keyring[.]asc$' "$scratch/SHA256SUMS"; then add_apt_source; fi
   bramble=/usr/bin/bramble
 else
   bramble=/usr/local/bin/bramble

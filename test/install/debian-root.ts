@@ -63,6 +63,7 @@ export async function makeDebianArchive(
 export async function layLan(): Promise<void> {
   await removeLan();
   await runTool(["ip", "netns", "add", lan]);
+  await runTool(["ip", "-n", lan, "link", "set", "lo", "up"]);
   await runTool(["ip", "-n", lan, "link", "add", "br0", "type", "bridge"]);
   await runTool(["ip", "-n", lan, "link", "set", "br0", "up"]);
   await runTool(["ip", "-n", lan, "address", "add", "10.98.77.254/24", "dev", "br0"]);

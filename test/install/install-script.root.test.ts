@@ -107,7 +107,7 @@ describe("install.sh", () => {
     const [addSource = ""] = /^add_apt_source\(\) \{.*?^\}$/ms.exec(readFileSync(script, "utf8")) ?? [];
     const helpers = 'note() { :; }; fetch_checked() { touch "$scratch/$1"; }';
     const lines = ["set -euo pipefail", helpers, addSource.replaceAll("/etc/apt", apt), "add_apt_source"];
-    const env = { ...process.env, url, scratch: apt };
+    const env = { ...process.env, apt_url: url, scratch: apt };
     expect(spawnSync("bash", ["-c", lines.join("\n")], { env }).status).toBe(0);
     const written = ["sources.list.d/bramble.sources", "keyrings/bramble-keyring.asc"];
     expect(written.map((name) => existsSync(join(apt, name)))).toEqual([isAdded, isAdded]);

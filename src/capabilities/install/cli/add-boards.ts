@@ -6,7 +6,7 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { inParallel } from "../../../lib/in-parallel.ts";
 import { BoardLines } from "./board-lines.ts";
 import { BoardLink, type LinkContext } from "./board-link.ts";
-import { readMembers, withToken } from "./fleet-control.ts";
+import { readVoters, withToken } from "./fleet-control.ts";
 import type { InstallRelease, ReleaseFlags } from "./install-release.ts";
 import {
   chooseAddress,
@@ -51,6 +51,8 @@ interface NewBoard extends Board {
 }
 
 const boardsAtOnce = 8;
+const secondFleetWarning =
+  "this fleet is new, and not every board could be examined: if one of those has a fleet already, run `sudo bramble leave --yes` on the new boards, delete the new kubeconfig, and add them again";
 
 /** Installs and adds the boards, and prints a report. Then throws `ExitCode` if anything failed. */
 export async function addBoards(
@@ -61,6 +63,7 @@ export async function addBoards(
   signal: AbortSignal,
 ): Promise<void> {
   const known = await actions.findKnownFleets(flags);
+  requireOneFleet(flags, known);
   const givenPassword =
     flags.sudoPasswordFile === undefined ? undefined : await actions.readPassword(flags.sudoPasswordFile);
   await using release = await actions.openInstallRelease(flags, signal);
@@ -80,6 +83,14 @@ export async function addBoards(
     given.map(({ destination }) => destination),
     addition.results,
     io,
+  );
+}
+
+/** Refuses a `--fleet` that contradicts `--kubeconfig`, because a mistyped name would found a second fleet. */
+function requireOneFleet({ fleet, kubeconfig }: AddFlags, [given]: readonly KnownFleet[]): void {
+  if (kubeconfig === undefined || fleet === undefined || given === undefined || given.fleet === fleet) return;
+  throw new UsageError(
+    `${kubeconfig} is for the fleet ${given.fleet}, not ${fleet}: remove --fleet, or give --kubeconfig the name of a new file`,
   );
 }
 
@@ -125,6 +136,7 @@ class Addition {
     const installed = await this.#forEachBoard(planned, (board) => this.#install(board));
     const fleet = existing ?? (await this.#createFleet(installed.shift()));
     if (fleet === undefined) return;
+    if (existing === undefined && boards.length < given.length) this.results.warning = secondFleetWarning;
     try {
       await this.#forEachBoard(installed, (board) => this.#join(board, fleet));
       this.#lines.clear();
@@ -167,15 +179,16 @@ class Addition {
   /** Installs the release and reboots if needed. This comes before joining, so that the reboot disturbs no pod. */
   async #install(board: NewBoard): Promise<NewBoard> {
     const { link, destination, facts, plan } = board;
+    const { release } = this.#setting;
     this.#lines.show(destination, `checking the release for ${plan.architecture}`);
-    const files = await this.#setting.release.filesFor({ ...plan, hasDpkg: facts.hasDpkg }, (what, bytes, totalBytes) =>
+    const files = await release.filesFor({ ...plan, hasDpkg: facts.hasDpkg }, (what, bytes, totalBytes) =>
       this.#lines.update(destination, `${what}, ${byteText(bytes)} of ${byteText(totalBytes)}`),
     );
     await sendRelease(link, files, this.#lines);
-    await runInstaller(link, plan.engine, this.#lines);
+    await runInstaller(link, { engine: plan.engine, aptUrl: release.aptUrl }, this.#lines);
     if (needsReboot(await readFindings(link)) && (await this.#askToReboot(destination))) {
       this.#lines.show(destination, "rebooting, to turn memory limits on");
-      await link.reboot((await link.readFacts()).bootId);
+      await link.reboot();
     }
     this.#lines.show(destination, "installed");
     return board;
@@ -205,7 +218,7 @@ class Addition {
   }
 
   async #join(board: NewBoard, { control }: Fleet): Promise<void> {
-    const { server } = await readMembers(control);
+    const { server } = await readVoters(control);
     await withToken(control, async (token) => {
       await this.#joinOrCreateFleet(board, "joining the fleet", ["join", server], token);
     });

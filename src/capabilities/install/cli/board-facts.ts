@@ -40,7 +40,7 @@ export function parseBoardFacts(output: string): BoardFacts {
     memoryBytes: Number(fact("memoryKibibytes") ?? Number.POSITIVE_INFINITY) * 1_024,
     hasDpkg: fact("dpkg") !== undefined,
     hasSystemd: fact("systemd") !== undefined,
-    bootId: fact("bootId") ?? "",
+    bootId: fact("bootId"),
     routeAddress: fact("routeAddress"),
     otherDataDir: dataDir === defaultDataDir ? undefined : dataDir,
     membership: parseMembership(fact("identity"), fact("ca")),

@@ -66,9 +66,12 @@ export class BoardLink {
     return parseBoardFacts(await this.run(factsScript));
   }
 
-  /** Reboots the board, unless it has booted since it had `bootId`, and waits until it is back. */
-  async reboot(bootId: string): Promise<void> {
+  /** Reboots the board, and waits until it is back with a new boot ID. Throws `UsageError`. */
+  async reboot(): Promise<void> {
     const { io, signal } = this.#context;
+    const { bootId } = await this.readFacts();
+    if (bootId === undefined)
+      throw new UsageError("its boot ID cannot be read: reboot it yourself, then run this command again");
     const isOldBoot = new UsageError("it has not rebooted: reboot it yourself, then run this command again");
     const polling = { everyMs: reconnectEveryMs, timeoutMs: returnMsMax, signal };
     let isAsked = false;
@@ -79,7 +82,9 @@ export class BoardLink {
       async () => {
         const shell = await this.#getShell();
         try {
-          if (parseBoardFacts((await shell.run(factsScript)).output).bootId !== bootId) return;
+          // A board that is shutting down may answer without a boot ID.
+          const { bootId: current = bootId } = parseBoardFacts((await shell.run(factsScript)).output);
+          if (current !== bootId) return;
           if (!isAsked) outputOrThrow(await shell.run("systemctl reboot"));
           isAsked = true;
         } catch (error) {

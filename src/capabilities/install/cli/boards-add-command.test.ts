@@ -2,36 +2,43 @@
 import { expect, it } from "vitest";
 import { brambleCommand } from "../../../cli/testing/bramble-command.ts";
 import { type BoardShell, LinkError, type ShellRequest } from "./board-shell.ts";
+import type { KnownFleet } from "./plan.ts";
 
+const aptUrl = "https://example.org/bramble/";
 const piFacts = "kernel=Linux\nmachine=aarch64\nbits=64\nhostName=shed\nsystemd=yes\ndpkg=/usr/bin/dpkg\n";
 
 /** A board that answers the first script with `facts`, and the installer by `install`. */
 function shellOf(
   facts: string,
-  install: () => { status: number; output: string } = () => ({ status: 0, output: "" }),
+  install: (script: string) => { status: number; output: string } = () => ({ status: 0, output: "" }),
 ): BoardShell {
   return {
     address: "",
-    run: async (script) => (script.includes("bash /var/cache") ? install() : { status: 0, output: facts }),
+    run: async (script) => (script.includes("bash /var/cache") ? install(script) : { status: 0, output: facts }),
     send: async () => ({ status: 0, output: "" }),
     close() {},
   };
 }
 
-function boardsAdd(boards: string | readonly string[], openBoardShell: (request: ShellRequest) => Promise<BoardShell>) {
+function boardsAdd(
+  boards: string | readonly string[],
+  openBoardShell: (request: ShellRequest) => Promise<BoardShell>,
+  { flags = [], known = [] }: { flags?: readonly string[]; known?: readonly KnownFleet[] } = {},
+) {
   const words = [
     "boards",
     "add",
     "--release",
     "release",
+    ...flags,
     "--",
     ...(typeof boards === "string" ? boards.split(" ") : boards),
   ];
-  const release = { version: "1.2.3", filesFor: async () => [], async [Symbol.asyncDispose]() {} };
+  const release = { version: "1.2.3", aptUrl, filesFor: async () => [], async [Symbol.asyncDispose]() {} };
   return brambleCommand(words, {
     actions: {
       openBoardShell,
-      findKnownFleets: async () => [],
+      findKnownFleets: async () => known,
       openInstallRelease: async () => release,
       hasTerminal: () => false,
     },
@@ -89,4 +96,30 @@ it.each([
   expect(connections).toBeGreaterThan(1);
   expect(err).toContain("bramble: pi@shed: it lost its link (Broken pipe); when it is back, run this command again");
   expect(code).toBe(1);
+});
+
+it("founds no second fleet for a mistyped --fleet", async () => {
+  const known = [{ fleet: "home", caSha256: "aa", path: "home.yaml", isChosen: true }];
+  const flags = ["--kubeconfig", "home.yaml", "--fleet", "hoem"];
+  const { err } = await boardsAdd("pi@shed", () => expect.unreachable(), { flags, known });
+  expect(err).toContain("home.yaml is for the fleet home, not hoem");
+});
+
+it("gives the installer the release's apt repository", async () => {
+  const { err } = await boardsAdd("pi@shed", async () => shellOf(piFacts, (script) => ({ status: 1, output: script })));
+  expect(err).toContain(`'--apt-url' '${aptUrl}'`);
+});
+
+it.each([
+  ["before the reboot", "", "its boot ID cannot be read"],
+  ["after it was told to reboot", "bootId=1\n", "it has not rebooted"],
+])("does not take a missing boot ID %s for a reboot", async (_, bootId, message) => {
+  const findings = [{ check: "cgroup-memory", severity: "error", what: "", fix: "reboot" }];
+  let facts = piFacts + bootId;
+  const run = async (script: string) => {
+    if (script === "systemctl reboot") facts = piFacts;
+    return { status: 0, output: script.startsWith("bramble doctor") ? JSON.stringify({ findings }) : facts };
+  };
+  const { err } = await boardsAdd("pi@shed", async () => ({ ...shellOf(piFacts), run }), { flags: ["--yes"] });
+  expect(err).toContain(`bramble: pi@shed: ${message}`);
 });

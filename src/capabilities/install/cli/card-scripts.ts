@@ -1,6 +1,6 @@
 /** The shell scripts with which a stock system, such as Raspberry Pi OS, installs Bramble from its boot partition. */
 import { errorFileName } from "../../../cli/boot-file.ts";
-import type { EngineName } from "../../../lib/engines.ts";
+import { formatInstallerArguments, type InstallerSettings } from "./install-release.ts";
 import { podmanBelowBytes } from "./plan.ts";
 
 /** The folder of the boot partition with the release and these scripts. The board deletes it when it is Ready. */
@@ -54,8 +54,8 @@ const tooOld = "This system is too old for a prepared card: write Raspberry Pi O
  */
 export const firstRunLine = `if [ -d ${folder} ]; then sh ${folder}/${hookName}; else echo '${tooOld}' >/boot/${errorFileName}; fi ${ownMark}`;
 
-/** Builds the install script, whose steps are all safe to repeat. Without `engine`, boards under 1 GB get Podman. */
-export function firstBootScript(engine: EngineName | undefined): string {
+/** Builds the install script, whose steps are all safe to repeat. Without an engine, boards under 1 GB get Podman. */
+export function firstBootScript(settings: InstallerSettings): string {
   return `#!/bin/bash
 ${ownMark}
 set -uo pipefail
@@ -75,17 +75,23 @@ logged() { "$@" 2>&1 | tee $output; }
 # The user's own settings come first: the host name, the network and packages.
 if command -v cloud-init >/dev/null; then timeout 30m cloud-init status --wait >/dev/null; fi
 
-engine=${engine ?? ""}
+# This is only a default: the option --engine takes precedence.
 kibibytes=$(awk '/^MemTotal:/ {print $2}' /proc/meminfo)
-if [ -z "$engine" ] && [ $((kibibytes * 1024)) -lt ${podmanBelowBytes} ]; then engine=podman; fi
+if [ $((kibibytes * 1024)) -lt ${podmanBelowBytes} ]; then export BRAMBLE_ENGINE=podman; fi
 
 pause=15
-until logged env BRAMBLE_ENGINE="$engine" bash ${folder}/install.sh --no-fleet; do
+until logged bash ${folder}/install.sh ${formatInstallerArguments(settings)}; do
   report "Bramble is not installed yet, and the board keeps trying. The last attempt ended with:"
   sleep $pause
   [ $pause -ge 480 ] || pause=$((pause * 2))
 done
 rm -f $error_file
+
+# The memory cgroup may need a reboot. Reboot only once, in case the kernel ignores cmdline.txt.
+if grep -qx ' *fix: reboot' $output && mkdir ${folder}/rebooted 2>/dev/null; then
+  sync
+  systemctl reboot && exit
+fi
 
 if ! logged bramble first-boot --keep-system --boot-dir ${bootDir}; then
   [ -e $error_file ] || report "The board has not joined its fleet, and tries again at its next start:"

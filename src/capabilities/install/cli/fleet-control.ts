@@ -58,20 +58,19 @@ export function controlByApi(fleet: FleetConnection, io: CliContext): FleetContr
 }
 
 const nodeListSchema = z.object({ items: z.array(nodeSchema) });
+const unreadableAnswer = "the fleet's answer cannot be read: use the bramble of the fleet's own release";
 
-interface ReadMembers extends FleetMembers {
+interface ReadVoters extends Omit<FleetMembers, "boards"> {
   /** The leader's API address, at which boards join. */
   readonly server: string;
   /** The address of each voter, by its name. */
   readonly voterHosts: ReadonlyMap<string, string>;
 }
 
-/** Reads the fleet's voters and boards. Throws `UsageError` if the answer is unreadable or there is no leader. */
-export async function readMembers(control: FleetControl): Promise<ReadMembers> {
+/** Reads the fleet's voters. Throws `UsageError` if the answer is unreadable or there is no leader. */
+export async function readVoters(control: FleetControl): Promise<ReadVoters> {
   const listed = jsonAs(fleetVotersSchema, await control.listVoters());
-  const nodes = jsonAs(nodeListSchema, await control.getNodes());
-  if (listed === undefined || nodes === undefined)
-    throw new UsageError("the fleet's answer cannot be read: use the bramble of the fleet's own release");
+  if (listed === undefined) throw new UsageError(unreadableAnswer);
   const { leaderApi, voters, invited } = listed;
   if (leaderApi === undefined) throw new UsageError("the fleet has no leader: switch its voters on");
   const withRole = (role: string) => voters.filter((voter) => voter.role === role).map(({ node }) => node);
@@ -80,12 +79,20 @@ export async function readMembers(control: FleetControl): Promise<ReadMembers> {
     voterHosts: new Map(voters.map(({ node, address }) => [node, hostOf(address)])),
     voters: withRole("voter"),
     invited: [...withRole("learner"), ...invited],
-    boards: nodes.items.map((node) => ({
-      node: node.metadata.name,
-      isReady: isNodeReady(node),
-      memoryBytes: quantityValue(node.status?.capacity?.["memory"] ?? "0"),
-    })),
   };
+}
+
+/** Reads the fleet's voters and boards. Throws like `readVoters`. */
+export async function readMembers(control: FleetControl): Promise<FleetMembers> {
+  const { voters, invited } = await readVoters(control);
+  const nodes = jsonAs(nodeListSchema, await control.getNodes());
+  if (nodes === undefined) throw new UsageError(unreadableAnswer);
+  const boards = nodes.items.map((node) => ({
+    node: node.metadata.name,
+    isReady: isNodeReady(node),
+    memoryBytes: quantityValue(node.status?.capacity?.["memory"] ?? "0"),
+  }));
+  return { boards, voters, invited };
 }
 
 /** Runs `use` with a new token for boards, and deletes the token afterwards. */

@@ -1,6 +1,8 @@
 /** The release that a laptop installs on boards, and the options that name it. */
 import { type Command, Option } from "commander";
+import type { EngineName } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 
 /** A board's processor architecture, by its name in Debian and Kubernetes. */
 export type BoardArchitecture = "amd64" | "arm64";
@@ -23,6 +25,8 @@ export interface CheckedFile {
 /** A release to install on boards. Disposing of it deletes the downloaded files. */
 export interface InstallRelease extends AsyncDisposable {
   readonly version: string;
+  /** The release's URL, if boards can use it as an apt repository. */
+  readonly aptUrl: string | undefined;
   /**
    * The files that `install.sh` needs beside itself, including itself. Each is downloaded and checked once. A system
    * without dpkg gets the executable and the units instead of the package. Throws `UsageError`.
@@ -31,6 +35,20 @@ export interface InstallRelease extends AsyncDisposable {
     system: { readonly architecture: BoardArchitecture; readonly hasDpkg: boolean },
     onProgress: (what: string, bytes: number, totalBytes: number) => void,
   ): Promise<readonly CheckedFile[]>;
+}
+
+export interface InstallerSettings extends Pick<InstallRelease, "aptUrl"> {
+  readonly engine: EngineName | undefined;
+}
+
+/** Builds the arguments with which `install.sh` installs and fixes a board, without joining a fleet. */
+export function formatInstallerArguments({ engine, aptUrl }: InstallerSettings): string {
+  return quoteForShell(
+    "--no-fleet",
+    "--fix",
+    ...(engine === undefined ? [] : ["--engine", engine]),
+    ...(aptUrl === undefined ? [] : ["--apt-url", aptUrl]),
+  );
 }
 
 /** Adds the options `--release` and `--sums` to the command. */

@@ -2,14 +2,13 @@
 import { z } from "zod";
 import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { byteText } from "../../../lib/byte-text.ts";
-import type { EngineName } from "../../../lib/engines.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardLink, outputOrThrow } from "./board-link.ts";
-import type { CheckedFile } from "./install-release.ts";
+import { type CheckedFile, formatInstallerArguments, type InstallerSettings } from "./install-release.ts";
 import type { BoardFacts } from "./plan.ts";
 
 /** Holds the release and the installer's log until the board is Ready. Unlike /tmp, it outlasts a reboot. */
@@ -43,9 +42,8 @@ export function sendRelease(link: BoardLink, files: readonly CheckedFile[], line
  * Runs `install.sh` without joining a fleet. If the SSH connection breaks, it still finishes, because `tee -p`
  * continues without a reader. A lock makes the next step wait until then.
  */
-export async function runInstaller(link: BoardLink, engine: EngineName | undefined, lines: BoardLines): Promise<void> {
-  const args = ["--no-fleet", "--fix", ...(engine === undefined ? [] : ["--engine", engine])];
-  const installer = `${locked} bash ${directory}/install.sh ${quoteForShell(...args)}`;
+export async function runInstaller(link: BoardLink, settings: InstallerSettings, lines: BoardLines): Promise<void> {
+  const installer = `${locked} bash ${directory}/install.sh ${formatInstallerArguments(settings)}`;
   await link.run(`set -o pipefail; ${installer} 2>&1 | tee -p -a ${directory}/log`, (line) => {
     const [, step] = /^▸ (.+)/.exec(line) ?? [];
     if (step !== undefined) lines.show(link.destination, `installing: ${step}`);

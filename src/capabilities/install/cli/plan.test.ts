@@ -46,9 +46,9 @@ describe("chooseFleet", () => {
   it.each<[string, FoundBoard[], KnownFleet[], string | undefined, string | undefined]>([
     ["founds one where there is none", [fresh], [], undefined, undefined],
     ["takes the first board's", [memberOf(home, "kitchen"), fresh], [], undefined, "home"],
-    ["does not follow a later board into its fleet", [fresh, memberOf(farm, "barn")], [], undefined, undefined],
-    ["skips a board that cannot found one", [board("old", { bits: 32 }), memberOf(home, "b")], [], undefined, "home"],
-    ["takes a later board's when it is named", [fresh, memberOf(farm, "barn")], [], "farm", "farm"],
+    ["takes a later board's, instead of founding a second", [fresh, memberOf(farm, "barn")], [], undefined, "farm"],
+    ["takes the first of the boards' fleets", [fresh, memberOf(home, "a"), memberOf(farm, "b")], [], undefined, "home"],
+    ["takes the one that is named", [memberOf(home, "a"), memberOf(farm, "b")], [], "farm", "farm"],
     ["prefers the only kubeconfig to a board", [memberOf(farm, "barn")], [knownHome, knownHome], undefined, "home"],
     [
       "lets a board choose among kubeconfigs",

@@ -19,7 +19,7 @@ export interface BoardFacts {
   readonly memoryBytes: number;
   readonly hasDpkg: boolean;
   readonly hasSystemd: boolean;
-  readonly bootId: string;
+  readonly bootId: string | undefined;
   /** The source address of the default route, if there is one. */
   readonly routeAddress: string | undefined;
   /** Set if the board's configuration names a data directory other than the default. */
@@ -42,8 +42,8 @@ export interface KnownFleet extends FleetIdentity {
 }
 
 /**
- * Chooses the fleet that the boards join; undefined for a new one. Without a kubeconfig only the first usable board
- * decides, so that a later board of another fleet has no effect. Throws `UsageError` if the choice is ambiguous.
+ * Chooses the fleet that the boards join; undefined for a new one. Without a kubeconfig, it is the fleet of the
+ * first board that has one. Throws `UsageError` if the choice is ambiguous.
  */
 export function chooseFleet(
   boards: readonly FoundBoard[],
@@ -54,7 +54,7 @@ export function chooseFleet(
   const memberships = boards.flatMap(({ facts }) => facts.membership ?? []).filter(isWanted);
   const candidates = known.filter(isWanted);
   const [first] = candidates;
-  if (first === undefined) return wantedName === undefined ? boards.find(isUsable)?.facts.membership : memberships[0];
+  if (first === undefined) return memberships[0];
   const chosen = candidates.find(({ isChosen }) => isChosen);
   if (chosen !== undefined) return chosen;
   if (candidates.every(({ caSha256 }) => caSha256 === first.caSha256)) return first;
@@ -64,12 +64,6 @@ export function chooseFleet(
   throw new UsageError(
     `this machine has kubeconfigs of several fleets (${fleets}): choose one with --fleet or --kubeconfig`,
   );
-}
-
-/** Whether the board is in a fleet already, or could start a new one. */
-function isUsable(board: FoundBoard): boolean {
-  const newFleet = { fleet: undefined, takenNames: [], engine: undefined };
-  return board.facts.membership !== undefined || planBoard(board, newFleet, new Map()).kind === "install";
 }
 
 export interface InstallPlan {

@@ -47,7 +47,8 @@ export async function prepareCard(path: string, flags: PrepareFlags, actions: Ac
 
   const { membership, advice } = await prepareAdmission(flags, actions, io);
   const bootFile = { name: bootFileName, content: editBootFile(card, membership, flags) };
-  const installer = files && { release: files, firstBootScript: firstBootScript(flags.engine) };
+  const settings = { engine: flags.engine, aptUrl: release?.aptUrl };
+  const installer = files && { release: files, firstBootScript: firstBootScript(settings) };
   await actions.writeCard(path, [bootFile, ...plan.files], installer);
   for (const note of plan.notes) io.err(`${note}\n`);
   io.out(`${path} is prepared${release === undefined ? "" : ` with Bramble ${release.version}`}. ${advice}

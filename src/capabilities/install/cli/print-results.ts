@@ -14,13 +14,14 @@ export interface BoardResults {
   readonly failures: Map<string, string>;
   /** A failure that concerns no single board. */
   fleetFailure?: string;
+  warning?: string;
   fleet?: { readonly name: string; readonly kubeconfig: string };
   voters?: readonly string[];
 }
 
 /** Prints the result for each board and for the fleet. Throws `ExitCode` if anything failed. */
 export function printResults(destinations: readonly string[], results: BoardResults, io: CliContext): void {
-  const { ready, failures, fleetFailure, fleet, voters } = results;
+  const { ready, failures, fleetFailure, warning, fleet, voters } = results;
   io.err("\n");
   for (const destination of destinations) {
     const board = ready.get(destination);
@@ -36,6 +37,7 @@ export function printResults(destinations: readonly string[], results: BoardResu
     io.out(`\n${toOneLine(`The fleet ${fleet.name} is running.${votersText}`)} To use it:\n\n`);
     io.out(`    ${kubeconfigLine(fleet.kubeconfig)}\n    bramble get nodes\n    bramble dashboard\n\n`);
   }
+  if (warning !== undefined) io.err(`warning: ${warning}\n`);
   for (const [destination, reason] of failures) io.err(`bramble: ${destination}: ${toOneLine(reason)}\n`);
   if (fleetFailure !== undefined) io.err(`bramble: ${toOneLine(fleetFailure)}\n`);
   const missing = destinations.filter((destination) => !ready.has(destination));

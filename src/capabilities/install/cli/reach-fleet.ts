@@ -2,7 +2,7 @@
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { BoardLink } from "./board-link.ts";
-import { controlByApi, controlByShell, type FleetControl, readMembers } from "./fleet-control.ts";
+import { controlByApi, controlByShell, type FleetControl, readMembers, readVoters } from "./fleet-control.ts";
 import type { LaptopActions } from "./laptop-actions.ts";
 import type { KnownFleet } from "./plan.ts";
 
@@ -36,14 +36,14 @@ export async function connectToFleet(
       throw new UsageError(`the fleet ${name} does not answer on ${voter.destination}: ${messageOf(cause)}`, { cause });
     });
     const save = async () => {
-      const { voterHosts } = await readMembers(control);
+      const { voterHosts } = await readVoters(control);
       return actions.saveKubeconfig({ text: await voter.run("bramble kubeconfig"), voterHosts }, files.kubeconfig);
     };
     return { name, control, takenNames, keepKubeconfig: async () => known?.path ?? save() };
   }
   if (known === undefined)
     throw new UsageError(
-      `no running voter of the fleet ${name} was named: name one too, or give its kubeconfig with --kubeconfig`,
+      `no running voter of the fleet ${name} was named: name one too, or give its kubeconfig with --kubeconfig; for a new fleet, give another name with --fleet`,
     );
   try {
     const fleet = await actions.connect(known.isChosen ? files : { dataDir: files.dataDir, kubeconfig: known.path });

@@ -10,6 +10,7 @@ import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
 import { fleetNameFromCa, readKubeconfig } from "../../../platform/host/clients/read-kubeconfig.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { requireNewFile } from "../../../platform/host/new-file.ts";
+import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
 import type { VoterKubeconfig } from "../cli/laptop-actions.ts";
@@ -57,20 +58,27 @@ async function readFleet(files: AdministratorFiles, path: string, isChosen: bool
   return fleet === undefined ? undefined : { fleet, caSha256: certificateSha256(caPem), path, isChosen };
 }
 
-/** Saves the kubeconfig as a new file and returns its path. Throws `UsageError` if that fails. */
+/** Saves a voter's kubeconfig as a new file and returns its path. Throws `UsageError` if that fails. */
 export async function saveKubeconfig(kubeconfig: VoterKubeconfig, given: string | undefined): Promise<string> {
   const { fleet, text } = rewriteKubeconfig(kubeconfig);
   const path = resolve(given ?? savedKubeconfigPath(fleet));
+  await createPrivateFile(
+    path,
+    text,
+    "to save the fleet's kubeconfig, run this command again with --kubeconfig NEW-FILE",
+  );
+  return path;
+}
+
+/** Writes a new file that only the user can read, and flushes it. Throws `UsageError`, which ends with `remedy`. */
+export async function createPrivateFile(path: string, text: string, remedy: string): Promise<void> {
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await writeFile(path, text, { flag: "wx", mode: 0o600 });
-    return path;
+    await writeFile(path, text, { flag: "wx", mode: 0o600, flush: true });
+    await syncDirectory(dirname(path));
   } catch (cause) {
     const why = hasErrorCode(cause, "EEXIST") ? "exists already" : `cannot be written (${messageOf(cause)})`;
-    throw new UsageError(
-      `${path} ${why}: to save the fleet's kubeconfig, run this command again with --kubeconfig NEW-FILE`,
-      { cause },
-    );
+    throw new UsageError(`${path} ${why}: ${remedy}`, { cause });
   }
 }
 

@@ -1,15 +1,13 @@
 /** The laptop's side of the first sign-in: it keeps a key until the fleet exists, and then makes a kubeconfig with it. */
 import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
-import { mkdir, readFile, rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { readFile, rm } from "node:fs/promises";
 import { z } from "zod";
 import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { HttpsTransport } from "../../../platform/host/clients/https-transport.ts";
 import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
 import { randomHex } from "../../../platform/host/secure-random.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
 import { fetchUnverifiedCas } from "../../../platform/pki/authority-of-server.ts";
 import { authorityProof } from "../../../platform/pki/authority-proof.ts";
 import { createKeyAndCsr, isCertificateOf } from "../../../platform/pki/board-key.ts";
@@ -21,10 +19,11 @@ import {
   laptopRequestSchema,
 } from "../../../protocol/first-sign-in.ts";
 import type { SignedIn } from "../cli/card-actions.ts";
-import { savedKubeconfigPath } from "./laptop-kubeconfigs.ts";
+import { createPrivateFile, savedKubeconfigPath } from "./laptop-kubeconfigs.ts";
 
 const pendingSchema = z.object({ keyPem: z.string(), laptop: laptopRequestSchema });
 const otherWay = "run `sudo bramble kubeconfig` on the board instead";
+const fileRemedy = "move it away or make its folder writable, then run this command again";
 
 /** Creates and saves the laptop's key and certificate request. Reuses an earlier one, so that its card stays usable. */
 export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
@@ -33,13 +32,7 @@ export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
   if (pending !== undefined) return pending.laptop;
   const { keyPem, csrPem } = await createKeyAndCsr("laptop");
   const laptop = { request: csrPem, secret: randomHex(32) };
-  const path = pendingPath(fleet);
-  try {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await writeDurably(path, JSON.stringify({ keyPem, laptop }));
-  } catch (cause) {
-    throw new UsageError(`${path} cannot be written (${messageOf(cause)}): make its folder writable`, { cause });
-  }
+  await createPrivateFile(pendingPath(fleet), JSON.stringify({ keyPem, laptop }), fileRemedy);
   return laptop;
 }
 
@@ -58,11 +51,8 @@ export async function completeSignIn(named: string): Promise<SignedIn> {
     throw new UsageError(
       `${named} has not founded its fleet from this laptop's card: check the address, or ${otherWay}`,
     );
-  requireNoKubeconfig(fleet);
-  await writeDurably(
-    kubeconfig,
-    writeKubeconfig({ fleet, server: `https://${server}`, caPem, certificatePem, keyPem }),
-  );
+  const text = writeKubeconfig({ fleet, server: `https://${server}`, caPem, certificatePem, keyPem });
+  await createPrivateFile(kubeconfig, text, fileRemedy);
   await rm(pendingPath(fleet));
   return { fleet, kubeconfig };
 }

@@ -17,7 +17,8 @@ let release = "";
 
 beforeEach(async () => {
   release = mkdtempSync(join(tmpdir(), "bramble-install-release-"));
-  for (const name of [deb, "bramble-linux-arm64", "install.sh"]) writeFileSync(join(release, name), name);
+  for (const name of [deb, "bramble-linux-arm64", "install.sh", "bramble-keyring.asc"])
+    writeFileSync(join(release, name), name);
   await writeReleaseLists(release, { version: "1.2.3" });
   return () => rmSync(release, { recursive: true });
 });
@@ -36,6 +37,8 @@ it("downloads each file once for all boards, and deletes it afterwards", async (
     .update(readFileSync(join(release, "SHA256SUMS")))
     .digest("hex");
   const opened = await open({ release: url, sums });
+  // Boards cannot reach this machine's loopback address.
+  expect(opened.aptUrl).toBeUndefined();
   const [files] = await Promise.all([opened.filesFor(pi, () => {}), opened.filesFor(pi, () => {})]);
   expect(files.map(({ name }) => name)).toEqual(["SHA256SUMS", "install.sh", deb]);
   expect(files.map(({ path }) => readFileSync(path, "utf8"))).toContain(deb);

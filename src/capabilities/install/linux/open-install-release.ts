@@ -23,6 +23,7 @@ import {
 import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } from "../cli/install-release.ts";
 
 const checksumsName = "SHA256SUMS";
+const keyringName = "bramble-keyring.asc";
 const withoutPackage = ["bramble-starter", "bramble.service", "bramble-pods.service", "config.yaml"];
 
 /** Opens a release, reading only its file lists for now. Throws `UsageError`. */
@@ -38,8 +39,11 @@ export async function openInstallRelease(
   const { version, files } = await readLists(source, sums, signal);
   const scratch = source.directory === undefined ? await makeScratch("bramble-release-") : undefined;
   const checked = new Map<string, Promise<CheckedFile>>();
+  const isSigned = files.some(({ name }) => name === keyringName);
+  const aptUrl = isSigned && isUsableByBoards(release) ? source.displayLocation("") : undefined;
   return {
     version: toOneLine(version, 80),
+    aptUrl,
     async filesFor({ architecture, hasDpkg }, onProgress) {
       const check = async (file: ReleaseFile): Promise<CheckedFile> => {
         const path = join(scratch ?? source.directory ?? "", file.name);
@@ -47,7 +51,8 @@ export async function openInstallRelease(
         return { name: file.name, path, size: file.size, sha256: file.sha256 };
       };
       const found: CheckedFile[] = [];
-      for (const file of chooseFiles(source, files, architecture, hasDpkg)) {
+      const keyring = files.filter(({ name }) => name === keyringName && aptUrl !== undefined);
+      for (const file of [...chooseFiles(source, files, architecture, hasDpkg), ...keyring]) {
         const checking = checked.get(file.name) ?? check(file);
         checked.set(file.name, checking);
         found.push(await checking);
@@ -58,6 +63,13 @@ export async function openInstallRelease(
       if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
     },
   };
+}
+
+/** Whether apt on a board may use this URL. Every user there can read apt's sources, so it must hold no secret. */
+function isUsableByBoards(release: string): boolean {
+  const url = /^https?:\/\//i.test(release) ? URL.parse(release) : null;
+  if (url === null || `${url.username}${url.password}${url.search}` !== "") return false;
+  return !/^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
 }
 
 /** Reads `release.json` and checks its hashes against `SHA256SUMS`, which in turn must match `sums`, if given. */
