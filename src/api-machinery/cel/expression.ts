@@ -2,8 +2,8 @@
 
 import { type ASTNode, type Environment, Optional, type ParsedExpression } from "@marcbachmann/cel-js";
 import { messageOf } from "../../lib/errors.ts";
+import { memoizeByText } from "../../lib/memoize-by-text.ts";
 import { tooDeepMessage } from "../../lib/nesting.ts";
-import { memoizeByText } from "../../lib/remembered.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
 import { type Budget, CostError, runWithBudget } from "./metered.ts";

@@ -1,5 +1,5 @@
 /** Decodes the path and query of a request line once, and refuses unsafe paths. */
-import { memoizeByText } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/memoize-by-text.ts";
 
 export interface RequestTarget {
   /** The decoded path, without a trailing slash: `/api/v1/namespaces/default/pods/web-0`. */

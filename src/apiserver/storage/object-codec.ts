@@ -12,7 +12,7 @@ import {
   type ManagedFieldsEntry,
   textOfEntry,
 } from "../../api-machinery/managed-fields/fields-entry.ts";
-import { memoizeByText } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/memoize-by-text.ts";
 import type { Revision } from "../../store/types.ts";
 
 /** Decodes a stored object without validating it, because its schema was checked when it was written. */

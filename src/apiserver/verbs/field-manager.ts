@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import { apiVersionOfResource } from "../../api/resource.ts";
 import { type Cause, forbidden, invalid, required, tooLong } from "../../api/validation/cause.ts";
 import type { ManagerKey, Operation } from "../../api-machinery/managed-fields/manager.ts";
-import { memoizeByText } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/memoize-by-text.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import type { VerbRequest } from "./verb-context.ts";
 

@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
 import { TerminalError } from "../../lib/errors.ts";
-import { memoizeByText } from "../../lib/remembered.ts";
+import { memoizeByText } from "../../lib/memoize-by-text.ts";
 import { exportKeyPem } from "./board-key.ts";
 import {
   type AlternativeName,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { memoizeByText } from "./remembered.ts";
+import { memoizeByText } from "./memoize-by-text.ts";
 
 it("a result is made once while it is in use, and not kept without limit", () => {
   const read: string[] = [];
