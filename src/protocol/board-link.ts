@@ -128,7 +128,12 @@ export const imageQuestionSchema = z.object({
 export type ImageQuestion = z.infer<typeof imageQuestionSchema>;
 
 /** `down/image`: the reply. It has no build if the voter cannot determine one. */
-export const imageAnswerSchema = z.object({ id: z.string(), build: imageBuildSchema.optional() });
+export const imageAnswerSchema = z.object({
+  id: z.string(),
+  build: imageBuildSchema.optional(),
+  /** Set while the voter still waits for the registry. The board then asks again. */
+  isPending: z.boolean().optional(),
+});
 export type ImageAnswer = z.infer<typeof imageAnswerSchema>;
 
 /** Names an object within a slice: `Pod default/web-0`, `Node /b1`. */

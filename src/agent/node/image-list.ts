@@ -1,6 +1,6 @@
 /** Reads which images the board holds, for its Node: the scheduler prefers boards that need not pull. */
 import type { NodeStatus } from "../../api/kinds/node-status.ts";
-import { fullImageName, isUnfinished, readBuildTag, withDigest } from "../../api/rules/images/image-name.ts";
+import { fullImageName, isCardTag, isUnfinished, readBuildTag, withDigest } from "../../api/rules/images/image-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -84,5 +84,7 @@ function publicNames(names: readonly string[]): string[] {
     const build = readBuildTag(name);
     return build === undefined ? [] : [withDigest(name, build.digest)];
   });
-  return [...new Set([...builds, ...names.filter((name) => !readBuildTag(name) && !isUnfinished(name))])];
+  return [
+    ...new Set([...builds, ...names.filter((name) => !readBuildTag(name) && !isCardTag(name) && !isUnfinished(name))]),
+  ];
 }

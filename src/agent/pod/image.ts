@@ -1,7 +1,14 @@
 /** Gets a container's image according to its pull policy. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { ImageBuild } from "../../api/rules/images/image-build.ts";
-import { buildTag, isImageName, splitImageName, withDigest } from "../../api/rules/images/image-name.ts";
+import {
+  buildTag,
+  cardTag,
+  imageOrigins,
+  isImageName,
+  splitImageName,
+  withDigest,
+} from "../../api/rules/images/image-name.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { type Credentials, FetchError, type FetchedImage, ImageRefusedError } from "../ports/images.ts";
@@ -57,6 +64,9 @@ export interface PullOptions {
   readonly onFallback?: (why: string) => void;
 }
 
+const digestRemedy =
+  "no loaded image of this name has this digest. Load an OCI archive that has it with bramble image load, also if a release before 0.7.0 has loaded the image already";
+
 /**
  * Returns the image after it is on the board. Throws `StepError` (`ErrImageNeverPull`, `ErrImagePull`,
  * `InvalidImageName`).
@@ -81,7 +91,8 @@ export async function ensureImage(
   if (present !== undefined)
     return { ...present, message: `Container image "${reference}" already present on machine` };
   if (policy === "Never" && !isLoaded) {
-    throw new StepError("ErrImageNeverPull", `Container image "${reference}" is not present with pull policy of Never`);
+    const message = `Container image "${reference}" is not present with pull policy of Never`;
+    throw new StepError("ErrImageNeverPull", reference.includes("@") ? `${message}: ${digestRemedy}` : message);
   }
   options.beforePullAhead?.();
   try {
@@ -108,24 +119,39 @@ async function findImageByName(reference: string, runtime: Runtime): Promise<Fou
     throw toInvalidNameError(reference, thrown) ?? thrown;
   });
   if (named !== undefined) return { ...named, name: reference };
+  if (!reference.includes("@")) return undefined;
   const digest = splitImageName(reference).version;
-  return reference.includes("@") ? findBuild(reference, { origin: "pulled", digest }, runtime) : undefined;
+  const names = [
+    ...imageOrigins.flatMap((origin) => namesOfBuild(reference, { origin, digest })),
+    cardTag(reference, digest),
+  ];
+  return findFirstImage(names.filter(isImageName), digest, runtime);
 }
 
 /** The names that a build may have in the engine, after a pull by the agent or by the engine. */
 export function namesOfBuild(reference: string, { origin, digest }: Omit<ImageBuild, "size">): readonly string[] {
-  const names = [buildTag(reference, origin, digest), ...(origin === "pulled" ? [withDigest(reference, digest)] : [])];
+  // A loaded build is tagged with the digest in the reference, so that it is still found after the fleet has dropped it.
+  const named = origin === "loaded" && reference.includes("@") ? splitImageName(reference).version : digest;
+  const names = [buildTag(reference, origin, named), ...(origin === "pulled" ? [withDigest(reference, digest)] : [])];
   return names.filter(isImageName);
 }
 
-export async function findBuild(
+export function findBuild(
   reference: string,
   build: Omit<ImageBuild, "size">,
   runtime: Runtime,
 ): Promise<FoundImage | undefined> {
-  for (const name of namesOfBuild(reference, build)) {
+  return findFirstImage(namesOfBuild(reference, build), build.digest, runtime);
+}
+
+async function findFirstImage(
+  names: readonly string[],
+  digest: string,
+  runtime: Runtime,
+): Promise<FoundImage | undefined> {
+  for (const name of names) {
     const image = await runtime.image(name);
-    if (image !== undefined) return { ...image, name, digest: build.digest };
+    if (image !== undefined) return { ...image, name, digest };
   }
   return undefined;
 }

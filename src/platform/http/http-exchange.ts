@@ -4,7 +4,7 @@ import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
 import { FetchError, trickleBytes } from "../../agent/ports/images.ts";
 import { startDeadline } from "../../lib/clock.ts";
-import { messageOf, mostSpecificError } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf, mostSpecificError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { Gatherer } from "./gatherer.ts";
@@ -27,6 +27,12 @@ export function toFetchError(who: string, thrown: unknown): FetchError {
   const cause = causes[first instanceof Error && "code" in first ? String(first.code) : ""];
   const failure = cause === undefined ? "unsupported" : "unreachable";
   return new FetchError(failure, `${who}: ${cause ?? messageOf(thrown)}`, { cause: thrown });
+}
+
+/** Whether a `FetchError` comes from a connection that the other side has reset or closed early. */
+export function isConnectionLost(thrown: unknown): boolean {
+  const cause = thrown instanceof FetchError ? mostSpecificError(thrown.cause) : undefined;
+  return hasErrorCode(cause, "ECONNRESET") || hasErrorCode(cause, "EPIPE");
 }
 
 export const timeoutError = (who: string) => new FetchError("unreachable", `${who}: timed out`);

@@ -69,6 +69,15 @@ export function readBuildTag(name: string): { readonly origin: ImageOrigin; read
   return origin === undefined ? undefined : { origin, digest: `sha256:${hex}` };
 }
 
+/** Returns the tag by which a digest finds an image from a board's card. Unlike a build, such an image is never removed. */
+export function cardTag(reference: string, digest: string): string {
+  return `${shortImageName(repositoryOf(reference))}:bramble-card-${digest.slice("sha256:".length)}`;
+}
+
+export function isCardTag(name: string): boolean {
+  return /:bramble-card-[0-9a-f]{64}$/.test(name);
+}
+
 /** An image is tagged in this repository until it is complete and flushed to disk. */
 export const unfinishedRepository = "bramble/unfinished";
 

@@ -14,7 +14,7 @@ import { findBuildInSlice, findLoadedImage, shouldAskVoter } from "./choose-buil
 import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
 import type { FetchImage, ImageRequest } from "./ports.ts";
 
-/** Timeout for the voter's answer; longer than the voter's own timeout for a registry. */
+/** Timeout for the voter's answer; a voter that still waits for a registry answers before it. */
 const answerMsMax = 10_000;
 
 export interface ImagesExtensionOptions extends Pick<DownloadsOptions, "telemetry"> {
@@ -57,7 +57,7 @@ type BuildQuestions = VoterQuestions<ImageQuestion, ImageAnswer>;
 
 /** Chooses the build that the pod runs. `named` is the engine's current image with the requested name. */
 async function chooseBuild(
-  { pod, use, isRestart, ahead }: PodPull,
+  { pod, use, isRestart, ahead, signal }: PodPull,
   named: EngineImage | undefined,
   questions: BuildQuestions,
   { slice, runtime, imageHistory }: AgentContext,
@@ -71,8 +71,11 @@ async function chooseBuild(
     return known;
   const { namespace = "", name, uid = "" } = pod.metadata;
   const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
-  // If no voter answers, the board uses its slice or asks the registry itself.
-  const answer = await questions.sendQuestion({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
+  let answer: ImageAnswer | undefined;
+  do {
+    // If no voter answers, the board uses its slice or asks the registry itself.
+    answer = await questions.sendQuestion({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
+  } while (answer?.isPending === true && !signal.aborted);
   return answer?.build ?? findBuildInSlice(pod, use, slice());
 }
 

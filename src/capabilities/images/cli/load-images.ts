@@ -12,6 +12,7 @@ import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
+import { mergeSourceDigests } from "../contract/loaded-digests.ts";
 import {
   boardsWithLatestBuild,
   copiedCondition,
@@ -59,7 +60,8 @@ export async function loadImage(
   const { sentBytes, ...build } = await images
     .send(image, { ...plan, files: flags, onProgress, onWarning })
     .finally(() => bar.clear());
-  const spec = { ...build, image, receivedBy: plan.board, copies: flags.copies ?? before?.spec.copies };
+  const platforms = mergeSourceDigests(build, before);
+  const spec = { ...build, platforms, image, receivedBy: plan.board, copies: flags.copies ?? before?.spec.copies };
   const object = parseOrRefuse(loadedImageResource, {
     apiVersion: "bramble.io/v1",
     kind: "LoadedImage",

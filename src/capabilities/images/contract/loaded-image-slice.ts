@@ -7,7 +7,7 @@ import type { SliceImage } from "./slice-images.ts";
 export function toSliceObject(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
   const { apiVersion, kind, metadata, status } = loaded;
   const { image, digest, size, receivedBy } = loaded.spec;
-  const known = (status.builds ?? []).map(({ holders = [], ...build }) => ({ ...build, holders }));
+  const known = (status.builds ?? []).map(({ digest, size, holders = [] }) => ({ digest, size, holders }));
   const holders = known.find((build) => build.digest === digest)?.holders ?? [];
   const last = { digest, size, holders: holders.length === 0 ? [receivedBy] : holders };
   const builds = [last, ...known.filter((build) => build.digest !== digest)];

@@ -37,17 +37,26 @@ export const imageLayerSchema = define(
   { diffID: "The digest of the layer when it is unpacked.", size: "The compressed size, in bytes." },
 );
 
-const platformSchema = define(`${prefix}.ImagePlatform`, "The image for one architecture.", {
-  architecture: requiredText,
-  layers: z.array(imageLayerSchema).default([]),
-});
+const sourceDigests = z.array(digestSchema).optional();
+
+const platformSchema = define(
+  `${prefix}.ImagePlatform`,
+  "The image for one architecture.",
+  { architecture: requiredText, layers: z.array(imageLayerSchema).default([]), sourceDigests },
+  {
+    sourceDigests: "The digests of its manifest and of the indexes above it in the archive. Pods may name any of them.",
+  },
+);
 export type ImagePlatform = z.infer<typeof platformSchema>;
 
 const keptBuildSchema = define(
   `${prefix}.KeptBuild`,
   "A build that boards store for the fleet.",
-  { digest: digestSchema, size: int64Value, holders: textList },
-  { holders: "The boards that store the complete build." },
+  { digest: digestSchema, size: int64Value, holders: textList, sourceDigests },
+  {
+    holders: "The boards that store the complete build.",
+    sourceDigests: "The digests that the build had in its archives.",
+  },
 );
 export type KeptBuild = z.infer<typeof keptBuildSchema>;
 

@@ -3,6 +3,7 @@
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import type { Informer } from "../../../client/informer.ts";
+import { type Clock, endsWithin } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/logger.ts";
 import type { BoardLinks, ImageAnswer, ImageQuestion } from "../../../protocol/board-link.ts";
@@ -13,12 +14,16 @@ export interface ImageAnswerOptions {
   readonly pinner: Pick<ImagePinner, "ensurePin">;
   readonly links: Pick<BoardLinks, "send">;
   readonly pods: Pick<Informer<Pod>, "cache">;
+  readonly clock: Clock;
   readonly log: Logger;
 }
 
+/** A board waits 10 s for an answer. After this time it gets the answer that the lookup goes on. */
+const pendingAfterMs = 8_000;
+
 /** Sends the pinned build to the board. Never rejects: a board that gets no build asks the registry itself. */
 export async function answerImageQuestion(
-  { pinner, links, pods, log }: ImageAnswerOptions,
+  { pinner, links, pods, clock, log }: ImageAnswerOptions,
   board: string,
   { id, namespace, name, uid, image, policy, nextVersion }: ImageQuestion,
   signal: AbortSignal,
@@ -32,8 +37,11 @@ export async function answerImageQuestion(
     const user = (isAhead ? announcedPodPlaceholder(pod) : undefined) ?? pod;
     const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
     if (use === undefined) throw new Error("the pod does not name this image");
-    const { origin, digest, size } = (await pinner.ensurePin(user, use, signal, isAhead)).spec;
-    answer = { id, build: { origin, digest, size } };
+    const pin = pinner.ensurePin(user, use, signal, isAhead);
+    if (await endsWithin(clock, pendingAfterMs, pin)) {
+      const { origin, digest, size } = (await pin).spec;
+      answer = { id, build: { origin, digest, size } };
+    } else answer = { id, isPending: true };
   } catch (error) {
     log.debug("cannot pin an image", { board, pod: `${namespace}/${name}`, image, why: messageOf(error) });
   }

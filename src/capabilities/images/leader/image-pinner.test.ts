@@ -5,6 +5,7 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
+import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { SharedInformers } from "../../../client/shared-informers.ts";
@@ -14,6 +15,7 @@ import { seededRandom } from "../../../lib/random.ts";
 import { schedulerController } from "../../../scheduler/scheduler.ts";
 import { announcedPodPlaceholder } from "../../rollouts/contract/next-version.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
+import { loadedImageResource } from "../contract/loaded-image.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 import { imagesLeader } from "./images-leader.ts";
@@ -26,10 +28,11 @@ let voters: ImagePinner[];
 let end: AbortController;
 let running: Promise<unknown>;
 /** What the registry has now, and how often it was asked. */
-let registry: { build: number | undefined; asked: number };
+let registry: { build: number | undefined; asked: number; held?: Promise<void> };
 
 const lookUpImage: LookUpImage = async () => {
   registry.asked += 1;
+  await registry.held;
   if (registry.build === undefined) throw new Error("unreachable");
   return { digest: digestOf(registry.build), size: 1, architectures: ["arm"] };
 };
@@ -188,6 +191,49 @@ it("where boards differ, the first pod already goes to one that can run its imag
   await expect.poll(() => placed("b")).toContain("1 node(s) are amd64, but image shop:1 is built only for arm");
   await createPod("c", "one", "Always", {}, { "bramble.io/any-architecture": "true" });
   await expect.poll(() => placed("c")).toBe("b1");
+});
+
+it("a slow registry holds the scheduler up once, and gives its pin later", async () => {
+  const answered = Promise.withResolvers<void>();
+  registry.held = answered.promise;
+  await addBoard("b1", "arm");
+  await addBoard("b2", "arm64");
+  await createPod("a", "one", "Always");
+  await expect.poll(() => registry.asked).toBe(1);
+  await expect
+    .poll(() => {
+      server.clock.advance(4_000);
+      return placed("a");
+    })
+    .toMatch(/^b\d$/);
+  await createPod("b", "one", "Always");
+  await expect.poll(() => placed("b")).toMatch(/^b\d$/);
+  answered.resolve();
+  await expect.poll(async () => (await client.list(imagePinResource)).items).toHaveLength(1);
+  expect(registry.asked).toBe(1);
+});
+
+it("a digest finds a loaded image of that name, with the architectures below that digest", async () => {
+  const image = "docker.io/library/shop:1";
+  const platforms = [
+    { architecture: "amd64", sourceDigests: [digestOf(2), digestOf(3)] },
+    { architecture: "arm64", sourceDigests: [digestOf(2), digestOf(4)] },
+  ];
+  const spec = { image, digest: digestOf(1), size: 1, platforms, receivedBy: "b1" };
+  const object = { apiVersion: "bramble.io/v1", kind: "LoadedImage", metadata: { name: loadedImageName(image) }, spec };
+  const { metadata } = await client.create(loadedImageResource, parseOrRefuse(loadedImageResource, object));
+  await informers.for(loadedImageResource).whenCaughtUp(metadata.resourceVersion, end.signal);
+  const find = (name: string, build: number) =>
+    voters[0]
+      ?.findLoadedImage(`${name}@${digestOf(build)}`)
+      ?.spec.platforms.map(({ architecture }) => architecture)
+      .join();
+  expect([find("shop", 1), find("shop:9", 2), find("docker.io/shop", 4)]).toEqual([
+    "amd64,arm64",
+    "amd64,arm64",
+    "arm64",
+  ]);
+  expect([find("shop:1", 5), find("other", 2)]).toEqual([undefined, undefined]);
 });
 
 it("where they are alike, the scheduler asks no registry", async () => {

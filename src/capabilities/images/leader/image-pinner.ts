@@ -7,15 +7,15 @@ import { type ImageUse, imagePinName, loadedImageName } from "../../../api/rules
 import type { ApiClient } from "../../../client/api-client.ts";
 import { isAlreadyExists, isConflict } from "../../../client/refusal.ts";
 import type { SharedInformers } from "../../../client/shared-informers.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { type Clock, endsWithin } from "../../../lib/clock.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { isPinValid, pinKeysOf } from "../contract/image-pins.ts";
+import { listDigestNames, narrowToDigest } from "../contract/loaded-digests.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 
 export type FoundImage = Pick<ImagePin["spec"], "digest" | "size" | "architectures">;
 
-/** Asks the image's registry, with the pod's credentials. Rejects within seconds if that does not answer. */
+/** Asks the image's registry, with the pod's credentials. Rejects within seconds if that is out of reach; a cache may take minutes. */
 export type LookUpImage = (pod: Pod, image: string, client: ApiClient, signal: AbortSignal) => Promise<FoundImage>;
 
 export const noRegistry: LookUpImage = () => Promise.reject(new Error("this voter does not contact registries"));
@@ -30,12 +30,20 @@ export interface ImagePinnerOptions {
 
 /** How long a failed lookup is cached, so that the boards of a rollout do not each wait for an unreachable registry. */
 const failureMs = 5_000;
+/** How long the scheduler waits for a lookup, counted from the lookup's start. */
+const schedulingMsMax = 8_000;
+
+interface PinAttempt {
+  readonly pin: Promise<ImagePin>;
+  readonly startMs: number;
+}
 
 export class ImagePinner {
   readonly #options: ImagePinnerOptions;
   readonly #informers;
-  readonly #turns = new KeyedMutex();
-  readonly #failures = new Map<string, unknown>();
+  readonly #loadedByDigest;
+  /** The attempts that are under way or have just failed, by the pin's key. All pods that need the pin share one. */
+  readonly #attempts = new Map<string, PinAttempt>();
 
   constructor(options: ImagePinnerOptions) {
     const { informers } = options;
@@ -46,11 +54,15 @@ export class ImagePinner {
       pods: informers.for(podResource),
       nodes: informers.for(nodeResource),
     };
+    this.#loadedByDigest = this.#informers.loaded.cache.indexBy(listDigestNames);
   }
 
+  /** Finds a loaded image by its tag, or by a digest. */
   findLoadedImage(image: string): LoadedImage | undefined {
     const { cache } = this.#informers.loaded;
-    return cache.size === 0 ? undefined : cache.get(loadedImageName(image));
+    if (cache.size === 0) return undefined;
+    if (!image.includes("@")) return cache.get(loadedImageName(image));
+    return narrowToDigest(this.#loadedByDigest.get(fullImageName(image)), image);
   }
 
   /** The valid pin for this use of the image, if there is one. */
@@ -70,20 +82,29 @@ export class ImagePinner {
    * Returns the valid pin, or creates one. Rejects with the reason if no pin can be made now. `isAhead` is true if the
    * pod does not exist yet, and a rollout has only announced it.
    */
-  ensurePin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
+  async ensurePin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
+    return this.find(pod, use) ?? this.#joinAttempt(pod, use, signal, isAhead).pin;
+  }
+
+  /** Like `ensurePin`, but resolves without the pin if the registry is slow, so that other pods are not held up. */
+  async preparePin(pod: Pod, use: ImageUse, signal: AbortSignal): Promise<void> {
+    if (this.find(pod, use) !== undefined) return;
+    const { clock } = this.#options;
+    const { pin, startMs } = this.#joinAttempt(pod, use, signal, false);
+    const leftMs = startMs + schedulingMsMax - clock.monotonicMs();
+    if (leftMs > 0) await endsWithin(clock, leftMs, pin);
+  }
+
+  #joinAttempt(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead: boolean): PinAttempt {
+    const { clock } = this.#options;
     const key = this.#pinKey(pod, use);
-    return this.#turns.run(key, async () => {
-      const known = this.find(pod, use);
-      if (known !== undefined) return known;
-      if (this.#failures.has(key)) throw this.#failures.get(key);
-      try {
-        return await this.#writePin(key, pod, use, isAhead, signal);
-      } catch (thrown) {
-        this.#failures.set(key, thrown);
-        this.#options.clock.after(failureMs, () => this.#failures.delete(key));
-        throw thrown;
-      }
-    });
+    const running = this.#attempts.get(key);
+    if (running !== undefined) return running;
+    const attempt = { pin: this.#writePin(key, pod, use, isAhead, signal), startMs: clock.monotonicMs() };
+    const forget = () => void this.#attempts.delete(key);
+    this.#attempts.set(key, attempt);
+    attempt.pin.then(forget, () => clock.after(failureMs, forget));
+    return attempt;
   }
 
   #pinKey(pod: Pod, use: ImageUse): string {
@@ -96,12 +117,12 @@ export class ImagePinner {
     const { client } = this.#options;
     const { pins } = this.#informers;
     const [namespace = "", name = ""] = key.split("/");
+    const build = await this.#chooseBuild(pod, use, signal);
+    // Another voter may have written the pin during a long lookup.
+    const known = this.find(pod, use);
+    if (known !== undefined) return known;
     const outdated = pins.cache.get(key);
-    const spec = {
-      image: fullImageName(use.image),
-      ...(await this.#chooseBuild(pod, use, signal)),
-      ...(!isAhead && { podUID: pod.metadata.uid }),
-    };
+    const spec = { image: fullImageName(use.image), ...build, ...(!isAhead && { podUID: pod.metadata.uid }) };
     const writing =
       outdated === undefined
         ? client.create(

@@ -2,7 +2,8 @@
 
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { imageUsesOf, loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import { fullImageName } from "../../../api/rules/images/image-name.ts";
+import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
 import type { SliceContext } from "../../../boards/slice-extension.ts";
 import type { SliceHooks } from "../../../boards/slice-hooks.ts";
@@ -14,15 +15,16 @@ import { withNextPod } from "../../rollouts/contract/next-version.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { pinKeysOf } from "../contract/image-pins.ts";
 import { imageSettingsMap, keptAnnotation, meteredAnnotation } from "../contract/image-settings.ts";
+import { listDigestNames } from "../contract/loaded-digests.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 import { toSliceObject } from "../contract/loaded-image-slice.ts";
 import { answerImageQuestion } from "./answer-image-question.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 
-const loadedImageNamesOfPod = memoize((pod: Pod) =>
+const listImageNames = memoize((pod: Pod) =>
   withNextPod(pod)
     .flatMap(imageUsesOf)
-    .map(({ image }) => loadedImageName(image)),
+    .map(({ image }) => fullImageName(image)),
 );
 
 /** The boards that store the image. The receiving board stores a new build until the leader has chosen boards. */
@@ -50,12 +52,15 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   const imagesByStoringBoard = images.cache.indexBy(storingBoardsOf);
   const boardsOfMatchingPods = (isUser: (pod: Pod) => boolean) =>
     Array.from(allPods.cache.values()).flatMap((pod) => (isUser(pod) ? (pod.spec.nodeName ?? []) : []));
-  images.onChange((change) =>
+  const pinner = new ImagePinner({ ...context, lookUpImage });
+  images.onChange((change) => {
+    const changed = oldAndNewObjects(change);
+    const names = new Set(changed.flatMap((image) => [image.spec.image, ...listDigestNames(image)]));
     touch([
-      ...oldAndNewObjects(change).flatMap(storingBoardsOf),
-      ...boardsOfMatchingPods((pod) => loadedImageNamesOfPod(pod).includes(change.key)),
-    ]),
-  );
+      ...changed.flatMap(storingBoardsOf),
+      ...boardsOfMatchingPods((pod) => listImageNames(pod).some((name) => names.has(name))),
+    ]);
+  });
   pins.onChange(({ key, object: { metadata } }) =>
     touch(boardsOfMatchingPods((pod) => pod.metadata.namespace === metadata.namespace && pinKeysOf(pod).includes(key))),
   );
@@ -67,7 +72,7 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
     const named =
       images.cache.size === 0
         ? []
-        : pods.flatMap(loadedImageNamesOfPod).flatMap((name) => images.cache.get(name) ?? []);
+        : [...new Set(pods.flatMap(listImageNames))].flatMap((name) => pinner.findLoadedImage(name) ?? []);
     const pinned = pins.cache.size === 0 ? [] : pods.flatMap(pinKeysOf).flatMap((key) => pins.cache.get(key) ?? []);
     const loaded = [...imagesByStoringBoard.get(board), ...named];
     return [
@@ -76,7 +81,6 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
       ...pinned.map(toSlicePin),
     ];
   };
-  const pinner = new ImagePinner({ ...context, lookUpImage });
   const answering = { ...context, pinner, pods: allPods };
   return {
     objectsFor,

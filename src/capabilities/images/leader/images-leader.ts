@@ -20,7 +20,7 @@ export function imagesLeader(
       retriesOn: [loadedImageResource, imagePinResource],
       // Resolves the tags before scheduling. If a registry does not answer, the pod's board tries again later.
       prepare: (pod, signal) =>
-        imagesToLookUp(pod, nodes.cache.list(), pinner).map((use) => pinner.ensurePin(pod, use, signal)),
+        imagesToLookUp(pod, nodes.cache.list(), pinner).map((use) => pinner.preparePin(pod, use, signal)),
       filterFor: (pod) => imageFilter(pod, pinner),
     },
   };

@@ -4,7 +4,9 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished } from "vitest";
 import { ownArchitecture } from "../../../../scripts/write-image.ts";
+import { ensureImage } from "../../../agent/pod/image.ts";
 import { plainContainer } from "../../../agent/testing/plain-container.ts";
+import { isCardTag } from "../../../api/rules/images/image-name.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../../platform/docker/open-runtime.ts";
 import { dockerArchive, file, makeImage, ociArchive, shellLayer } from "../board/testing/made-image.ts";
@@ -19,12 +21,13 @@ it("the images on a card are loaded, and those that cannot be are named", async 
   expect(await loadBootImages(card, options)).toEqual([]);
   const layers = (version: string) => [shellLayer(), [file("version", version)]];
   const shop = await dockerArchive(await makeImage(layers("shop")), "shop:1");
+  const tool = await makeImage(layers("tool"), ["s390x", ownArchitecture]);
   const files = {
     "SHOP.TGZ": gzipSync(shop, { level: 1 }),
     "._SHOP.TGZ": "what macOS adds",
     "cut.tar": shop.subarray(0, 9_000),
     "foreign.tar": await dockerArchive(await makeImage([[]], ["s390x"]), "foreign:1"),
-    "tool.tar": await ociArchive(await makeImage(layers("tool"), ["s390x", ownArchitecture]), {
+    "tool.tar": await ociArchive(tool, {
       "io.containerd.image.name": "docker.io/library/tool:1",
     }),
   };
@@ -34,9 +37,24 @@ it("the images on a card are loaded, and those that cannot be are named", async 
     "Images/cut.tar is cut short: save or copy it again",
     `Images/foreign.tar: the image has no build for this board's architecture, ${ownArchitecture}, only for s390x`,
   ]);
-  expect((await engine.names()).toSorted()).toEqual(["busybox:test", "shop:1", "tool:1"]);
   const runtime = await openRuntime(engineSocketPath(process.env));
-  const id = await runtime.create({ ...plainContainer, name: "tool", image: "tool:1", command: ["sleep", "600"] });
+  expect((await engine.names()).filter((each) => !isCardTag(each)).toSorted()).toEqual([
+    "busybox:test",
+    "shop:1",
+    "tool:1",
+  ]);
+  const pulling = {
+    signal: new AbortController().signal,
+    credentials: () => [],
+    arch: ownArchitecture,
+    makeSpace: async () => {},
+  };
+  const { name } = await ensureImage(
+    { image: `tool:1@${tool.root.digest}`, imagePullPolicy: "Never" },
+    runtime,
+    pulling,
+  );
+  const id = await runtime.create({ ...plainContainer, name: "tool", image: name, command: ["sleep", "600"] });
   await runtime.start(id);
   expect(await runtime.exec(id, ["cat", "/version"], 20_000)).toMatchObject({ output: "tool" });
 });

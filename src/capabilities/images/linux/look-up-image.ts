@@ -18,8 +18,8 @@ import { imagesLeader } from "../leader/images-leader.ts";
 import { readBoardSecret } from "./read-board-secret.ts";
 import type { ListingRepository } from "./registry-repository.ts";
 
-/** The lookup timeout is short, because a pod is waiting. */
-const lookUpMsMax = 8_000;
+/** An on-demand cache may copy the image before it answers. A registry that is out of reach fails within seconds. */
+const lookUpMsMax = 15 * 60_000;
 
 async function openRepository(
   { image, namespace, pullSecrets, board }: RegistryAccess,

@@ -102,6 +102,7 @@ function addImageBuild(byName: Map<string, ArchiveImage[]>, name: string, image:
   if (twin === undefined) byName.set(name, [...known, image]);
   else if (!twin.config.equals(image.config))
     throw new UsageError(`there are two different builds of ${name} for ${architecture}: load one at a time`);
+  else byName.set(name, known.with(known.indexOf(twin), { ...twin, digests: [...twin.digests, ...image.digests] }));
 }
 
 async function uploadImage(images: readonly ArchiveImage[], upload: ImageUpload, scratch: string): Promise<SentImage> {

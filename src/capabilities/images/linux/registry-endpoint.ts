@@ -1,16 +1,17 @@
 /** One repository at one registry or mirror, by the OCI Distribution Specification: signs in, and follows redirects. */
-import type { Agent, IncomingMessage } from "node:http";
-import { z } from "zod";
-import { FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
-import {
-  basicAuthorization,
-  discardBody,
-  type Exchange,
-  followRedirects,
-  readLimitedBody,
-  sendHttpRequest,
-} from "../../../platform/http/http-exchange.ts";
+import type { Agent, IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { type Credentials, FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
+import { discardBody, type Exchange, followRedirects, isConnectionLost } from "../../../platform/http/http-exchange.ts";
 import { createHttpAgent, type EngineNetwork, isInsecureRegistry } from "./engine-network.ts";
+import {
+  BusyRegistryError,
+  isQuotaUsedUp,
+  readRetryAfterMs,
+  rejectBusyResponse,
+  retryMomentaryFaults,
+} from "./registry-retries.ts";
+import { answerChallenge } from "./registry-token.ts";
+import { sendToSlowServer } from "./send-to-slow-server.ts";
 
 export interface EndpointPlace {
   /** The host and optional port, such as `registry-1.docker.io` or `registry.home:5000`. */
@@ -22,6 +23,8 @@ export interface EndpointPlace {
   /** For a mirror: the name of the registry that it mirrors. */
   readonly mirrorOf?: string;
   readonly credentials: readonly RegistryCredential[];
+  /** Finds the credentials for another host, to which this one redirects. The default is to sign in there anonymously. */
+  readonly findCredentials?: Credentials;
 }
 
 export interface RegistryRequest {
@@ -34,8 +37,6 @@ export interface RegistryRequest {
 
 const stallMs = 10_000;
 const redirectsMax = 5;
-const tokenBytesMax = 64 * 1024;
-const tokenSchema = z.object({ token: z.string().optional(), access_token: z.string().optional() });
 const limitedMs = { usual: 5 * 60_000, max: 6 * 3_600_000 };
 
 /** Registry rate limits that this process has hit, by host and user: their end, and whether all requests wait. */
@@ -44,144 +45,152 @@ const limits = new Map<string, { readonly untilMs: number; readonly isOfAll: boo
 export class RegistryEndpoint {
   readonly #place: EndpointPlace;
   readonly #network: EngineNetwork;
+  readonly #who: string;
+  readonly #limitKey: string;
   readonly #agents = new Map<string, Promise<Agent>>();
+  /** The last Authorization header for each origin. No other origin ever gets it. */
+  readonly #authorizations = new Map<string, string>();
   #isInsecure: Promise<boolean> | undefined;
   /** The URL scheme: a mirror's own, or else undefined until the host has answered. */
   #scheme: string | undefined;
-  #authorization: string | undefined;
 
   constructor(place: EndpointPlace, network: EngineNetwork) {
     this.#place = place;
     this.#network = network;
+    this.#who = place.mirrorOf === undefined ? place.host : `the mirror ${place.host}`;
+    this.#limitKey = `${place.host} ${place.credentials[0]?.username ?? ""}`;
     this.#scheme = place.scheme;
   }
 
   exchangeOptions(signal: AbortSignal): Exchange {
-    return {
-      who: this.#place.mirrorOf === undefined ? this.#place.host : `the mirror ${this.#place.host}`,
-      stallMs,
-      signal,
-    };
+    return { who: this.#who, stallMs, signal };
   }
 
   /** Returns a 200 or 206 response, or throws `FetchError`. Redirects are not cached, because they expire. */
-  async request(request: RegistryRequest): Promise<IncomingMessage> {
-    const { host, credentials } = this.#place;
-    const { who } = this.exchangeOptions(request.signal);
-    const limitKey = `${host} ${credentials[0]?.username ?? ""}`;
-    const limit = limits.get(limitKey);
-    const isCounted = request.method === "GET" && request.path.startsWith("manifests/");
+  request(request: RegistryRequest): Promise<IncomingMessage> {
+    return this.requestAndRead(request, async (response) => response);
+  }
+
+  /** Repeats the request and `read` after momentary faults. A lasting rate limit is recorded, and refuses later requests. */
+  async requestAndRead<T>(request: RegistryRequest, read: (response: IncomingMessage) => Promise<T>): Promise<T> {
+    const { method, path, signal } = request;
+    const limit = limits.get(this.#limitKey);
+    const isCounted = method === "GET" && path.startsWith("manifests/");
     if (limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted))
-      throw rateLimitError(who);
-    const response = await this.#followRedirects(await this.#sendAuthenticated(request), request);
-    const { statusCode: status = 0, headers } = response;
-    if (status === 429 || /^0\b/.test(String(headers["ratelimit-remaining"]))) {
-      const isOfAll = status === 429 && !isCounted;
-      limits.set(limitKey, { untilMs: performance.now() + retryAfterMs(headers["retry-after"]), isOfAll });
+      throw rateLimitError(this.#who);
+    try {
+      return await retryMomentaryFaults(async () => read(await this.#requestOnce(request)), signal);
+    } catch (thrown) {
+      if (!(thrown instanceof BusyRegistryError && thrown.isThrottled)) throw thrown;
+      this.#recordLimit(thrown.headers, !isCounted);
+      throw rateLimitError(this.#who);
     }
+  }
+
+  #recordLimit(headers: IncomingHttpHeaders, isOfAll: boolean): void {
+    const waitMs = Math.min(limitedMs.max, readRetryAfterMs(headers) ?? limitedMs.usual);
+    limits.set(this.#limitKey, { untilMs: performance.now() + waitMs, isOfAll });
+  }
+
+  async #requestOnce(request: RegistryRequest): Promise<IncomingMessage> {
+    const who = this.#who;
+    const response = await this.#followRedirects(request);
+    rejectBusyResponse(who, response);
+    const { statusCode: status = 0, headers } = response;
+    if (isQuotaUsedUp(headers)) this.#recordLimit(headers, false);
     const isPage = /^text\/html/i.test(headers["content-type"] ?? "");
     if ((status === 200 || status === 206) && !isPage) return response;
     response.destroy();
-    if (status === 429) throw rateLimitError(who);
     if (status === 200 || status === 511) throw loginPageError(who);
-    const failure = status === 404 ? "missing" : status >= 500 || status === 408 ? "unreachable" : "unsupported";
-    throw new FetchError(failure, `${who} answers with status ${status}`);
+    throw new FetchError(status === 404 ? "missing" : "unsupported", `${who} answers with status ${status}`);
   }
 
-  /** Sends a request with the last token. If challenged, retries with each credential, or anonymously. */
-  async #sendAuthenticated(request: RegistryRequest): Promise<IncomingMessage> {
-    const { credentials } = this.#place;
-    let response = await this.#sendRequest(request, this.#authorization);
-    const challenge = response.statusCode === 401 ? (response.headers["www-authenticate"] ?? "") : undefined;
-    for (const credential of credentials.length === 0 ? [undefined] : credentials) {
-      if (challenge === undefined || ![401, 403].includes(response.statusCode ?? 0)) break;
-      discardBody(response);
-      const authorization = await this.#answerAuthChallenge(challenge, credential, request.signal);
-      if (authorization === undefined) continue;
-      this.#authorization = authorization;
-      response = await this.#sendRequest(request, authorization);
-    }
-    return response;
+  /** Sends the request, and signs in at each address on the way that asks for it. */
+  async #followRedirects(request: RegistryRequest): Promise<IncomingMessage> {
+    const who = this.#who;
+    const { url: start, response: first } = await this.#sendFirstRequest(request);
+    let url = start;
+    const signedIn = await this.#signIn(start, first, request);
+    const response = await followRedirects(signedIn, start, { who, redirectsMax }, async (next) => {
+      // Allow a redirect from HTTPS to HTTP only for content that is requested by digest, and so can be verified.
+      if (next.protocol === "http:" && start.protocol === "https:" && !request.path.includes("sha256:"))
+        throw loginPageError(who);
+      url = next;
+      return this.#signIn(next, await this.#sendRequest(next, request), request);
+    });
+    const isStorage = url.origin !== start.origin && !this.#authorizations.has(url.origin);
+    if (!isStorage || response.statusCode !== 403) return response;
+    response.destroy();
+    throw new FetchError("unreachable", `${who} redirects to an address that has expired`);
   }
 
-  async #sendRequest(
-    { method, path, headers, signal }: RegistryRequest,
-    authorization: string | undefined,
-  ): Promise<IncomingMessage> {
-    const { host, mirrorOf } = this.#place;
-    const place = `${host}/v2/${this.#place.path}/${path}${mirrorOf === undefined ? "" : `${path.includes("?") ? "&" : "?"}ns=${mirrorOf}`}`;
+  /** Sends the request to the endpoint's own host. Until that has answered, an insecure registry is also tried without TLS. */
+  async #sendFirstRequest(request: RegistryRequest): Promise<{ url: URL; response: IncomingMessage }> {
+    const { host, path, mirrorOf } = this.#place;
     const send = async (scheme: string) => {
-      const response = await this.#fetchUrl(
-        new URL(`${scheme}//${place}`),
-        method,
-        { ...headers, ...(authorization && { authorization }) },
-        signal,
-      );
+      const url = new URL(`${scheme}//${host}/v2/${path}/${request.path}`);
+      if (mirrorOf !== undefined) url.searchParams.set("ns", mirrorOf);
+      const response = await this.#sendRequest(url, request);
       // A server with TLS answers a plain request with 400.
       if (response.statusCode !== 400) this.#scheme = scheme;
-      return response;
+      return { url, response };
     };
     if (this.#scheme !== undefined) return send(this.#scheme);
     try {
       return await send("https:");
     } catch (thrown) {
       if (!(thrown instanceof FetchError) || !(await this.#isInsecureRegistry())) throw thrown;
-      return send("http:");
+      const plain = await send("http:");
+      if (plain.response.statusCode !== 400 || !isConnectionLost(thrown)) return plain;
+      plain.response.destroy();
+      throw thrown;
     }
   }
 
-  /** Follows redirects, and sends the registry's token only to the registry's own origin. */
-  async #followRedirects(
-    first: IncomingMessage,
-    { method, path, headers, signal }: RegistryRequest,
-  ): Promise<IncomingMessage> {
-    const { host } = this.#place;
-    const { who } = this.exchangeOptions(signal);
-    const start = new URL(`${this.#scheme ?? "https:"}//${host}/v2/${this.#place.path}/${path}`);
-    let url = start;
-    const response = await followRedirects(first, start, { who, redirectsMax }, (next) => {
-      // Allow a redirect from HTTPS to HTTP only for content that is requested by digest, and so can be verified.
-      if (next.protocol === "http:" && start.protocol === "https:" && !path.includes("sha256:"))
-        throw loginPageError(who);
-      url = next;
-      const authorization = url.origin === start.origin ? this.#authorization : undefined;
-      return this.#fetchUrl(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
+  /** If `first` is a challenge, repeats the request with each credential for that address, or anonymously. */
+  async #signIn(url: URL, first: IncomingMessage, request: RegistryRequest): Promise<IncomingMessage> {
+    if (first.statusCode !== 401) return first;
+    discardBody(first);
+    const { signal } = request;
+    const repository = /^\/v2\/(.+)\/(?:manifests|blobs|tags)\/[^/]+$/.exec(url.pathname)?.[1];
+    const challenge = { header: first.headers["www-authenticate"] ?? "", from: url, repository };
+    const credentials = await this.#findCredentials(url, repository);
+    let response = first;
+    for (const credential of credentials.length === 0 ? [undefined] : credentials) {
+      const authorization = await answerChallenge(challenge, credential, {
+        ...this.exchangeOptions(signal),
+        redirectsMax,
+        get: (address, headers) => this.#fetchUrl(address, { method: "GET", headers, signal }),
+      });
+      if (authorization === undefined) continue;
+      this.#authorizations.set(url.origin, authorization);
+      response = await this.#sendRequest(url, request);
+      if (response.statusCode !== 401 && response.statusCode !== 403) break;
+      discardBody(response);
+    }
+    return response;
+  }
+
+  /** A host gets only the credentials that are stored for its own name, and a redirect never takes them off TLS. */
+  async #findCredentials(url: URL, repository: string | undefined): Promise<readonly RegistryCredential[]> {
+    const { host, path, credentials, findCredentials } = this.#place;
+    const isOwn = url.host === URL.parse(`${url.protocol}//${host}`)?.host;
+    if (isOwn) return url.protocol === "https:" || this.#scheme === "http:" ? credentials : [];
+    // A name without a dot or a port would be read as a repository of Docker Hub.
+    if (!/[.:]/.test(url.host)) return [];
+    const isSafe = url.protocol === "https:" || (await isInsecureRegistry(this.#network, url.host));
+    return isSafe ? (findCredentials?.(`${url.host}/${repository ?? path}`) ?? []) : [];
+  }
+
+  #sendRequest(url: URL, request: RegistryRequest): Promise<IncomingMessage> {
+    const authorization = this.#authorizations.get(url.origin);
+    return this.#fetchUrl(url, {
+      ...request,
+      headers: { ...request.headers, ...(authorization && { authorization }) },
     });
-    if (url.origin === start.origin || response.statusCode !== 403) return response;
-    response.destroy();
-    throw new FetchError("unreachable", `${who} redirects to an address that has expired`);
   }
 
-  /** Returns the Authorization header for a challenge; undefined if the credential is refused. */
-  async #answerAuthChallenge(challenge: string, credential: RegistryCredential | undefined, signal: AbortSignal) {
-    const basic = credential && basicAuthorization(credential.username, credential.password);
-    if (!/^bearer /i.test(challenge)) return basic;
-    const field = (name: string) => new RegExp(`\\b${name}="([^"]*)"`, "i").exec(challenge)?.[1];
-    const url = URL.parse(field("realm") ?? "");
-    const options = this.exchangeOptions(signal);
-    if (url === null || ![this.#scheme, "https:"].includes(url.protocol))
-      throw new FetchError("unsupported", `${options.who} asks for a login at an address without TLS`);
-    const service = field("service");
-    if (service !== undefined) url.searchParams.set("service", service);
-    url.searchParams.set("scope", `repository:${this.#place.path}:pull`);
-    const response = await this.#fetchUrl(url, "GET", basic === undefined ? {} : { authorization: basic }, signal);
-    const body = await readLimitedBody(response, options, tokenBytesMax);
-    const { statusCode: status = 0 } = response;
-    if (status === 429) throw rateLimitError(options.who);
-    if (status >= 500) throw new FetchError("unreachable", `${options.who} answers with status ${status}`);
-    if (status !== 200) return undefined;
-    try {
-      const { token, access_token: other } = tokenSchema.parse(JSON.parse(body.toString()));
-      return `Bearer ${z
-        .string()
-        .regex(/^[!-~]+$/)
-        .parse(token || other)}`;
-    } catch (cause) {
-      throw new FetchError("unsupported", `${options.who} returned no access token`, { cause });
-    }
-  }
-
-  async #fetchUrl(url: URL, method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) {
+  async #fetchUrl(url: URL, { method, headers, signal }: Omit<RegistryRequest, "path">): Promise<IncomingMessage> {
     const { host } = this.#place;
     const agent =
       this.#agents.get(url.origin) ??
@@ -190,18 +199,13 @@ export class RegistryEndpoint {
       );
     this.#agents.set(url.origin, agent);
     const options = { ...this.exchangeOptions(signal), method, agent: await agent };
-    return sendHttpRequest(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
+    return sendToSlowServer(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
   }
 
   #isInsecureRegistry(): Promise<boolean> {
     this.#isInsecure ??= isInsecureRegistry(this.#network, this.#place.host);
     return this.#isInsecure;
   }
-}
-
-/** Parses Retry-After. A date is ignored, because the board's clock may be wrong. */
-function retryAfterMs(header: string | undefined): number {
-  return Math.min(limitedMs.max, /^\d+$/.test(header ?? "") ? Number(header) * 1_000 : limitedMs.usual);
 }
 
 function rateLimitError(who: string): FetchError {

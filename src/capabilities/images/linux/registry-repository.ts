@@ -1,8 +1,9 @@
 /** The `Repository` port: a repository at the fleet's mirrors, the engine's, and its own registry, in this order. */
 
+import type { IncomingMessage } from "node:http";
 import { type Credentials, FetchError } from "../../../agent/ports/images.ts";
 import { digestPattern, splitImageName } from "../../../api/rules/images/image-name.ts";
-import { readLimitedBody, streamBody } from "../../../platform/http/http-exchange.ts";
+import { type Exchange, readLimitedBody, streamBody } from "../../../platform/http/http-exchange.ts";
 import { describeBlob } from "../board/bytes.ts";
 import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
 import { type Blob, type Chunks, isFetchFailure, type Repository } from "../board/ports.ts";
@@ -41,7 +42,9 @@ export function registryRepository(
     },
   );
   const own = { host: isHub ? "registry-1.docker.io" : registry, path, credentials: credentials(reference) };
-  const endpoints = [...ofMirrors, own].map((place) => new RegistryEndpoint(place, network));
+  const endpoints = [...ofMirrors, own].map(
+    (place) => new RegistryEndpoint({ ...place, findCredentials: credentials }, network),
+  );
   let preferred = endpoints[0];
 
   /** Tries each endpoint, starting with the last one that answered. If all fail, throws the registry's own error. */
@@ -78,21 +81,27 @@ async function resolveVersion(endpoint: RegistryEndpoint, version: string, signa
   const digest = isDigest ? version : String(headers["docker-content-digest"]);
   const size = Number(headers["content-length"]);
   if (digestPattern.test(digest) && size > 0) return { digest, size };
-  const response = await endpoint.request({ ...request, method: "GET" });
-  const found = describeBlob(await readLimitedBody(response, endpoint.exchangeOptions(signal), documentBytesMax));
+  const read = (response: IncomingMessage) =>
+    readLimitedBody(response, endpoint.exchangeOptions(signal), documentBytesMax);
+  const found = describeBlob(await endpoint.requestAndRead({ ...request, method: "GET" }, read));
   return isDigest ? { ...found, digest } : found;
 }
 
 async function readBlob(endpoint: RegistryEndpoint, blob: Blob, from: number, signal: AbortSignal): Promise<Chunks> {
   const { digest, size, isManifest } = blob;
-  const options = endpoint.exchangeOptions(signal);
-  const response = await endpoint.request({
+  const request = {
     method: "GET",
     path: `${isManifest === true ? "manifests" : "blobs"}/${digest}`,
     // The range has an explicit end, because some servers refuse an open range.
     headers: { ...(isManifest === true && { accept }), ...(from > 0 && { range: `bytes=${from}-${size - 1}` }) },
     signal,
-  });
+  } as const;
+  const options = endpoint.exchangeOptions(signal);
+  // A connection that breaks before the first byte is tried again here. After that, the caller resumes the download.
+  return endpoint.requestAndRead(request, (response) => awaitFirstChunk(streamRange(response, size, from, options)));
+}
+
+function streamRange(response: IncomingMessage, size: number, from: number, options: Exchange): Chunks {
   const { statusCode, headers } = response;
   const start = statusCode === 206 ? Number(/^bytes (\d+)-/.exec(headers["content-range"] ?? "")?.[1]) : 0;
   const length = Number(headers["content-length"] ?? size);
@@ -101,6 +110,20 @@ async function readBlob(endpoint: RegistryEndpoint, blob: Blob, from: number, si
     throw new FetchError("final", `${options.who} returned something other than the image: check proxies and mirrors`);
   }
   return start === from ? streamBody(response, options) : skipBytes(streamBody(response, options), from - start);
+}
+
+/** Resolves with all of the chunks as soon as the first one has arrived. */
+async function awaitFirstChunk(chunks: Chunks): Promise<Chunks> {
+  const rest = chunks[Symbol.asyncIterator]();
+  const first = await rest.next();
+  async function* resumeChunks(): Chunks {
+    try {
+      for (let next = first; next.done !== true; next = await rest.next()) yield next.value;
+    } finally {
+      await rest.return?.();
+    }
+  }
+  return resumeChunks();
 }
 
 /** Skips the first `bytes`, for a server that ignores the Range header. */

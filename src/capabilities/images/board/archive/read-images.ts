@@ -23,6 +23,8 @@ export interface ArchiveLayer {
 export interface ArchiveImage {
   /** The image's names. Images saved by ID have none, nor do those in many OCI archives. */
   readonly names: readonly string[];
+  /** The digests of the image's manifest and of the indexes above it. Docker's older format has none. */
+  readonly digests: readonly string[];
   readonly platform: Platform;
   readonly config: Buffer;
   readonly layers: readonly ArchiveLayer[];
@@ -45,10 +47,11 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
     );
   }
   try {
-    const listed = index === undefined ? [] : await readImagesFromIndex(archive, index, undefined, { left: imagesMax });
+    const listed = index === undefined ? [] : await readImagesFromLayout(archive, index);
     // Only index.json lists other architectures, but only Docker's manifest.json always has the image names.
     const isEnough = listed.length > 0 && listed.every(({ names }) => names.length > 0);
-    const images = isEnough || classic === undefined ? listed : await readImagesFromDockerManifest(archive, classic);
+    const images =
+      isEnough || classic === undefined ? listed : await readImagesFromDockerManifest(archive, classic, listed);
     const runnable = images.filter(({ platform }) => isForLinux(platform));
     if (runnable.length > 0) return runnable;
     throw new UsageError(
@@ -61,13 +64,27 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
   }
 }
 
-async function readImagesFromDockerManifest(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
+/** `listed` are the images of the archive's OCI index, from which the digests are taken. */
+async function readImagesFromDockerManifest(
+  archive: Archive,
+  file: ArchiveFile,
+  listed: readonly ArchiveImage[],
+): Promise<readonly ArchiveImage[]> {
   const images: ArchiveImage[] = [];
   for (const { Config, RepoTags, Layers } of classicSchema.parse(JSON.parse((await readDocument(file)).toString()))) {
     const layers = (Layers ?? []).map((name) => requireFile(archive, name));
-    images.push(await readArchiveImage(RepoTags ?? [], requireFile(archive, Config), layers));
+    const image = await readArchiveImage(RepoTags ?? [], requireFile(archive, Config), layers);
+    const digests = listed.flatMap((each) => (each.config.equals(image.config) ? each.digests : []));
+    images.push({ ...image, digests });
   }
   return images;
+}
+
+/** Lists the images of `index.json`. The digest of that file names an image only if the archive has no other. */
+async function readImagesFromLayout(archive: Archive, index: ArchiveFile): Promise<readonly ArchiveImage[]> {
+  const images = await readImagesFromIndex(archive, index, undefined, { left: imagesMax });
+  if (new Set(images.map(({ names }) => names[0])).size <= 1) return images;
+  return images.map((image) => ({ ...image, digests: image.digests.filter((digest) => digest !== index.digest) }));
 }
 
 /** Lists the images below an OCI index, except architectures whose blobs are not in the archive. */
@@ -87,12 +104,12 @@ async function readImagesFromIndex(
       if (inner === undefined || listed.platform?.os === "unknown") continue;
       images.push(...(await readImagesFromIndex(archive, inner, name ?? annotatedImageName(listed), budget)));
     }
-    return images;
+    return images.map((image) => ({ ...image, digests: [file.digest, ...image.digests] }));
   }
   const config = findBlobFile(archive, document.config);
   const layers = document.layers.flatMap((layer) => findBlobFile(archive, layer) ?? []);
   if (config === undefined || layers.length < document.layers.length) return [];
-  return [await readArchiveImage(name === undefined ? [] : [name], config, layers)];
+  return [{ ...(await readArchiveImage(name === undefined ? [] : [name], config, layers)), digests: [file.digest] }];
 }
 
 /** Reads the image's name from its annotations. Ignores an OCI name that is only a tag. */

@@ -1,14 +1,14 @@
 /** Loads one image of an archive into the engine, in a format that all engines read. */
-import { unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
+import { cardTag, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
 import type { ArchiveImage } from "../archive/read-images.ts";
 import { digestHex, readRange } from "../bytes.ts";
 import type { ImageStore } from "../ports.ts";
 import { textFile, writeTar } from "./write-tar.ts";
 
-/** Loads the image under a temporary name, and gives it `name` only after it is flushed to disk. */
+/** Loads the image under a temporary name, and gives it `name` and tags for its digests only after it is flushed to disk. */
 export async function loadArchiveImage(
   engine: ImageStore,
-  { config, layers }: ArchiveImage,
+  { config, layers, digests }: ArchiveImage,
   name: string,
 ): Promise<void> {
   const unfinished = `${unfinishedRepository}:archive`;
@@ -29,6 +29,7 @@ export async function loadArchiveImage(
     await engine.load(archive, new AbortController().signal);
     await engine.check(unfinished);
     await engine.flush();
+    for (const digest of digests) await engine.tag(unfinished, cardTag(name, digest));
     await engine.tag(unfinished, name);
   } finally {
     await engine.untag(unfinished);

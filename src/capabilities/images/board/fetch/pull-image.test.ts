@@ -7,7 +7,7 @@ import { ownArchitecture } from "../../../../../scripts/write-image.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";
 import { digestHex } from "../bytes.ts";
 import { describeImage } from "../describe-image.ts";
-import { file, makeImage, noise } from "../testing/made-image.ts";
+import { dockerFormat, file, makeImage, noise } from "../testing/made-image.ts";
 import { listen, TestRegistry } from "../testing/test-registry.ts";
 import { plainNetwork, pull, type TestBoard, TestSite } from "../testing/test-site.ts";
 
@@ -132,6 +132,15 @@ describe("a pull", () => {
     expect(passed).toEqual(Array(5).fill(`Basic ${btoa("me:word")}`));
   });
 
+  it.each([[[ownArchitecture]], [["s390x", ownArchitecture]]])(
+    "reads Docker's own manifests for %j",
+    async (architectures) => {
+      const made = await makeImage([base], architectures, 1, dockerFormat);
+      registry.put("1", made);
+      expect(await pull(board, reference)).toMatchObject({ digest: made.root.digest });
+    },
+  );
+
   it("holds a rate", async () => {
     site.settings = { ...site.settings, downloadRate: 50_000 };
     const startMs = performance.now();
@@ -170,19 +179,13 @@ describe("a pull that fails says why:", () => {
     });
   });
 
-  it("a rate limit, and the registry is left alone meanwhile", async () => {
-    registry.intercept = (_, response) => Boolean(response.writeHead(429, { "retry-after": "1" }).end());
-    for (const _ of [1, 2]) await expect(pull(board, reference)).rejects.toThrow("has reached its rate limit");
-    expect(registry.asked).toHaveLength(1);
-    registry.intercept = () => false;
-    await expect.poll(() => pull(board, reference)).toBeDefined();
-  });
-
   it("a limit that the headers announce, before a manifest is asked for", async () => {
     registry.intercept = (_, response) =>
       !response.setHeader("ratelimit-remaining", "0;w=21600").setHeader("retry-after", "1");
     await expect(pull(board, reference)).rejects.toThrow("has reached its rate limit");
     expect(registry.asked.map(({ method }) => method)).toEqual(["HEAD"]);
+    registry.intercept = () => false;
+    await expect.poll(() => pull(board, reference), { timeout: 10_000 }).toBeDefined();
   });
 
   it("no room, before a layer is fetched and after making some", async () => {

@@ -62,8 +62,13 @@ export class ImagePuller {
     const board = this.#board;
     const { reference } = request;
     const { digest } = root;
-    const tag = buildTag(reference, origin.type === "registry" ? "pulled" : "loaded", digest);
-    const names = [...(reference.includes("@") ? [] : [shortImageName(fullImageName(reference))]), tag];
+    const kind = origin.type === "registry" ? "pulled" : "loaded";
+    const tag = buildTag(reference, kind, digest);
+    // A loaded build differs in its digest from the archive, so the digest in the reference needs a tag of its own.
+    const ownName = reference.includes("@")
+      ? buildTag(reference, kind, splitImageName(reference).version)
+      : shortImageName(fullImageName(reference));
+    const names = [...new Set([ownName, tag])];
     const onProgress = (progress: FetchProgress) => {
       for (const [waiting, wanted] of this.#requests) if (wanted === tag) waiting.onProgress(progress);
     };

@@ -3,7 +3,7 @@ import { createCipheriv, hash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { busyboxFiles, type ImageFile, ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
 import { describeBlob, digestHex } from "../bytes.ts";
-import { mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";
+import { mediaTypes, serializeIndex } from "../manifests.ts";
 import type { Blob } from "../ports.ts";
 
 export interface MadeImage {
@@ -28,11 +28,22 @@ export const file = (name: string, content: string | Buffer): ImageFile => ({ na
 /** A shell, for the lowest layer of an image that is to run. */
 export const shellLayer = () => busyboxFiles(["sh", "sleep", "cat", "sha256sum", "wget"]);
 
+type ImageFormat = Readonly<Record<"index" | "manifest" | "config" | "gzipLayer", string>>;
+
+/** The media types that `docker push` writes with the classic image store. */
+export const dockerFormat: ImageFormat = {
+  index: mediaTypes.dockerIndex,
+  manifest: mediaTypes.dockerManifest,
+  config: "application/vnd.docker.container.image.v1+json",
+  gzipLayer: "application/vnd.docker.image.rootfs.diff.tar.gzip",
+};
+
 /** Makes an image whose containers sleep; with an index for several architectures. `gzipLevel` 0 is fastest. */
 export async function makeImage(
   files: readonly (readonly ImageFile[])[],
   architectures: readonly string[] = [ownArchitecture],
   gzipLevel = 1,
+  format: ImageFormat = mediaTypes,
 ): Promise<MadeImage> {
   const blobs = new Map<string, { bytes: Buffer; mediaType: string }>();
   const add = (content: string | Buffer, mediaType: string) => {
@@ -41,19 +52,21 @@ export async function makeImage(
     blobs.set(blob.digest, { bytes, mediaType });
     return blob;
   };
+  const addDocument = (mediaType: string, content: object) =>
+    add(JSON.stringify({ schemaVersion: 2, mediaType, ...content }), mediaType);
   const plainLayers = await Promise.all(files.map(tar));
-  const layers = plainLayers.map((layer) => add(gzipSync(layer, { level: gzipLevel }), mediaTypes.gzipLayer));
+  const layers = plainLayers.map((layer) => add(gzipSync(layer, { level: gzipLevel }), format.gzipLayer));
   const rootfs = { type: "layers", diff_ids: plainLayers.map((layer) => describeBlob(layer).digest) };
   const settings = { Env: ["PATH=/bin"], Cmd: ["sh", "-c", "trap exit TERM; sleep 86400 & wait"] };
   const configOf = (architecture = "") =>
     Buffer.from(JSON.stringify({ architecture, os: "linux", config: settings, rootfs }));
   const manifests = architectures.map((architecture) => ({
-    ...add(serializeManifest(add(configOf(architecture), mediaTypes.config), layers), mediaTypes.manifest),
+    ...addDocument(format.manifest, { config: add(configOf(architecture), format.config), layers }),
     platform: { os: "linux", architecture },
   }));
   const [only, ...more] = manifests;
   const { digest, size, mediaType } =
-    only !== undefined && more.length === 0 ? only : add(serializeIndex(manifests), mediaTypes.index);
+    only !== undefined && more.length === 0 ? only : addDocument(format.index, { manifests });
   return { root: { digest, size, mediaType }, blobs, layers, plainLayers, config: configOf(architectures[0]) };
 }
 

@@ -36,9 +36,9 @@ export class TestRegistry implements Disposable {
   readonly #server = createServer((request, response) => this.#handleRequest(request, response));
   readonly #validTokens = new Set<string>();
 
-  static async start(): Promise<TestRegistry> {
+  static async start(address?: string): Promise<TestRegistry> {
     const registry = new TestRegistry();
-    registry.host = await listen(registry.#server);
+    registry.host = await listen(registry.#server, address);
     return registry;
   }
 

@@ -149,7 +149,7 @@ export class TestSite implements AsyncDisposable {
 }
 
 export function pull(
-  { images }: TestBoard,
+  { images }: Pick<TestBoard, "images">,
   reference: string,
   more: Partial<ImageRequest> = {},
   signal = new AbortController().signal,

@@ -58,7 +58,7 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
   const platforms: ImagePlatform[] = [];
   let sent = 0;
   for (const image of images) {
-    const { platform, config } = image;
+    const { platform, config, digests } = image;
     const layers: ImagePlatform["layers"] = [];
     for (const [at, layer] of image.layers.entries()) {
       const what = `layer ${sent + 1} of ${missing.size}`;
@@ -71,7 +71,11 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
     }
     const manifest = await sendDocument(client, serializeManifest(await sendDocument(client, config), layers));
     manifests.push({ mediaType: mediaTypes.manifest, ...manifest, platform });
-    platforms.push({ architecture: platform.architecture, layers });
+    platforms.push({
+      architecture: platform.architecture,
+      layers,
+      ...(digests.length > 0 && { sourceDigests: [...digests] }),
+    });
   }
   const index = await sendDocument(client, serializeIndex(manifests));
   await client.request({ type: "complete", blob: index, holders: [...holders] }, anything);

@@ -5,6 +5,7 @@ import { isConditionTrue, withCondition } from "../../../../api/meta/condition.t
 import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import type { ImagePin } from "../../contract/image-pin.ts";
 import { keptAnnotation, meteredAnnotation, sharesAnnotation, sharesImages } from "../../contract/image-settings.ts";
+import { listSourceDigests } from "../../contract/loaded-digests.ts";
 import {
   copiedCondition,
   type KeptBuild,
@@ -38,6 +39,7 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
     digest,
     size,
     holders: boardNames(boards.filter((board) => hasBuild(board, digest))),
+    ...findSourceDigests({ spec, status }, digest),
   }));
   const isNew = status.builds?.[0]?.digest !== spec.digest;
   const former = new Set([...(status.keepers ?? []), ...(isNew ? [spec.receivedBy] : [])]);
@@ -77,6 +79,18 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
     builds,
     conditions: withCondition(status.conditions, condition, facts.now),
   };
+}
+
+/** The status keeps a build's digests, so that pods still find it by them after the tag has been loaded again. */
+function findSourceDigests(
+  { spec, status }: Pick<LoadedImage, "spec" | "status">,
+  digest: string,
+): Pick<KeptBuild, "sourceDigests"> {
+  const sourceDigests =
+    digest === spec.digest
+      ? listSourceDigests(spec.platforms)
+      : (status.builds?.find((build) => build.digest === digest)?.sourceDigests ?? []);
+  return sourceDigests.length === 0 ? {} : { sourceDigests };
 }
 
 function summarizeBoard(node: Node, { isLost }: StoringFacts): Board {
