@@ -1,5 +1,5 @@
 /**
- * A fleet upgrades itself through `bramble upgrade`: a broken release, a good one while a board is away, and the way back.
+ * A fleet upgrades itself through `bramble upgrade`: two broken releases, a good one while a board is away, and the way back.
  *
  * @module-tag long
  * @module-tag first-try
@@ -88,6 +88,24 @@ it("the first board undoes a program that does not start, and no second board ge
   expect(boards.filter(hasStaged)).toEqual(["b4"]);
   expect(await versions()).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
   expect(await lab.on("b1")([brambleProgram, "status"])).toContain("warning: The upgrade to 1.0.1 has stopped");
+});
+
+it("a canary goes back if its program begins to crash at every start after the trial", async () => {
+  const trigger = join(boardPaths(name, "b4").directory, "versions", "crash");
+  const crash = `[ ! -e ${trigger} ] || exit 1; ( (until [ -e ${trigger} ]; do sleep 1; done; kill -KILL $$) & )`;
+  const late = await makeRelease("1.0.2", crash);
+  const spec = { stages: [{ name: "canary", count: 1, waitSeconds: 3_600 }, { name: "rest" }] };
+  const policy = { apiVersion: "bramble.io/v1", kind: "RolloutPolicy", metadata: { name: "careful" }, spec };
+  await lab.kubectl(["apply", "-f", "-"], JSON.stringify(policy));
+  await bramble(`upgrade --to ${late} --policy careful --no-wait`);
+  const status = () => lab.kubectl(["get", "upgrade", "fleet", "-o", "jsonpath={.status.phase}: {.status.message}"]);
+  const slowly = { timeout: 90_000, interval: 2_000 };
+  await expect.poll(status, slowly).toBe("Running: the stage canary is being watched: b4");
+  expect(await versions()).toBe("1.0.0 1.0.0 1.0.0 1.0.2 1.0.0");
+  writeFileSync(trigger, "");
+  await expect.poll(status, slowly).toMatch(/^Stopped: b4: 1.0.2 was undone, and 1.0.0 runs again: after its trial/);
+  expect(await versions()).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
+  expect(await containers(boards)).toEqual(running);
 });
 
 it("upgrades the boards that are there, the leader last, and restarts no container", async () => {

@@ -10,8 +10,11 @@ import type { Fault, HealthRow } from "../../../src/lib/parts/fault.ts";
 import type { SliceObject } from "../../../src/protocol/board-link.ts";
 
 export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "findsNoSlots", "doesNotRun"] as const;
-/** Of a program; a system may also have the last two. */
-export type Flaw = (typeof flaws)[number] | "losesPod" | "hasNoEngine";
+/** Only a system can lose a pod or its engine. */
+export type Flaw = (typeof flaws)[number] | "losesPod" | "hasNoEngine" | LateFlaw;
+/** These begin 20 s after the trial's limit: the program crashes at once or after each 20 s, or the board dies for good. */
+export const lateFlaws = ["crashLoop", "crashesOften", "killsBoard"] as const;
+type LateFlaw = (typeof lateFlaws)[number];
 
 export interface BoardContext {
   readonly nowMs: number;
@@ -57,6 +60,8 @@ export class SimulatedBoard {
   #upAtMs = 0;
   #dueMs = 0;
   #cause: string | undefined;
+  #switchedMs = 0;
+  #watch: { readonly note: string; starts: number } | undefined;
 
   constructor(name: string, fleet: BoardContext) {
     this.name = name;
@@ -79,11 +84,18 @@ export class SimulatedBoard {
     const cause = this.installed.trial && (this.#cause ?? this.#crash(nowMs - this.#upAtMs));
     if (cause !== undefined) return this.#return(cause);
     if (this.#flaw === "hangs") return;
+    if (this.#failsLate(nowMs)) return this.#flaw === "killsBoard" ? this.#die() : this.restart();
     const orders = this.#orders ?? this.#startProcess();
     if (nowMs < this.#dueMs && !orders.haveOrdersChanged()) return;
     const { againMs = Number.POSITIVE_INFINITY, faults = [] } = await orders.reconcile(new AbortController().signal);
     this.#dueMs = nowMs + againMs;
     this.faults = faults;
+  }
+
+  /** Starts the program again, as the service manager does after a crash. */
+  restart(): void {
+    if (this.#watch !== undefined && ++this.#watch.starts >= 3) this.#return("after its trial, it restarted 3 times");
+    else this.#goDown("program");
   }
 
   get #isUp(): boolean {
@@ -103,8 +115,19 @@ export class SimulatedBoard {
     return uptimeMs >= this.#limitMs ? "the program hung" : undefined;
   }
 
+  #failsLate(nowMs: number): boolean {
+    if (!lateFlaws.some((flaw) => flaw === this.#flaw) || nowMs - this.#switchedMs < this.#limitMs + 20_000)
+      return false;
+    return this.#flaw !== "crashesOften" || nowMs - this.#upAtMs >= 20_000;
+  }
+
+  #die(): void {
+    this.#upAtMs = Number.POSITIVE_INFINITY;
+  }
+
   #return(cause: string): void {
-    const { running: from, previous = "", trial } = this.installed;
+    const { running: from, previous = "", trial = this.#watch } = this.installed;
+    this.#watch = undefined;
     this.installed = { running: previous, returned: { from, cause, note: trial?.note ?? "" } };
     this.#goDown(this.target);
   }
@@ -125,6 +148,7 @@ export class SimulatedBoard {
     this.#orders = new FollowedOrders({
       architecture: this.architecture,
       bootId: `boot-${this.boots}`,
+      runId: `run-${this.#upAtMs}`,
       log: silentLogger,
       slots: { program: none, system: none, [this.target]: own },
       slice: () => this.slice,
@@ -176,6 +200,7 @@ export class SimulatedBoard {
         if (version !== staged && version !== previous) throw new Error(`${version} is not on this board`);
         this.#fleet.onRestart(this, "upgrade");
         this.started.push(version);
+        this.#switchedMs = this.#fleet.nowMs;
         this.installed = { running: version, previous: running, trial: { note } };
         this.#goDown(this.target);
       },
@@ -185,6 +210,12 @@ export class SimulatedBoard {
       },
       abortTrial: async (cause) => {
         this.#cause = cause;
+      },
+      beginWatch: async (note) => {
+        this.#watch ??= { note, starts: 0 };
+      },
+      endWatch: async () => {
+        this.#watch = undefined;
       },
     };
   }

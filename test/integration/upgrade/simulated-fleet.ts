@@ -66,7 +66,7 @@ export class SimulatedFleet {
   isClockTrusted = true;
   readonly random: Random;
   /** `v1`… vote, `p1`… do not. */
-  readonly boards: readonly SimulatedBoard[];
+  boards: readonly SimulatedBoard[];
   leader = "v1";
   readonly flaws = new Map<string, Flaw>();
   readonly restarts: Restart[] = [];
@@ -101,6 +101,11 @@ export class SimulatedFleet {
     return this.boards.find((board) => board.name === name) ?? expect.unreachable(`no board ${name}`);
   }
 
+  remove(name: string): void {
+    this.boards = this.boards.filter((board) => board.name !== name);
+    this.#nodes.delete(name);
+  }
+
   flawOf(version: string): Flaw | undefined {
     return this.flaws.get(version);
   }
@@ -119,6 +124,10 @@ export class SimulatedFleet {
 
   setPolicy(spec: object): void {
     this.#policy = this.#object(rolloutPolicyResource, "careful", spec);
+  }
+
+  deletePolicy(): void {
+    this.#policy = undefined;
   }
 
   upgrade(spec: object, name = "fleet"): void {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import type { UpgradeTarget } from "../../../src/capabilities/upgrades/contract/orders.ts";
 import { releaseImages } from "../../../src/capabilities/upgrades/leader/release-images.ts";
 import { findUpgradeProblem } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
 import type { Flaw } from "./simulated-board.ts";
@@ -255,6 +256,97 @@ describe("a broken release", () => {
   });
 });
 
+describe("a canary", () => {
+  async function upgradeCanary(flaw?: Flaw, target: UpgradeTarget = "program"): Promise<SimulatedFleet> {
+    const fleet = new SimulatedFleet(1, 2);
+    for (const board of fleet.boards) board.target = target;
+    if (flaw !== undefined) fleet.flaws.set("1.1.0", flaw);
+    fleet.setPolicy({
+      stages: [
+        { name: "canary", count: 1, waitSeconds: 400 },
+        { name: "rest", approval: true },
+      ],
+    });
+    fleet.upgrade({ target });
+    await fleet.until(() => fleet.status.boards?.[0]?.state === "Done");
+    return fleet;
+  }
+
+  it.each<[Flaw, UpgradeTarget]>([
+    ["crashLoop", "program"],
+    ["crashesOften", "program"],
+    ["crashLoop", "system"],
+  ])("with the flaw %s after the trial of its %s goes back, and stops the upgrade", async (flaw, target) => {
+    const fleet = await upgradeCanary(flaw, target);
+    await fleet.run(600);
+    expect([fleet.status.phase, fleet.versions]).toEqual(["Stopped", "1.0.0 1.0.0 1.0.0"]);
+    expect(fleet.status.message).toMatch(/^p1: 1.1.0 was undone, and 1.0.0 runs again: after its trial/);
+    fleet.flaws.clear();
+    fleet.steer("resume");
+    await fleet.until(() => fleet.status.approval === "rest");
+  });
+
+  it("begins its wait again after a quick restart, and keeps the release once its stage has passed", async () => {
+    const fleet = await upgradeCanary();
+    await fleet.run(300);
+    fleet.board("p1").restart();
+    await fleet.run(390);
+    expect(fleet.status.message).toBe("the stage canary is being watched: p1");
+    await fleet.until(() => fleet.status.approval === "rest", 30);
+    for (let restarts = 0; restarts < 4; restarts += 1) {
+      await fleet.run(20);
+      fleet.board("p1").restart();
+    }
+    expect(fleet.versions).toBe("1.0.0 1.1.0 1.0.0");
+  });
+
+  it.each([
+    ["in its wait", 100],
+    ["while the next stage waits for approval", 500],
+  ])("that is removed %s proves nothing, until a person gives its stage up", async (_, seconds) => {
+    const fleet = await upgradeCanary();
+    await fleet.run(seconds);
+    fleet.remove("p1");
+    await fleet.run(500);
+    expect([fleet.status.phase, fleet.status.approval]).toEqual(["Stopped", undefined]);
+    expect(troubleOf(fleet)?.advice).toContain("the stage canary has proved nothing");
+    fleet.steer("resume");
+    await fleet.until(() => fleet.status.approval === "rest", 10);
+  });
+
+  it("is not watched because of a dry run", async () => {
+    const fleet = new SimulatedFleet(1, 1);
+    fleet.board("p1").installed = { running: "1.1.0", previous: "1.0.0" };
+    fleet.upgrade({}, "check");
+    for (let restarts = 0; restarts < 4; restarts += 1) {
+      await fleet.run(20);
+      fleet.board("p1").restart();
+    }
+    expect(fleet.versions).toBe("1.0.0 1.1.0");
+  });
+
+  it("does not pass while the policy is missing, also in a pause", async () => {
+    const fleet = await upgradeCanary();
+    fleet.steer("pause");
+    fleet.deletePolicy();
+    await fleet.run(10);
+    expect(fleet.status.stages).toEqual([{ name: "canary" }, { name: "rest" }]);
+  });
+
+  it("goes on from the status of an earlier release, in which a board that is done has no order", async () => {
+    const fleet = await upgradeCanary();
+    const boards = fleet.status.boards?.map(({ step, ...board }) =>
+      board.state === "Done" ? board : { ...board, step },
+    );
+    fleet.upgrades = fleet.upgrades.map((upgrade) => ({ ...upgrade, status: { ...upgrade.status, boards } }));
+    fleet.elect("v1");
+    await fleet.until(() => fleet.status.approval === "rest", 420);
+    fleet.steer("approve");
+    await fleet.untilPhase("Complete");
+    expect(order(fleet)).toBe("p1 p2 v1");
+  });
+});
+
 describe("boards check for themselves", () => {
   const good = signedRelease("1.1.0");
   it.each<[string, object, (fleet: SimulatedFleet) => unknown, string]>([
@@ -287,7 +379,7 @@ describe("boards check for themselves", () => {
       (fleet) => Object.assign(fleet.board("p2"), { installed: { running: "0.5.0" } }),
       "install 0.6.0 or later on it by hand",
     ],
-    ["a voter that is away", {}, (fleet) => Object.assign(fleet.board("v3"), { hasLink: false }), "unlike v3"],
+    ["a voter that is away", {}, (fleet) => Object.assign(fleet.board("v3"), { hasLink: false }), "these are not: v3"],
     ["a policy that does not exist", { policy: "nights" }, () => {}, "there is no RolloutPolicy nights"],
   ])("%s is refused before anything changes", async (_, spec, prepare, cause) => {
     const fleet = new SimulatedFleet(3, 2);

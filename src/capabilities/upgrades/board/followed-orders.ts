@@ -57,6 +57,7 @@ export class FollowedOrders {
     this.#seen = this.#orderVersionsKey();
     const orders = this.#readOrders("Upgrade", upgradeOrderSchema);
     const isTrying = await this.#upgrader.resolveTrials(orders);
+    if (!isTrying) await this.#upgrader.updateWatches(orders);
     const { keys, faults } = await this.#updateTrustedKeys();
     const moves: PlannedStep[] = [];
     for (const order of orders) moves.push(await this.#upgrader.planNextStep(order, keys, isTrying));

@@ -16,7 +16,7 @@ export interface Installed {
     /** Time since the program started or the system booted, and the limit after which the board rolls back. */
     readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
   };
-  /** Describes the rollback after a failed trial. Set until the next `start`. */
+  /** Describes the rollback after a failed trial or late crashes. Set until the next `start`. */
   readonly returned?: { readonly from: string; readonly cause: string; readonly note: string };
 }
 
@@ -34,6 +34,12 @@ export interface Slots {
   confirmTrial(): Promise<void>;
   /** Ends the trial, and restarts with the previous version. */
   abortTrial(cause: string): Promise<void>;
+  /**
+   * Begins to count the restarts of the running, confirmed version. At the third, `previous` runs again, without any
+   * help from the running version, and `returned` has `note` or that of the trial.
+   */
+  beginWatch(note: string): Promise<void>;
+  endWatch(): Promise<void>;
 }
 
 /** The board's slots, or why it has none and what to do, such as "runs from a checkout". */

@@ -15,6 +15,8 @@ import { type BoardCondition, evaluateTrial, parseTrialNote, serializeTrialNote 
 
 export interface UpgraderOptions {
   readonly architecture: string;
+  /** Differs for each start of the program. */
+  readonly runId: string;
   readonly slots: Readonly<Record<UpgradeTarget, FoundSlots>>;
   readonly log: Logger;
   condition(): BoardCondition;
@@ -73,10 +75,27 @@ export class Upgrader {
     return this.#isRestarting;
   }
 
+  /** Lets the slots count restarts for as long as the stage of the running version waits. Call it outside trials. */
+  async updateWatches(orders: readonly UpgradeOrder[]): Promise<void> {
+    for (const target of upgradeTargets) {
+      const found = this.#options.slots[target];
+      if ("unavailable" in found) continue;
+      const { running, previous = running } = await found.slots.read();
+      const order = orders.find((each) => each.isWatched && each.target === target && each.version === running);
+      if (order === undefined || compareVersions(previous, running) >= 0) await found.slots.endWatch();
+      else await found.slots.beginWatch(serializeTrialNote(order.round, this.#options.condition()));
+    }
+  }
+
   /** Plans the next step for an order, and changes nothing. `isTrying` is the result of `resolveTrials`. */
   async planNextStep(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<PlannedStep> {
     const { act, message, ...verdict } = await this.#evaluateOrder(order, keys, isTrying);
-    const answer = { order: order.id, ...verdict, ...(message !== undefined && { message: toOneLine(message, 500) }) };
+    const answer = {
+      order: order.id,
+      ...verdict,
+      ...(message !== undefined && { message: toOneLine(message, 500) }),
+      ...(order.isWatched && verdict.state === "done" && { run: this.#options.runId }),
+    };
     return { answer, ...(act && { act: (signal) => this.#runAndRecordFailure(order, act, signal) }) };
   }
 

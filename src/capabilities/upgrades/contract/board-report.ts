@@ -34,6 +34,8 @@ const answerSchema = z.object({
   message: z.string().optional(),
   running: z.string().optional(),
   file: z.string().optional(),
+  /** Identifies the board's process while the order is watched, so that the leader notices even a quick restart. */
+  run: z.string().optional(),
 });
 export type UpgradeAnswer = z.infer<typeof answerSchema>;
 

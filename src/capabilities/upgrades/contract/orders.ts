@@ -24,6 +24,8 @@ export const upgradeOrderSchema = z.object({
   step: z.enum(upgradeSteps),
   /** Whether the board must roll back from `version` to its previous version. */
   isBack: z.boolean(),
+  /** Whether the board's stage still waits. The board then goes back if `version` keeps restarting after its trial. */
+  isWatched: z.boolean().optional(),
   target: z.enum(upgradeTargets),
   version: z.string(),
   list: z.string(),

@@ -37,7 +37,7 @@ const boardSchema = define(
     from: "The version that the board had.",
     file: "The file of the release that is for this board.",
     state:
-      "`Failed`: the release could not be installed. `Returned`: it did not pass its trial. `Missing`: the board has not come back from its restart.",
+      "`Failed`: the release could not be installed. `Returned`: it did not pass its trial, or kept crashing afterwards. `Missing`: the board has not come back from its restart.",
     step: "The last step that the board may perform.",
     order: "Counts the changes of `step`. The board's answer names the one that it has seen.",
   },
@@ -81,6 +81,12 @@ export type UpgradeStatus = z.infer<typeof upgradeStatusSchema>;
 export function isUpgradeInProgress({ phase = "Checking", boards = [] }: UpgradeStatus): boolean {
   const hasEnded = ["Refused", "Stopped", "Complete", "Undone"].includes(phase);
   return !hasEnded || boards.some(({ state }) => state === "Switching");
+}
+
+/** Whether the upgrade has begun, and the board's stage has not passed yet. Voters are in no such stage. */
+export function isBoardWatched({ phase, back, stages = [] }: UpgradeStatus, stage: string | undefined): boolean {
+  const hasBegun = phase === "Running" || phase === "Paused" || phase === "Stopped";
+  return hasBegun && !back && stages.some(({ name, passed }) => name === stage && !passed);
 }
 
 export function countDoneBoards({ boards = [] }: UpgradeStatus): { readonly done: number; readonly total: number } {

@@ -9,6 +9,7 @@ import { orderId, type RebootOrder, type TrustOrder, type UpgradeOrder } from ".
 import type { Reboot } from "../contract/reboot.ts";
 import type { ReleaseTrust } from "../contract/release-trust.ts";
 import type { Upgrade, UpgradeFile } from "../contract/upgrade.ts";
+import { isBoardWatched } from "../contract/upgrade-status.ts";
 
 export interface OrderSources {
   readonly upgrades: readonly Upgrade[];
@@ -35,15 +36,16 @@ export function fileToKeep(upgrade: Upgrade, board: string): UpgradeFile | undef
 /** Builds a board's order from the status, so that no board acts on a spec change before the leader processes it. */
 function buildUpgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
   const { metadata, spec, status } = upgrade;
-  const { step, order = 0 } = boardStatusByName(upgrade).get(board) ?? {};
+  const { step, stage, order = 0 } = boardStatusByName(upgrade).get(board) ?? {};
   if (step === undefined) return undefined;
   const { target, version, list, signature, files = [] } = spec;
   const id = orderId(metadata.uid, order);
   const isBack = status.back ?? false;
   const round = `${metadata.uid}/${status.attempt}${isBack ? "/back" : ""}`;
   const blobs = files.map(({ name, layer }) => ({ name, digest: layer.digest }));
-  const given: UpgradeOrder = { id, round, step, isBack, target, version, list, signature, blobs };
-  return buildSliceObject("Upgrade", metadata.name, given, id);
+  const isWatched = isBoardWatched(status, stage);
+  const given: UpgradeOrder = { id, round, step, isBack, isWatched, target, version, list, signature, blobs };
+  return buildSliceObject("Upgrade", metadata.name, given, isWatched ? `${id}/watched` : id);
 }
 
 function buildRebootOrder(reboots: readonly Reboot[], node: Node): [SliceObject] | undefined {

@@ -17,7 +17,7 @@ export interface FleetState {
   /** The fleet's Nodes, by name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly voters: readonly Voter[];
-  /** How long this leader has seen the board's `nodeReadiness` and boot ID unchanged. */
+  /** How long this leader has seen the board's `nodeReadiness`, boot ID and watched process unchanged. */
   presenceMs(board: string): number;
   policy(name: string): RolloutPolicy | undefined;
   /** The wall-clock time; undefined while the clock may be wrong. */

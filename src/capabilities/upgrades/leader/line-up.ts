@@ -6,7 +6,7 @@ import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/u
 import { type FleetState, nodeReadiness, restartRank } from "./fleet-state.ts";
 
 export interface StageAssignment {
-  readonly stages: readonly UpgradeStage[];
+  readonly stages: UpgradeStage[];
   readonly boards: readonly UpgradeBoard[];
 }
 

@@ -26,6 +26,11 @@ export function isSwitching({ state }: Pick<UpgradeBoard, "state">): boolean {
   return state === "Switching" || state === "Missing";
 }
 
+/** Whether the board is connected and still needs the release. Offline or refusing boards upgrade later. */
+export function isPending({ state }: Pick<UpgradeBoard, "state">): boolean {
+  return ["Checking", "Waiting", "Fetching", "Staging", "Switching"].includes(state);
+}
+
 export function hasFailed({ state }: Pick<UpgradeBoard, "state">): boolean {
   return state === "Returned" || state === "Failed" || state === "Missing";
 }
@@ -69,7 +74,9 @@ function nextBoardState(
   const { name, state, message, step } = before;
   const isAway = nodeReadiness(node) === "away";
   const same = { state, ...(message !== undefined && { message }) };
-  if (state === "Skipped" || (state === "Done" && !isChangingDirection(upgrade))) return same;
+  // A board that is done still answers while its stage waits, and may have gone back meanwhile.
+  const isStillDone = state === "Done" && answer === undefined && !isChangingDirection(upgrade);
+  if (state === "Skipped" || isStillDone) return same;
   const isSkipped = upgrade.spec.skip?.includes(name) === true;
   const isGivenUp = state === "Missing" && isAway && (isNewRound(upgrade) || isSkipped);
   const isUndecided = answer === undefined ? isSwitching(before) && !isGivenUp : isRestarting(answer, before);

@@ -2,6 +2,7 @@
 
 import type { Node } from "../../../api/kinds/node.ts";
 import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
+import { type Stage, type StageMember, walkStages } from "../../rollouts/contract/stages/walk-stages.ts";
 import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import type { Reboot, RebootBoard } from "../contract/reboot.ts";
@@ -31,34 +32,64 @@ const rebootMsMax = 600_000;
 const settleMs = 30_000;
 
 export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts): RebootPlan {
-  const boards = boardsToReboot(reboot, fleet).flatMap((board) => {
+  const observed = boardsToReboot(reboot, fleet).flatMap((board) => {
     const node = fleet.nodes.get(board.name);
-    return node === undefined ? [] : [nextRebootState(board, node, fleet, facts)];
+    return node === undefined ? [] : [nextRebootState(board, node, facts)];
   });
+  const closedFor = createRebootHoursCheck(reboot, fleet);
+  const { passed, current } = walkStages(lineUpStages(observed, fleet, closedFor));
+  const boards = observed.map(
+    (board): RebootBoard => (passed.some((stage) => stage.board === board) ? { ...board, state: "Done" } : board),
+  );
   const buildPlan = (phase: NonNullable<Reboot["status"]["phase"]>, message: string, handOverTo?: string) => ({
     status: { phase, message, boards },
     handOverTo,
   });
-  const missing = boards.find(({ state }) => state === "Missing");
-  if (missing !== undefined) return buildPlan("Stopped", `${missing.name}: ${missing.message}`);
-  const begun = boards.find(({ state }) => state === "Rebooting");
-  const waiting = boards
-    .filter(({ state }) => state === "Waiting")
-    .sort((one, other) => restartRank(one.name, fleet) - restartRank(other.name, fleet));
-  const closedFor = createRebootHoursCheck(reboot, fleet);
-  const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
-  if (next === undefined)
+  if (current === undefined)
     return reboot.spec.whenRequired
       ? buildPlan("Watching", "no board waits for a reboot")
       : buildPlan("Complete", summarizeReboots(boards));
-  const turn = decideRestartTurn(next.name, fleet, (voter) => !waiting.some(({ name }) => name === voter));
+  const next = current.stage.board;
+  if (current.reason === "failed") return buildPlan("Stopped", `${next.name}: ${next.message}`);
+  const isWaiting = (board: string) => boards.some(({ name, state }) => name === board && state === "Waiting");
+  const turn = decideRestartTurn(next.name, fleet, (voter) => !isWaiting(voter));
   const busy = facts.busy && `it waits for the restart of ${facts.busy}`;
   const wait = closedFor(next.name) ?? (turn.type === "wait" ? turn.why : busy);
   if (wait === undefined && turn.type === "go")
     boards[boards.indexOf(next)] = { ...next, state: "Rebooting", ordered: true };
-  const message = wait === undefined || begun ? `it is the turn of ${next.name}` : `${next.name}: ${wait}`;
+  const message =
+    wait === undefined || current.stage.hasBegun ? `it is the turn of ${next.name}` : `${next.name}: ${wait}`;
   const isUp = nodeBootId(fleet.nodes.get(next.name)) === next.bootID;
   return buildPlan("Running", message, wait === undefined && turn.type === "handOver" && isUp ? turn.to : undefined);
+}
+
+/** Each board is a stage of its own. The board that has begun comes first, and then those within their hours. */
+function lineUpStages(
+  boards: readonly RebootBoard[],
+  fleet: FleetState,
+  closedFor: (board: string) => string | undefined,
+): readonly (Stage & { readonly board: RebootBoard })[] {
+  const rank = ({ name, state }: RebootBoard) =>
+    state === "Waiting" ? restartRank(name, fleet) + (closedFor(name) === undefined ? 0 : 3) : -1;
+  return boards
+    .filter(({ state }) => ["Waiting", "Rebooting", "Missing"].includes(state))
+    .sort((one, other) => rank(one) - rank(other))
+    .map((board) => ({
+      board,
+      members: [toStageMember(board, fleet)],
+      waitMs: settleMs,
+      needsProof: true,
+      isHeld: false,
+      hasBegun: board.state !== "Waiting",
+      hasPassed: false,
+    }));
+}
+
+function toStageMember({ name, state, bootID }: RebootBoard, fleet: FleetState): StageMember {
+  const node = fleet.nodes.get(name);
+  if (nodeBootId(node) !== bootID && nodeReadiness(node) === "ready")
+    return { name, state: "ready", readyMs: fleet.presenceMs(name) };
+  return { name, state: state === "Missing" ? "failed" : "pending" };
 }
 
 const nodeBootId = (node: Node | undefined) => node?.status.nodeInfo.bootID;
@@ -83,7 +114,7 @@ function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard
     });
 }
 
-function nextRebootState(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }: RebootFacts): RebootBoard {
+function nextRebootState(before: RebootBoard, node: Node, { stateMs }: RebootFacts): RebootBoard {
   const { name, bootID, state } = before;
   if (state === "Done" || state === "Skipped" || state === "Failed") return before;
   const withState = (next: RebootBoard["state"], message?: string) => ({
@@ -99,7 +130,7 @@ function nextRebootState(before: RebootBoard, node: Node, fleet: FleetState, { s
   if (!hasRebooted && obstacle !== undefined) return withState("Failed", obstacle);
   if (state === "Waiting")
     return hasRebooted ? withState("Done") : presence === "away" ? withState("Skipped", "it is away") : before;
-  if (hasRebooted && presence === "ready") return withState(fleet.presenceMs(name) >= settleMs ? "Done" : "Rebooting");
+  if (hasRebooted && presence === "ready") return withState("Rebooting");
   if (state === "Rebooting" && stateMs(name) < rebootMsMax) return withState("Rebooting");
   const minutes = rebootMsMax / 60_000;
   if (!hasRebooted && presence !== "away")

@@ -1,4 +1,5 @@
 /** Plans all Upgrades and Reboots together, so that they never restart boards at the same time. Pure. */
+import { upgradeReportOf } from "../contract/board-report.ts";
 import type { Reboot } from "../contract/reboot.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import { type FleetState, nodeReadiness } from "./fleet-state.ts";
@@ -58,8 +59,10 @@ function findUpgradingBoard(upgrades: readonly Upgrade[]): string | undefined {
 }
 
 function* listTimedStates({ upgrades, reboots }: Restarts, { nodes }: Pick<FleetState, "nodes">) {
-  for (const [name, node] of nodes)
-    yield [`presence/${name}`, `${nodeReadiness(node)} ${node.status.nodeInfo.bootID}`] as const;
+  for (const [name, node] of nodes) {
+    const run = upgradeReportOf(node).answers?.find((answer) => answer.run !== undefined)?.run;
+    yield [`presence/${name}`, `${nodeReadiness(node)} ${node.status.nodeInfo.bootID} ${run}`] as const;
+  }
   for (const { metadata, spec } of upgrades) yield [`${metadata.uid}`, `${spec.attempt}`] as const;
   for (const { metadata, status } of [...upgrades, ...reboots])
     for (const { name, state } of status.boards ?? []) yield [`${metadata.uid}/${name}`, state] as const;

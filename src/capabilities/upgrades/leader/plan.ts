@@ -5,12 +5,12 @@ import { oneStage } from "../../rollouts/contract/stages/terms.ts";
 import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
-import type { UpgradeBoard, UpgradeStatus } from "../contract/upgrade-status.ts";
+import { isBoardWatched, type UpgradeBoard, type UpgradeStatus } from "../contract/upgrade-status.ts";
 import { type FleetState, formatNames, missingPolicyText, nodeReadiness, unhealthyVoters } from "./fleet-state.ts";
 import { assignStages } from "./line-up.ts";
-import { hasFailed, isNewRound, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
-import { findOpenStages, isPending, skipCommand, unreadyUpgradedBoards } from "./open-stages.ts";
+import { hasFailed, isNewRound, isPending, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
 import { planTurns, stepWhileWaiting, type Turns } from "./take-turns.ts";
+import { findOpenStages, type OpenStages, skipCommand, unreadyUpgradedBoards } from "./upgrade-stages.ts";
 
 export interface UpgradeFacts {
   /** Returns how long this leader has seen the board in its current state. */
@@ -49,20 +49,14 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
   });
-  const begun = { ...upgrade, status: { ...status, stages: [...stages] } };
+  const begun = { ...upgrade, status: { ...status, stages } };
   const { steps, handOverTo, ...course } =
     planCheckPhase(begun, boards, fleet, facts) ?? planRolloutPhase(begun, boards, fleet, facts);
-  return {
-    status: {
-      observedGeneration,
-      attempt: spec.attempt,
-      ...(spec.back && { back: true }),
-      stages: [...stages],
-      ...course,
-      boards: boards.map((board) => assignStep(board, steps?.get(board.name), upgrade)),
-    },
-    handOverTo,
-  };
+  const next = { observedGeneration, attempt: spec.attempt, ...(spec.back && { back: true }), stages, ...course };
+  const ordered = boards.map((board) =>
+    assignStep(board, steps?.get(board.name), upgrade, isBoardWatched(next, board.stage)),
+  );
+  return { status: { ...next, boards: ordered }, handOverTo };
 }
 
 /**
@@ -109,28 +103,29 @@ function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, 
 }
 
 function planRolloutPhase(
-  { spec, status }: Upgrade,
+  upgrade: Upgrade,
   boards: readonly ObservedBoard[],
   fleet: FleetState,
   facts: UpgradeFacts,
 ): Progress {
+  const { spec, status } = upgrade;
   const failed = boards.filter(hasFailed);
   if (failed.length > 0) return { phase: "Stopped", message: describeCauses(failed) };
   const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy)?.spec;
-  const rules = policy?.stages ?? [];
-  const stageFacts = {
-    ...facts,
-    stages: status.stages ?? [],
-    boards,
-    rules,
-    approved: spec.approved ?? [],
-    skip: spec.skip ?? [],
-  };
+  const stageFacts = { upgrade, boards, rules: policy?.stages ?? [], stateMs: facts.stateMs };
   const lost = spec.back ? [] : unreadyUpgradedBoards(stageFacts, fleet);
-  if (lost.length > 0) return planHaltForLostBoards(lost, { spec, status }, fleet);
-  const open = findOpenStages(stageFacts, fleet);
-  const stages = spec.back ? (status.stages ?? []) : [...open.stages];
-  if (!boards.some(isPending) && (spec.back || open.wait === undefined))
+  if (lost.length > 0) return planHaltForLostBoards(lost, upgrade, fleet);
+  const missingPolicy = spec.back || policy !== undefined ? undefined : spec.policy;
+  // Without its policy, the waits of a stage are unknown, so no stage passes.
+  const wait =
+    missingPolicy && status.stages?.some(({ passed }) => !passed) ? missingPolicyText(missingPolicy) : undefined;
+  const open: OpenStages =
+    spec.back || missingPolicy
+      ? { stages: status.stages ?? [], closed: new Set(), wait }
+      : findOpenStages(stageFacts, fleet);
+  const { stages, approval } = open;
+  if (open.isDeserted) return { phase: "Stopped", stages, message: open.wait };
+  if (!boards.some(isPending) && open.wait === undefined)
     return {
       phase: spec.back ? "Undone" : "Complete",
       stages,
@@ -139,27 +134,13 @@ function planRolloutPhase(
   if (spec.paused)
     return { phase: "Paused", stages, message: "no more boards are upgraded until you run bramble upgrade resume" };
   const phase = spec.back ? "GoingBack" : "Running";
-  if (!spec.back && spec.policy !== undefined && policy === undefined)
-    return { phase, message: missingPolicyText(spec.policy) };
+  if (missingPolicy) return { phase, message: missingPolicyText(missingPolicy) };
   // A rollback ignores the rollout hours.
   const hours = spec.back ? undefined : policy?.hours;
   const closedFor = (purpose: "fetch" | "switch") => createHoursCheck(hours, fleet.timeMs, fleet.zones, purpose);
   const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
-  const opened = spec.back ? { stages, closed: new Set<string>() } : open;
-  const turnFacts = {
-    ...facts,
-    spec,
-    boards,
-    open: opened,
-    closedForSwitching: closedFor("switch"),
-    closedForFetching,
-  };
-  return {
-    phase,
-    stages,
-    ...planTurns(turnFacts, fleet),
-    ...(!spec.back && open.approval && { approval: open.approval }),
-  };
+  const turnFacts = { ...facts, spec, boards, open, closedForSwitching: closedFor("switch"), closedForFetching };
+  return { phase, stages, ...planTurns(turnFacts, fleet), ...(approval && { approval }) };
 }
 
 /** Halts the upgrade because upgraded boards are not Ready. `Stopped` persists when a new leader resets the timers. */
@@ -174,10 +155,17 @@ function planHaltForLostBoards(
   return { phase: "Stopped", message: `${cause}. If the release is not the cause, run ${skipCommand(lost)}` };
 }
 
-function assignStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {
+/** A board that is done keeps an order while it `isWatched`, so that it goes back after late crashes and reports that. */
+function assignStep(
+  observed: ObservedBoard,
+  given: UpgradeStep | undefined,
+  upgrade: Upgrade,
+  isWatched: boolean,
+): UpgradeBoard {
   const { node: _node, answer: _answer, step: before, ...board } = observed;
-  if (board.state === "Done" || board.state === "Skipped") return board;
-  const step = given ?? (upgrade.spec.back ? "check" : stepWhileWaiting(observed));
+  const isDone = board.state === "Done";
+  if (board.state === "Skipped" || (isDone && !isWatched)) return board;
+  const step = given ?? (upgrade.spec.back || isDone ? "check" : stepWhileWaiting(observed));
   const order = board.order + Number(step !== before || isNewRound(upgrade));
   return { ...board, step, order, ...(step === "start" && { state: "Switching" }) };
 }

@@ -11,8 +11,8 @@ import {
   nodeReadiness,
   restartRank,
 } from "./fleet-state.ts";
-import { isSwitching, type ObservedBoard } from "./observe-board.ts";
-import { isPending, type OpenStages } from "./open-stages.ts";
+import { isPending, isSwitching, type ObservedBoard } from "./observe-board.ts";
+import type { OpenStages } from "./upgrade-stages.ts";
 
 export interface TurnFacts {
   readonly spec: Upgrade["spec"];

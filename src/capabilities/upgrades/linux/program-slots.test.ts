@@ -1,5 +1,14 @@
 /** The slots together with the real starter. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -130,6 +139,47 @@ describe("the old version runs again", () => {
     await beginTrial();
     symlinkSync("missing/starts", join(board.directory, "trial/starts"));
     await expectReturn(/full or read-only/);
+  });
+});
+
+describe("a confirmed version that is watched", () => {
+  const restart = async (times: number) => {
+    for (let left = times; left > 0; left -= 1) expect(await board.run()).toBe("0.10.0");
+  };
+  beforeEach(async () => {
+    await board.upgrade("0.10.0");
+    await board.slots.beginWatch("a note\n");
+  });
+
+  it("gives way to the old one at its third restart, without doing anything itself", async () => {
+    await restart(2);
+    await board.slots.beginWatch("the count goes on");
+    expect(await board.typed()).toBe("0.10.0");
+    await expectReturn(/^after its trial, the program or the board restarted 3 times$/);
+    await board.upgrade("0.10.0");
+    await restart(3);
+  });
+
+  it("stays once the watch has ended", async () => {
+    await restart(2);
+    await board.slots.endWatch();
+    await restart(3);
+  });
+
+  it("gives way when a restart cannot be counted", async () => {
+    symlinkSync("missing/starts", join(board.directory, "watched/starts"));
+    await expectReturn(/full or read-only/);
+  });
+
+  it("is reported as returned after a power cut between the starter's two renames", async () => {
+    renameSync(join(board.directory, "previous"), join(board.directory, "current"));
+    await expectReturn(/restarted 3 times/);
+  });
+
+  it("leaves a newer package alone", async () => {
+    board.installPackage("0.11.0");
+    for (let left = 4; left > 0; left -= 1) expect(await board.run()).toBe("0.11.0");
+    expect(await board.slots.read()).toEqual({ running: "0.11.0", previous: "0.10.0" });
   });
 });
 

@@ -68,6 +68,7 @@ export class ProgramSlots implements Slots {
         `version ${version} needs the service of the package ${file.packageMin} or newer, and this board has ${packaged}: run the release's install.sh on it`,
       );
     await this.#linkRunning();
+    await this.endWatch();
     await rm(this.#path("staged"), { force: true });
     for (const name of await this.#replaceableDirectories()) await this.#removeDirectory(name);
     const aside = this.#path("incoming");
@@ -95,11 +96,8 @@ export class ProgramSlots implements Slots {
       await writeDurably(this.#path(version, "package"), await this.#readPackageVersion());
       await chmod(this.#path(version, "package"), 0o644);
     }
-    for (const name of ["returned", "trial", "incoming"]) await this.#removeDirectory(name);
-    await makeDirectory(this.#path("incoming"));
-    for (const [name, text] of Object.entries({ version, fallback: running, note }))
-      await writeDurably(this.#path("incoming", name), text);
-    await rename(this.#path("incoming"), this.#path("trial"));
+    for (const name of ["watched", "returned", "trial"]) await this.#removeDirectory(name);
+    await this.#writeDirectory("trial", { version, fallback: running, note });
     await rm(this.#path("staged"), { force: true });
     await syncDirectory(this.#options.directory);
     await restart();
@@ -117,6 +115,19 @@ export class ProgramSlots implements Slots {
     // On a full disk the cause is lost, but the restart still ends the trial.
     await writeDurably(this.#path("trial/cause"), cause).catch(() => {});
     await this.#options.restart();
+  }
+
+  async beginWatch(note: string): Promise<void> {
+    const { running } = this.#options;
+    // The starter goes back by renaming `previous` to `current`, which would not displace an installed package.
+    const isChosen = (await readlink(this.#path("current")).catch(() => "")) === running;
+    if (!isChosen || (await this.#readText("watched/version")) === running) return;
+    await this.endWatch();
+    await this.#writeDirectory("watched", { version: running, note });
+  }
+
+  endWatch(): Promise<void> {
+    return this.#removeDirectory("watched");
   }
 
   async #isOnTrial(): Promise<boolean> {
@@ -174,6 +185,15 @@ export class ProgramSlots implements Slots {
     await rm(aside, { force: true });
     await symlink(version, aside);
     await rename(aside, this.#path(name));
+    await syncDirectory(this.#options.directory);
+  }
+
+  /** Writes the files aside first, so that an incomplete directory is never visible. */
+  async #writeDirectory(name: string, files: Readonly<Record<string, string>>): Promise<void> {
+    await this.#removeDirectory("incoming");
+    await makeDirectory(this.#path("incoming"));
+    for (const [file, text] of Object.entries(files)) await writeDurably(this.#path("incoming", file), text);
+    await rename(this.#path("incoming"), this.#path(name));
     await syncDirectory(this.#options.directory);
   }
 

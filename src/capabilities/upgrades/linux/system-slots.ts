@@ -6,7 +6,7 @@ import { uptime } from "node:os";
 import { OperationalError } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { runLongCommand } from "../../../platform/host/run-command.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
 import type { FoundSlots, Installed, Slots } from "../board/ports.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
@@ -28,6 +28,8 @@ const slotsScript = `${scripts}/slots`;
 const directory = "/data/slots";
 const recordPath = `${directory}/record.json`;
 const causePath = `${directory}/cause`;
+/** While this file exists, the script `slots` adds a line for each start of Bramble's service, and goes back at the third. */
+const startsPath = `${directory}/starts`;
 /** The link to the booted slot. The initramfs creates it. */
 const bootedLink = "/dev/bramble/booted";
 const deadlinePath = "/dev/bramble/deadline";
@@ -92,6 +94,7 @@ class SystemSlots implements Slots {
     const certificate = await checkBundle(path, file, { compatible: this.#system.compatible, version }, signal);
     // An earlier process may have left a RAUC installation running.
     await stopRauc();
+    await this.endWatch();
     await writeRecord({ returned });
     await this.#changeBootCounter(slotsScript, "set-state", this.#other, "bad");
     await this.#overlays.clearOtherOverlay();
@@ -124,6 +127,16 @@ class SystemSlots implements Slots {
     if ((await this.read()).trial === undefined) return;
     await this.#changeBootCounter(slotsScript, "give-up", cause);
     await reboot();
+  }
+
+  async beginWatch(): Promise<void> {
+    if (!existsSync(startsPath)) await writeDurably(startsPath, "");
+  }
+
+  async endWatch(): Promise<void> {
+    if (!existsSync(startsPath)) return;
+    await rm(startsPath);
+    await syncDirectory(directory);
   }
 
   async #readOutsideTrial(): Promise<Installed> {

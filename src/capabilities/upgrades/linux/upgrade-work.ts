@@ -1,5 +1,6 @@
 /** Connects upgrades and reboots to this board's slice, slots, blobs and health table. */
 
+import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -36,6 +37,7 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
   const orders = new FollowedOrders({
     architecture: facts.arch,
     bootId: facts.bootId,
+    runId: randomUUID(),
     log: context.log.with({ room: "upgrade" }),
     slots: { program: findProgramSlots(), system: findSystemSlots() },
     slice: () => desired.slice.value.objects,

@@ -2,18 +2,20 @@
  * Tracks how long each board or pod of a rollout has been in its state. A new leader restarts the timers, unless a
  * pod's timestamps are plausible: otherwise nightly power cuts would keep a day-long stage from ever ending.
  */
-import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { parseTime } from "../../../../api/meta/time.ts";
 import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
 
 export interface Times {
-  /** How long the pod's containers have been ready without a restart. */
+  /** How long the pod has been Ready without a restart, and its board connected. It rests while the board is away. */
   readonly steadyMs: number;
   /** Total time that the pod has been unready since it was last healthy, not counting downloads and waits. */
   readonly lateMs: number;
   /** Time since the member's board last disconnected or reconnected. */
   readonly presenceMs: number;
+  /** How much longer the leader must watch the member before it can rely on its state. */
+  readonly unconfirmedMs: number;
 }
 
 export interface Moment {
@@ -23,11 +25,16 @@ export interface Moment {
 }
 
 interface Seen extends Times {
-  /** Identifies the pod and the current run of its containers, while they are ready. */
+  /** Identifies the pod and the current run of its containers, while it is Ready and its board is connected. */
   readonly run: string | undefined;
   readonly isLate: boolean;
   readonly isAway: boolean;
 }
+
+/** Time allowed for a reconnected board to report what happened while it was away. */
+const settleMs = 5_000;
+/** A new leader needs 10 s to notice that a board has died. Until then, the board's stored state is Ready. */
+const newLeaderMs = 15_000;
 
 export class MemberTimes {
   #version: string | undefined;
@@ -38,28 +45,24 @@ export class MemberTimes {
   observe(version: string, members: readonly Member[], { monotonicMs, nowMs }: Moment): ReadonlyMap<string, Times> {
     const passedMs = monotonicMs - this.#atMs;
     const isSame = this.#version === version;
-    const steadyAtFirst = (pod: Pod | undefined) => (this.#version === undefined ? readyForMs(pod, nowMs) : 0);
     const next = members.map((member): [string, Seen] => {
-      const { pod, isAway } = member;
       const before = this.#seen.get(member.name);
-      const run =
-        pod && containersReadySince(pod) !== undefined ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
+      const run = identifyRun(member);
+      const { isAway } = member;
       const isLate = findNotReadyCause(member, version) !== undefined;
-      const lateMs = before === undefined || !isSame ? 0 : before.lateMs + (before.isLate ? passedMs : 0);
-      const steadyMs = before !== undefined && before.run === run ? before.steadyMs + passedMs : steadyAtFirst(pod);
+      const lateMs =
+        before === undefined || !isSame || run !== undefined ? 0 : before.lateMs + (before.isLate ? passedMs : 0);
       const presenceMs = before?.isAway === isAway ? before.presenceMs + passedMs : 0;
-      const isRecovered = run !== undefined && !isLate;
-      return [
-        member.name,
-        {
-          run,
-          isLate,
-          isAway,
-          presenceMs,
-          steadyMs: run === undefined ? 0 : steadyMs,
-          lateMs: isRecovered ? 0 : lateMs,
-        },
-      ];
+      const seen = { run, isLate, isAway, lateMs, presenceMs, steadyMs: 0, unconfirmedMs: settleMs - presenceMs };
+      if (isAway) seen.steadyMs = isSame ? (before?.steadyMs ?? 0) : 0;
+      else if (run !== undefined && before?.run === run) {
+        seen.steadyMs = before.steadyMs + passedMs;
+        seen.unconfirmedMs = before.unconfirmedMs - passedMs;
+      } else if (run !== undefined && this.#version === undefined) {
+        seen.steadyMs = readSteadyMs(member, nowMs);
+        if (seen.steadyMs > 0) seen.unconfirmedMs = newLeaderMs;
+      }
+      return [member.name, seen];
     });
     this.#version = version;
     this.#atMs = monotonicMs;
@@ -68,15 +71,15 @@ export class MemberTimes {
   }
 }
 
-/** Returns when the containers became ready. Ignores `Ready`, which is false while the board is disconnected. */
-function containersReadySince({ status }: Pod): string | undefined {
-  const condition = findCondition(status.conditions, "ContainersReady");
-  return condition?.status === "True" ? (condition.lastTransitionTime ?? "") : undefined;
+function identifyRun({ pod, isAway }: Member): string | undefined {
+  return pod !== undefined && !isAway && isPodReady(pod) ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
 }
 
-function readyForMs(pod: Pod | undefined, nowMs: number | undefined): number {
-  const sinceMs = pod && parseTime(containersReadySince(pod) ?? "");
+/** Reads from their timestamps how long both the pod and its board have been Ready; 0 if that is not plausible. */
+function readSteadyMs({ pod, node }: Member, nowMs: number | undefined): number {
+  const podMs = parseTime(findCondition(pod?.status.conditions, "ContainersReady")?.lastTransitionTime ?? "");
+  const boardMs = parseTime(findCondition(node?.status.conditions, "Ready")?.lastTransitionTime ?? "");
   const createdMs = parseTime(pod?.metadata.creationTimestamp ?? "");
-  if (nowMs === undefined || sinceMs === undefined || createdMs === undefined || sinceMs < createdMs) return 0;
-  return Math.max(0, nowMs - sinceMs);
+  if (nowMs === undefined || podMs === undefined || createdMs === undefined || podMs < createdMs) return 0;
+  return Math.max(0, nowMs - Math.max(podMs, boardMs ?? podMs));
 }

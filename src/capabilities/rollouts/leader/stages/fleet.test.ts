@@ -86,14 +86,14 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
     await fleet.runs(all("v1"));
     expect(fleet.reached.get("crashes")).toEqual(new Set(["b3"]));
     await fleet.setImage("v2");
-    await fleet.says("the stage canary is watched");
+    await fleet.says("the stage canary waits until its pods have been Ready");
     await fleet.small.changeLeader();
     await fleet.says("the stage half waits for `bramble rollout approve`");
     await fleet.small.pass(5_000);
     expect(await fleet.images()).toEqual(["v1", "v1", "v1", "v2"]);
     expect(fleet.reached.get("v2")).toEqual(new Set(["b3"]));
     await annotate("bramble.io/rollout-approved", (await fleet.status())?.approval);
-    await fleet.says("the stage half is watched");
+    await fleet.says("the stage half waits until its pods have been Ready");
     await fleet.runs(["v1", "v2", "v2", "v2"]);
     await fleet.is("Complete");
     expect(await fleet.images()).toEqual(all("v2"));
@@ -187,6 +187,38 @@ describe("the boards of a DaemonSet", () => {
     expect(fleet.reached.has("v2")).toBe(false);
     plug("b3");
     await fleet.runs(all("v2"));
+  });
+
+  it("prove nothing for the time in which they are away", async () => {
+    await start({ stages: [{ ...canary, waitSeconds: 20 }, rest] });
+    await fleet.setImage("v2");
+    await fleet.says("the stage canary waits until its pods have been Ready");
+    await unplug("b3");
+    await fleet.small.pass(20_000);
+    plug("b3");
+    await fleet.small.pass(15_000);
+    expect(fleet.reached.get("v2")).toEqual(new Set(["b3"]));
+    await fleet.runs(all("v2"));
+  });
+
+  it.each([
+    ["in its wait", "the stage canary waits until"],
+    ["before the next stage is approved", "waits for `bramble rollout approve`"],
+  ])("prove nothing if a stage's only one is removed %s", async (_, words) => {
+    await start({
+      stages: [
+        { name: "one", nodeSelector: { matchLabels: { ring: "first" } }, waitSeconds: 1 },
+        canary,
+        { ...rest, approval: true },
+      ],
+    });
+    await fleet.small.client.mergePatch(nodeResource, { name: "b1" }, { metadata: { labels: { ring: "first" } } });
+    await fleet.setImage("v2");
+    await fleet.says(words);
+    await unplug("b3");
+    await fleet.small.client.delete(nodeResource, { name: "b3" });
+    await fleet.says("the stage canary has proved nothing, because none of its boards");
+    expect((await fleet.status())?.approval).toBeUndefined();
   });
 
   it("are owed the current version, never one that was undone", async () => {

@@ -5,7 +5,7 @@ import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state
 import { type Cause, findMemberFailure, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
 import { wentBackReason } from "../../contract/trial.ts";
-import { evaluateStages, type RolloutSnapshot } from "./walk-stages.ts";
+import { evaluateStages, type RolloutSnapshot } from "./workload-stages.ts";
 
 export interface RolloutPlan {
   readonly status: RolloutStatus;

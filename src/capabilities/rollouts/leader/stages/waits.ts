@@ -4,8 +4,8 @@ import { shortDuration } from "../../../../api/printing.ts";
 import { formatBoardNames } from "../../../../controllers/boards-reached.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Member } from "../../contract/stages/member.ts";
-import type { StageProgress } from "../../contract/stages/stages.ts";
-import type { RolloutSettings } from "../../contract/stages/terms.ts";
+import { oneStage, type RolloutSettings } from "../../contract/stages/terms.ts";
+import type { Obstacle } from "../../contract/stages/walk-stages.ts";
 
 export type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval">;
 
@@ -22,36 +22,40 @@ export const waits = {
   }),
 };
 
-/** Returns why the stage still waits; undefined if it does not. `subject` names the stage in the message. */
-export function describeStageWait(
-  subject: string,
-  { pending, awaited, recheckMs }: StageProgress,
-  steadySeconds: number,
-  { terms, closedFor }: { readonly terms: RolloutSettings; closedFor(member: Member): string | undefined },
-): Wait | undefined {
-  const unbegun = pending.filter(({ pod }) => pod === undefined);
-  if (unbegun.length > 0 && terms.isPaused) return waits.paused;
-  const closed = pending.map((member) => (member.pod === undefined ? closedFor(member) : undefined));
-  if (pending.length > 0)
-    return { message: `${subject} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
-  if (awaited.length > 0) {
-    const limit = shortDuration(terms.deadlineSeconds * 1000);
-    return {
-      message: `${subject} waits up to ${limit} for boards that went offline with this version: ${formatBoardNames(boardOrMemberNames(awaited))}`,
-    };
-  }
-  if (recheckMs === undefined) return undefined;
-  return {
-    message: `${subject} waits until its pods have been Ready for ${shortDuration(steadySeconds * 1000)}`,
-  };
+interface WaitFacts {
+  readonly terms: RolloutSettings;
+  readonly members: readonly Member[];
+  closedFor(member: Member): string | undefined;
 }
 
-export function describeUntestedVersion(subject: string, away: readonly string[]): Wait {
-  const why =
-    away.length > 0
-      ? `its boards are away (${formatBoardNames(away)}); bring one back, or choose others`
-      : "none of its boards runs this version; check the boards' labels against the policy and the template";
-  return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
+/** Describes why a stage that has begun does not pass yet. The obstacle may name members or boards. */
+export function describeStageWait(stage: string, waitMs: number, obstacle: Obstacle, facts: WaitFacts): Wait {
+  const { terms, closedFor } = facts;
+  const subject = terms.stages === oneStage ? "the workload" : `the stage ${stage}`;
+  const names = new Set(obstacle.members);
+  const members = facts.members.filter(({ name }) => names.has(name));
+  const away = members.length === 0 ? obstacle.members : boardOrMemberNames(members.filter(({ isAway }) => isAway));
+  switch (obstacle.reason) {
+    case "pending": {
+      if (terms.isPaused && members.some(({ pod }) => pod === undefined)) return waits.paused;
+      const closed = members.map((member) => (member.pod === undefined ? closedFor(member) : undefined));
+      return { message: `${subject} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
+    }
+    case "lost": {
+      const limit = shortDuration(terms.deadlineSeconds * 1000);
+      const boards = formatBoardNames(away);
+      return { message: `${subject} waits up to ${limit} for boards that went offline with this version: ${boards}` };
+    }
+    case "watched":
+      return { message: `${subject} waits until its pods have been Ready for ${shortDuration(waitMs)}` };
+    default: {
+      const why =
+        away.length > 0
+          ? `its boards are away (${formatBoardNames(away)}); bring one back, or choose others`
+          : "none of its boards runs this version; check the boards' labels against the policy and the template";
+      return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
+    }
+  }
 }
 
 export function describeMissingStage(members: readonly Member[]): Wait {
@@ -59,6 +63,6 @@ export function describeMissingStage(members: readonly Member[]): Wait {
   return { message, needsAttention: true };
 }
 
-export function boardOrMemberNames(members: readonly Member[]): readonly string[] {
+function boardOrMemberNames(members: readonly Member[]): readonly string[] {
   return [...new Set(members.map(({ name, node }) => node?.metadata.name ?? name))];
 }

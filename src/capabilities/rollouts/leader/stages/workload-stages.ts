@@ -1,0 +1,136 @@
+/** Takes a workload's version through the stages of its policy, up to the first that has not passed. Pure. */
+import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import type { RolloutStage } from "../../contract/rollout-policy.ts";
+import type { RolloutStatus, StageStatus } from "../../contract/rollout-state.ts";
+import type { Member } from "../../contract/stages/member.ts";
+import type { Times } from "../../contract/stages/member-times.ts";
+import {
+  chooseStageMembers,
+  chooseStageReplicas,
+  nodesMatchingStage,
+  stageWaitSeconds,
+} from "../../contract/stages/stages.ts";
+import type { RolloutSettings } from "../../contract/stages/terms.ts";
+import { type Stage, type StageMember, walkStages } from "../../contract/stages/walk-stages.ts";
+import { describeMissingStage, describeStageWait, type Wait, waits } from "./waits.ts";
+import type { Layout } from "./workload.ts";
+
+export interface RolloutSnapshot {
+  /** The rollout's status, whose `version` is the workload's current version. */
+  readonly status: RolloutStatus;
+  readonly revision: number | undefined;
+  readonly terms: RolloutSettings;
+  readonly members: readonly Member[];
+  readonly times: ReadonlyMap<string, Times>;
+  readonly layout: Layout;
+  /** Why the member's old pod must not be replaced at this hour. */
+  closedFor(member: Member): string | undefined;
+}
+
+type Outcome =
+  | { readonly type: "passed" }
+  | { readonly type: "failed"; readonly failed: ReadonlySet<string> }
+  | { readonly type: "waits"; readonly wait: Wait; readonly recheckMs?: number | undefined };
+
+interface WorkloadStage extends Stage {
+  readonly entry: StageStatus;
+  /** Why the stage must not begin yet. */
+  readonly hold: Wait | undefined;
+  /** The boards that could run a pod of this stage of a Deployment. */
+  readonly hosts: readonly string[];
+}
+
+/** Evaluates the stages in order. `failed` names the members on which the version has failed. */
+export function evaluateStages(
+  snapshot: RolloutSnapshot,
+  failed: ReadonlySet<string>,
+): Outcome & { readonly stages: StageStatus[] } {
+  const halt = findHalt(snapshot);
+  if (halt !== undefined) return { type: "waits", stages: snapshot.status.stages ?? [], wait: halt };
+  const { all, free } = divideIntoStages(snapshot, failed);
+  const { passed, current } = walkStages(all);
+  const stages: StageStatus[] = passed.map(({ entry }) => ({ ...entry, passed: true }));
+  if (current === undefined)
+    return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: describeMissingStage(free) };
+  const { stage, reason, members, recheckMs } = current;
+  if (stage.hold !== undefined) return { type: "waits", stages, wait: stage.hold };
+  if (stage.hasBegun || stage.members.length > 0) stages.push(stage.entry);
+  if (reason === "failed") return { type: "failed", stages, failed: new Set(members) };
+  const obstacle = stage.members.length === 0 ? { reason, members: stage.hosts } : current;
+  return {
+    type: "waits",
+    stages,
+    wait: describeStageWait(stage.entry.name, stage.waitMs, obstacle, snapshot),
+    recheckMs,
+  };
+}
+
+function findHalt({ status, terms, members }: RolloutSnapshot): Wait | undefined {
+  if (terms.missingPolicy !== undefined && status.good !== undefined) return waits.policy(terms.missingPolicy);
+  return members.length === 0 ? waits.pods : undefined;
+}
+
+/** Returns the stages that take part in this rollout, and the members that are in none of them. */
+function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>) {
+  const { status, terms, members, layout } = snapshot;
+  const all: WorkloadStage[] = [];
+  let free = members;
+  for (const rule of terms.stages) {
+    if (free.length === 0) break;
+    const { name, nodeSelector, maxFailures } = rule;
+    const before = status.stages?.find((stage) => stage.name === name);
+    const hasPassed = before?.passed === true;
+    const choice = { free, total: members.length, chosen: new Set(before?.members), hasPassed };
+    const isOfReplicas = layout.type === "replicas";
+    const own = isOfReplicas ? chooseStageReplicas(rule, choice, layout.hosts) : chooseStageMembers(rule, choice);
+    const hosts = isOfReplicas ? nodesMatchingStage(rule, layout.hosts).map(({ metadata }) => metadata.name) : [];
+    const isFirst = all.length === 0;
+    // A stage that has begun is never left out: that would pass it without proof.
+    const isRequired = before !== undefined || (isFirst && (layout.type === "boards" || hosts.length > 0));
+    if (own.length === 0 && !isRequired) continue;
+    const taken = new Set(own.map((member) => member.name));
+    free = free.filter((member) => !taken.has(member.name));
+    const isLast = free.length === 0;
+    const waitMs = (isLast ? computeLastWaitSeconds(rule, terms) : stageWaitSeconds(rule)) * 1000;
+    const hold = before === undefined ? findHold(rule, snapshot) : undefined;
+    all.push({
+      entry: { name, members: [...taken], ...(isOfReplicas && { nodeSelector }) },
+      members: own.map((member) =>
+        failed.has(member.name) ? { name: member.name, state: "failed" } : toStageMember(member, waitMs, snapshot),
+      ),
+      waitMs,
+      maxFailures,
+      needsProof: isFirst || own.length === 0 || own.some(({ isLeft }) => !isLeft),
+      isHeld: hold !== undefined,
+      hasBegun: before !== undefined,
+      hasPassed: hasPassed && !isLast,
+      hold,
+      hosts,
+    });
+  }
+  return { all, free };
+}
+
+/** The last stage is watched until the deadline, because no automatic rollback happens after it has passed. */
+function computeLastWaitSeconds({ waitSeconds = 0 }: RolloutStage, terms: RolloutSettings): number {
+  return terms.goesBack ? Math.max(terms.deadlineSeconds, waitSeconds) : 0;
+}
+
+function findHold({ name, approval }: RolloutStage, { status, terms }: RolloutSnapshot): Wait | undefined {
+  if (status.good === undefined) return undefined;
+  if (terms.isPaused) return waits.paused;
+  const token = `${status.version}.${status.attempt}/${name}`;
+  return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
+}
+
+function toStageMember(member: Member, waitMs: number, { times, terms }: RolloutSnapshot): StageMember {
+  const { name, pod, old, isAway, isLeft } = member;
+  const { steadyMs = 0, presenceMs = 0, unconfirmedMs = 0 } = times.get(name) ?? {};
+  if (!isAway) {
+    if (pod !== undefined && isPodReady(pod)) return { name, state: "ready", readyMs: steadyMs, holdMs: unconfirmedMs };
+    return { name, state: isLeft && old === undefined ? "absent" : "pending" };
+  }
+  if (pod === undefined && (old === undefined || !isTerminating(old))) return { name, state: "absent" };
+  const hadLasted = steadyMs > 0 && steadyMs >= waitMs;
+  return { name, state: "lost", holdMs: hadLasted ? 0 : terms.deadlineSeconds * 1000 - presenceMs };
+}
