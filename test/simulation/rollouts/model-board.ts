@@ -14,7 +14,7 @@ import {
 } from "../../../src/capabilities/rollouts/contract/next-version.ts";
 import { wentBackReason } from "../../../src/capabilities/rollouts/contract/trial.ts";
 
-export const faults = ["crashes", "unready", "cuts-link", "unfetchable"] as const;
+export const faults = ["crashes", "unready", "cuts-link", "unfetchable", "fails-late", "kills-board"] as const;
 /** An image is `good-3` or `crashes-4`. */
 export const imageOf = ({ spec }: Pod): string => spec.containers[0]?.image ?? "";
 export const isBad = (image: string): boolean => !image.startsWith("good");
@@ -64,6 +64,7 @@ export class ModelBoard {
     }
     const ticks = this.#running === undefined ? 0 : this.#running.ticks++;
     if (image.startsWith("cuts-link") && ticks === 0) this.awayTicks = 3;
+    if (image.startsWith("kills-board") && ticks % 2 === 1) this.awayTicks = 4;
     const ran = ticks === 0 || isBad(image) ? withRun(pod, ticks, nowMs) : pod;
     const next = announcedVersion(ran);
     if (next === undefined) return ran;
@@ -79,6 +80,12 @@ export class ModelBoard {
     return { ...ran, status: { ...ran.status, conditions } };
   }
 
+  /** Forgets its pod, as a board does that was removed from the fleet. */
+  reset(): void {
+    this.#running = undefined;
+    this.#stopped = undefined;
+  }
+
   /** A download takes one tick. */
   #fetch(image: string): Readiness | undefined {
     if (this.images.has(image) && !image.startsWith("unfetchable")) return undefined;
@@ -89,12 +96,15 @@ export class ModelBoard {
   }
 }
 
-/** Without a readiness probe, a pod that crashes is Ready between its crashes. */
+/**
+ * Without a readiness probe, a pod that crashes is Ready between its crashes. `fails-late` and `kills-board` run well at
+ * first, but for less than the first stage's wait.
+ */
 function withRun(pod: Pod, ticks: number, nowMs: number): Pod {
   const image = imageOf(pod);
-  if (image.startsWith("cuts-link") && ticks > 0)
+  if ((image.startsWith("cuts-link") && ticks > 0) || (image.startsWith("kills-board") && ticks > 3))
     return { ...pod, status: { phase: "Failed", reason: wentBackReason, message: "it cut the link" } };
-  const isCrashing = image.startsWith("crashes");
+  const isCrashing = image.startsWith("crashes") || (image.startsWith("fails-late") && ticks >= 3);
   const ready = isCrashing ? ticks % 2 === 0 : !/^(unready|unfetchable)/.test(image);
   const restartCount = isCrashing ? Math.floor(ticks / 2) : 0;
   const state = isCrashing && !ready ? { terminated: { exitCode: 1 } } : { running: {} };

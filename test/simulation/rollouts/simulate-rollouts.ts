@@ -1,6 +1,6 @@
-/** 200 boards that come and go, leaders that die, and good and bad versions of one DaemonSet, all chosen by a seed. */
+/** 200 boards that come and go, canaries and leaders that die, and good and bad versions of one DaemonSet, all chosen by a seed. */
 
-import { isNodeReady } from "../../../src/api/kinds/node.ts";
+import { isNodeReady, type Node } from "../../../src/api/kinds/node.ts";
 import { isPodReady, isTerminating } from "../../../src/api/kinds/pod-state.ts";
 import { formatTime } from "../../../src/api/meta/time.ts";
 import type { TimeZones } from "../../../src/api/rules/cron-job/time-zone.ts";
@@ -73,6 +73,8 @@ class ModelFleet {
   readonly #versions = new Map<string, string>();
   readonly #undone = new Set<number>();
   #leaders = 0;
+  /** The Nodes of the canaries that are removed from the fleet. */
+  readonly #removed = new Map<ModelBoard, Node>();
 
   constructor(seed: number) {
     this.#random = seededRandom(seed);
@@ -111,6 +113,7 @@ class ModelFleet {
         board.awayTicks = 1 + this.#random.below(chance(0.2) ? 60 : 8);
       board.isClockTrusted = board.isClockTrusted ? !chance(0.0005) : chance(0.2);
     }
+    this.#killCanaries(chance);
     const { status, pods } = this.#stored;
     if (tick === 0 || chance(status?.phase === "Progressing" ? 0.015 : 0.3))
       this.#push(chance(0.5) ? "good" : (faults[this.#random.below(faults.length)] ?? ""));
@@ -129,6 +132,7 @@ class ModelFleet {
 
   calmDown(): void {
     this.#isCalm = true;
+    for (const [board, node] of this.#removed) this.#rejoin(board, node);
     for (const board of this.#boards) Object.assign(board, { awayTicks: 0, isClockTrusted: true });
   }
 
@@ -145,7 +149,12 @@ class ModelFleet {
       if (node !== undefined && isNodeReady(node) !== isLinked)
         nodes.set(name, {
           ...node,
-          status: { ...node.status, conditions: [{ type: "Ready", status: isLinked ? "True" : "Unknown" }] },
+          status: {
+            ...node.status,
+            conditions: [
+              { type: "Ready", status: isLinked ? "True" : "Unknown", lastTransitionTime: formatTime(this.#nowMs) },
+            ],
+          },
         });
       if (!isLinked || pod === undefined) continue;
       const reported = board.act(pod, this.#nowMs);
@@ -215,6 +224,27 @@ class ModelFleet {
         const pod = this.#stored.pods.get(name);
         return pod === undefined || isTerminating(pod) || !isPodReady(pod) || imageOf(pod) !== expected;
       });
+  }
+
+  /** Canaries die for good. A person removes some of them from the fleet, and later adds a new board with that name. */
+  #killCanaries(chance: (share: number) => boolean): void {
+    const { nodes, pods } = this.#stored;
+    for (const [board, node] of this.#removed) if (chance(0.15)) this.#rejoin(board, node);
+    for (const board of this.#boards.filter(({ name }) => canaries.includes(name))) {
+      const node = nodes.get(board.name);
+      if (chance(0.01)) board.awayTicks = Number.POSITIVE_INFINITY;
+      if (node === undefined || board.awayTicks !== Number.POSITIVE_INFINITY || !chance(0.2)) continue;
+      this.#removed.set(board, node);
+      nodes.delete(board.name);
+      pods.delete(board.name);
+    }
+  }
+
+  #rejoin(board: ModelBoard, node: Node): void {
+    this.#removed.delete(board);
+    this.#stored.nodes.set(board.name, node);
+    board.awayTicks = 0;
+    board.reset();
   }
 
   #push(kind: string): void {
