@@ -106,7 +106,7 @@ describe("an archive is refused with the cause:", async () => {
     ["it is cut short", saved.subarray(0, saved.indexOf("config.json"))],
     ["saved as text, as > does in PowerShell", Buffer.from(`\ufeff${saved.toString("latin1")}`, "utf16le")],
     ["is a zip file", Buffer.from("PK\x03\x04 and more")],
-    ["no tar archive", Buffer.from("FROM debian\n".repeat(100))],
+    ["not a tar archive", Buffer.from("FROM debian\n".repeat(100))],
     ["docker export writes only files", await tar([file("etc/passwd", "root")])],
     ["../x, which leads outside", await tar([file("../x", "x")])],
     ["/etc/x, which leads outside", await tar([file("/etc/x", "x")])],
