@@ -30,6 +30,15 @@ export class ApiClient {
     this.transport = transport;
   }
 
+  /** Returns a client that adds these query parameters to each request, such as `fieldManager`. */
+  withQuery(query: Readonly<Record<string, string>>): ApiClient {
+    const { transport } = this;
+    return new ApiClient({
+      request: (request, signal) => transport.request({ ...request, query: { ...query, ...request.query } }, signal),
+      watch: (request, signal) => transport.watch(request, signal),
+    });
+  }
+
   async get<T extends ApiObject>(resource: Resource<T>, ref: ObjectName, signal?: AbortSignal): Promise<T> {
     const reply = await this.transport.request({ method: "GET", path: objectPath(resource, ref) }, signal);
     return readObjectBody(resource, successBody(reply));

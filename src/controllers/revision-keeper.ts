@@ -5,7 +5,9 @@ import type { PodTemplateSpec } from "../api/kinds/pod-template.ts";
 import type { LabelSelector } from "../api/meta/label-selector.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
+import { isPlainObject } from "../api/meta/schema.ts";
 import type { Resource } from "../api/resource.ts";
+import { nameRevisionManager } from "../api/rules/revision-record.ts";
 import { templateOf } from "../api/rules/template-revision.ts";
 import { matchesLabelSelector } from "../api/selectors/label-selector.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
@@ -90,11 +92,12 @@ export class RevisionKeeper<T extends Selecting> {
   ): Promise<number> {
     const { client } = this.#context;
     const { namespace, uid } = workload.metadata;
+    const owned = this.#revisionsOwnedBy(workload);
     const { create, promote, remove, collisions } = planRevisions({
       workload,
       hash,
       hashLabel: this.#hashLabel,
-      owned: this.#revisionsOwnedBy(workload),
+      owned,
       isInUse,
       isTaken: (name) => {
         const holder = this.#revisions.cache.get(objectKey({ metadata: { name, namespace } }));
@@ -102,8 +105,18 @@ export class RevisionKeeper<T extends Selecting> {
       },
     });
     const written: ControllerRevision[] = [];
-    if (create !== undefined) written.push(await client.create(controllerRevisionResource, create, signal));
-    if (promote !== undefined) written.push(await client.update(controllerRevisionResource, promote, signal));
+    const newest = create ?? promote;
+    if (newest !== undefined) {
+      const previous = owned.toSorted((one, other) => one.revision - other.revision).at(-1);
+      const before = previous?.data?.["spec"];
+      const fieldManager = nameRevisionManager(
+        workload,
+        newest.revision,
+        isPlainObject(before) ? before["template"] : undefined,
+      );
+      const writer = client.withQuery({ fieldManager });
+      written.push(await writer[newest === create ? "create" : "update"](controllerRevisionResource, newest, signal));
+    }
     for (const revision of remove) {
       const options = { preconditions: { uid: revision.metadata.uid } };
       await client.delete(controllerRevisionResource, revision.metadata, options, signal);

@@ -36,6 +36,8 @@ interface SectionProps {
   readonly boardSettings: { readonly board: BoardState };
   /** A section below the progress of a workload's rollout. */
   readonly rollout: { readonly workload: WorkloadState };
+  /** A section on a workload's page, before its pods. */
+  readonly workload: { readonly workload: WorkloadState };
   /** A section with the content of a ConfigMap or Secret; if `board` is set, with that board's values. */
   readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
   /** A section on the storage page, after the claims. */

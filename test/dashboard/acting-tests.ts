@@ -130,11 +130,12 @@ export function actingTests(stage: () => Stage): void {
       selector: { matchLabels: { app: "menu" } },
       template: { metadata: { labels: { app: "menu" } }, spec: { containers: [{ name: "menu", image }] } },
     });
-    const made = await fixture.create(`${apps}/deployments`, { metadata: { name: "menu" }, spec: specOf("menu:2") });
+    const made = await fixture.create(`${apps}/deployments`, { metadata: { name: "menu" }, spec: specOf("menu:3") });
     const { uid } = made.metadata;
     const ownerReferences = [{ apiVersion: "apps/v1", kind: "Deployment", name: "menu", uid, controller: true }];
-    for (const revision of ["1", "2"]) {
-      const annotations = { "deployment.kubernetes.io/revision": revision };
+    for (const revision of ["1", "2", "3"]) {
+      const failure = revision === "2" && { "bramble.io/failure": "revision 2 failed on pi-1: <b>it</b> crashed" };
+      const annotations = { "deployment.kubernetes.io/revision": revision, ...failure };
       const metadata = { name: `menu-${revision}`, annotations, ownerReferences };
       await fixture.create(`${apps}/replicasets`, { metadata, spec: specOf(`menu:${revision}`) });
     }
@@ -142,7 +143,14 @@ export function actingTests(stage: () => Stage): void {
     fixture.say(topic, sampleWorkload({ uid }));
     await page.goto(`${fixture.url}#/workloads/default/deployments/menu`);
     const revisions = page.getByRole("list", { name: "Revisions of menu" });
-    await revisions.getByText("menu:1").waitFor();
+    await revisions.getByText("image menu:1 → menu:2").waitFor();
+    await revisions.getByText("Revision 2: undone").waitFor();
+    await revisions.getByRole("button", { name: "Try again" }).click();
+    await page
+      .getByRole("dialog")
+      .getByText("has failed before: revision 2 failed on pi-1: <b>it</b> crashed")
+      .waitFor();
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
     await revisions.getByRole("button", { name: "Roll back" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
     await page.getByText("menu returns to revision 1.").waitFor();

@@ -205,7 +205,7 @@ describe("once signed in, the page", () => {
         ],
       }),
     );
-    await page.getByText("The stage shops waits for bramble rollout approve").waitFor();
+    await page.getByText("The stage shops waits for approval").waitFor();
     expect(await page.getByRole("list", { name: "Nodes" }).getByRole("listitem").allTextContents()).toEqual([
       "pi-2gone backthe container <b>main</b> crashed 3 times",
       "pi-3owed",

@@ -270,6 +270,7 @@ describe("a version that the fleet has undone", () => {
     expect(await save({ "web.yaml": deployment("image: web:3") })).toMatch(/^Synced/);
     expect(await container()).toMatchObject({ image: "web:3" });
     expect(await container()).not.toHaveProperty("args");
+    expect((await fleet.api.get(web)).body.metadata.annotations["bramble.io/changed-by"]).toMatch(/^source \w+/);
     expect(await undone()).toBeUndefined();
   });
 

@@ -1,14 +1,33 @@
 /** The earlier revisions of a Deployment, DaemonSet or StatefulSet, each with the patch that restores it. */
 import { z } from "zod";
-import { changeCauseKey, failureAnnotation, revisionKey, templateHashLabel } from "./deployment/names.ts";
+import {
+  changeCauseKey,
+  failureAnnotation,
+  fateAnnotation,
+  revisionHistoryKey,
+  revisionKey,
+  templateHashLabel,
+} from "./deployment/names.ts";
 
 export interface WorkloadRevision {
   readonly revision: number;
   /** The author's description of the change, from the change-cause annotation. */
-  readonly cause?: string;
-  /** Set if the revision was rolled back: where and why it failed, followed by its log. */
-  readonly failure?: string;
-  readonly images: readonly string[];
+  readonly cause: string | undefined;
+  /** The numbers that the revision had before the workload returned to it. */
+  readonly earlierNumbers: readonly number[];
+  readonly time: string | undefined;
+  readonly author: string | undefined;
+  /** Where and why the revision failed, if the fleet has recorded that. */
+  readonly failure: string | undefined;
+  /** Whether the fleet has undone the revision. */
+  readonly isUndone: boolean;
+  /** Whether the revision was replaced before it had passed its rollout. */
+  readonly isAbandoned: boolean;
+  /** The uid of the ReplicaSet or ControllerRevision. */
+  readonly uid: string;
+  /** The values that the label `controller-revision-hash` may have on the pods of a ControllerRevision. */
+  readonly podLabels: readonly string[];
+  readonly template: RevisionTemplate;
   /** The strategic merge patch that restores this revision of the workload. */
   readonly data: unknown;
 }
@@ -19,7 +38,13 @@ const templateSchema = z.looseObject({
   metadata: z.looseObject({ labels: texts.optional() }).optional(),
   spec: z.looseObject({ containers: z.array(z.looseObject({ image: z.string().optional() })) }),
 });
+export type RevisionTemplate = z.infer<typeof templateSchema>;
 const metadataSchema = z.object({
+  name: z.string().default(""),
+  uid: z.string().default(""),
+  creationTimestamp: z.string().optional(),
+  managedFields: z.array(z.object({ manager: z.string().default(""), time: z.string().optional() })).default([]),
+  labels: texts.default({}),
   annotations: texts.default({}),
   ownerReferences: z.array(z.object({ uid: z.string() })).default([]),
 });
@@ -66,29 +91,54 @@ function isOwned(item: unknown, ownerUid: string): boolean {
 
 function parseRevision(item: unknown): WorkloadRevision {
   const { metadata, revision, data } = controllerRevisionSchema.parse(item);
-  return { revision, ...describeRevision(metadata.annotations, data.spec.template), data };
+  const { $patch: _, ...template } = data.spec.template;
+  const { creationTimestamp: __, ...templateMetadata } = template.metadata ?? {};
+  const { name, labels } = metadata;
+  return {
+    ...describeRevision(metadata, revision),
+    podLabels: [name, labels["controller-revision-hash"] ?? name],
+    template: { ...template, metadata: templateMetadata },
+    data,
+  };
 }
 
 function revisionOfReplicaSet(item: unknown): WorkloadRevision {
   const { metadata, spec } = replicaSetSchema.parse(item);
   const { annotations } = metadata;
-  const { template } = spec;
-  const { [templateHashLabel]: _, ...labels } = template.metadata?.labels ?? {};
+  const { [templateHashLabel]: _, ...labels } = spec.template.metadata?.labels ?? {};
+  const template = { ...spec.template, metadata: { ...spec.template.metadata, labels } };
   return {
-    revision: Number(annotations[revisionKey] ?? "0"),
-    ...describeRevision(annotations, template),
+    ...describeRevision(metadata, Number(annotations[revisionKey] ?? "0")),
+    podLabels: [],
+    template,
     data: {
       metadata: { annotations: { [changeCauseKey]: annotations[changeCauseKey] ?? null } },
-      spec: { template: { ...template, metadata: { ...template.metadata, labels }, $patch: "replace" } },
+      spec: { template: { ...template, $patch: "replace" } },
     },
   };
 }
 
-function describeRevision(annotations: Readonly<Record<string, string>>, { spec }: z.infer<typeof templateSchema>) {
-  const { [changeCauseKey]: cause, [failureAnnotation]: failure } = annotations;
+function describeRevision(metadata: z.infer<typeof metadataSchema>, revision: number) {
+  const { uid, annotations, managedFields, creationTimestamp } = metadata;
+  const { [changeCauseKey]: cause, [failureAnnotation]: undoneBecause, [fateAnnotation]: fate } = annotations;
+  // `revision-record.ts` describes these field managers.
+  const records = managedFields.flatMap(({ manager, time }) => {
+    const [, number, author] = /^revision (\d+)(?: by (.*))?$/.exec(manager) ?? [];
+    return number === undefined ? [] : { number: Number(number), author, time };
+  });
+  const own = records.find(({ number }) => number === revision);
+  const listed = annotations[revisionHistoryKey]?.split(",").map(Number) ?? [];
+  const earlierNumbers = [...listed, ...records.map(({ number }) => number)].filter((number) => number < revision);
+  const isAbandoned = fate === "abandoned";
   return {
-    ...(cause !== undefined && { cause }),
-    ...(failure !== undefined && { failure }),
-    images: spec.containers.map(({ image = "" }) => image),
+    revision,
+    earlierNumbers,
+    time: earlierNumbers.length === 0 ? creationTimestamp : own?.time,
+    author: own?.author,
+    cause,
+    failure: undoneBecause ?? (isAbandoned ? undefined : fate),
+    isUndone: undoneBecause !== undefined,
+    isAbandoned,
+    uid,
   };
 }

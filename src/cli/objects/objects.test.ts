@@ -372,7 +372,9 @@ describe("bramble rollout", () => {
     });
     for (const revision of ["1", "2"]) await createSet(revision, made.body.metadata.uid);
     const history = await bramble("rollout", "history", "deployment/web");
-    expect(history.out).toMatch(/^deployment.apps\/web\nREVISION +CHANGE-CAUSE\n1 +picture 1\n2 +picture 2\n$/);
+    expect(history.out).toMatch(
+      /^deployment.apps\/web\nREVISION +CHANGE-CAUSE .*\n1 +picture 1 .*\n2 +picture 2 .*\n$/,
+    );
     expect((await bramble("rollout", "undo", "deployment/web")).out).toBe("deployment.apps/web rolled back\n");
     const { body } = await fleet.get(`${apps}/deployments/web`);
     expect(body.metadata.annotations).toEqual({ "kubernetes.io/change-cause": "picture 1" });
@@ -459,7 +461,9 @@ describe("bramble rollout undo", () => {
       const made = await fleet.send("POST", "/apis/apps/v1/namespaces/default/controllerrevisions", body);
       expect(made.status).toBe(201);
     }
-    expect((await bramble("rollout", "history", "sts/db")).out).toMatch(/\n1 +<none>\n2 +<none>\n$/);
+    expect((await bramble("rollout", "history", "sts/db")).out).toMatch(
+      /\n1 +<none> .*\n2 +<none> .* image db:1 -> db:2\n$/,
+    );
     const before = structuredClone((await fleet.get(`${sets}/db`)).body.spec);
     expect((await bramble("rollout", "undo", "sts/db")).out).toBe("statefulset.apps/db rolled back\n");
     before.template.spec.containers[0].image = "db:1";

@@ -1,10 +1,14 @@
 /** Annotations of ReplicaSets that a Deployment writes, with the names that `kubectl` and other tools read. */
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { failureAnnotation, revisionKey } from "../../api/rules/deployment/names.ts";
+import {
+  changedByAnnotation,
+  failureAnnotation,
+  fateAnnotation,
+  revisionHistoryKey,
+  revisionKey,
+} from "../../api/rules/deployment/names.ts";
 
-/** Earlier revision numbers of a ReplicaSet that was rolled back to: `1,3`. */
-export const revisionHistoryKey = "deployment.kubernetes.io/revision-history";
 /** The Deployment's number of replicas when the ReplicaSet got its size. */
 export const desiredReplicasKey = "deployment.kubernetes.io/desired-replicas";
 /** The maximum number of pods, including `maxSurge`, when the ReplicaSet got its size. */
@@ -19,6 +23,8 @@ const ownKeys: ReadonlySet<string> = new Set([
   desiredReplicasKey,
   maxReplicasKey,
   failureAnnotation,
+  fateAnnotation,
+  changedByAnnotation,
 ]);
 
 /** The annotations that a ReplicaSet copies from its Deployment, such as the cause of a change. */

@@ -2,9 +2,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import { findCondition } from "../../api/meta/condition.ts";
-import { revisionKey } from "../../api/rules/deployment/names.ts";
+import { revisionHistoryKey, revisionKey } from "../../api/rules/deployment/names.ts";
 import { makeDeployment } from "../../client/testing/objects.ts";
-import { revisionHistoryKey } from "./annotations.ts";
 import { rolloutLimits } from "./limits.ts";
 import { imageOf, ModelRollout } from "./testing/model-rollout.ts";
 

@@ -1,7 +1,6 @@
 /** The Kubernetes API, with the signed-in user's token. Errors have the server's message. */
 import { z } from "zod";
 import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
-import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
 import type { ObjectPlace } from "../routes.ts";
 
 const causeSchema = z.object({ field: z.string().default(""), message: z.string().default("") });
@@ -45,7 +44,6 @@ export interface KubeReply {
 const reviewSchema = z.object({ status: z.object({ userInfo: z.object({ username: z.string().default("") }) }) });
 const accessSchema = z.object({ status: z.object({ allowed: z.boolean() }) });
 const namesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });
-const listSchema = z.object({ items: z.array(z.unknown()) });
 /** An action to authorize: a verb and a resource, as in RBAC rules. */
 export interface Action {
   readonly verb: string;
@@ -113,20 +111,6 @@ export class KubeApi {
       generateName: `${cronJob.name}-manual-`,
     });
     await this.#requestJson("POST", `/apis/batch/v1/namespaces/${encodeURIComponent(cronJob.namespace)}/jobs`, job);
-  }
-
-  /** Lists a workload's revisions, oldest first; empty for kinds without revisions. */
-  async listRevisions({ namespace, resource }: ObjectPlace, uid: string): Promise<readonly WorkloadRevision[]> {
-    const kept = revisionResource(resource);
-    if (kept === undefined) return [];
-    const path = `/apis/apps/v1/namespaces/${encodeURIComponent(namespace)}/${kept}`;
-    return revisionsOf(kept, listSchema.parse(await this.#requestJson("GET", path)).items, uid);
-  }
-
-  /** Like `kubectl rollout undo --to-revision`. */
-  async rollBack(workload: ObjectPlace, { data }: WorkloadRevision): Promise<void> {
-    const contentType = "application/strategic-merge-patch+json";
-    await this.request({ method: "PATCH", path: objectPath(workload), body: data, contentType });
   }
 
   async deletePod(namespace: string, name: string): Promise<void> {

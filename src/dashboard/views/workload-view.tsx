@@ -17,7 +17,6 @@ import { ObjectEvents } from "./event-list.tsx";
 import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
-import { WorkloadHistory } from "./workload-history.tsx";
 import { kindOfResource } from "./workloads-view.tsx";
 
 export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
@@ -65,7 +64,7 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
           ]}
         />
       </section>
-      <WorkloadHistory key={workload.uid} workload={workload} />
+      <Sections at="workload" props={{ workload }} />
       <section class="card" aria-labelledby="workload-pods">
         <h2 id="workload-pods">{formatCount(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods of ${name}`} />

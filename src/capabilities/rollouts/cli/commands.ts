@@ -5,8 +5,9 @@ import type { CommandSet } from "../../../cli/command-set.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
 import { optionalDuration, parseWholeNumber } from "../../../cli/objects/object-values.ts";
 import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
+import { type HistoryFlags, showRolloutHistory } from "./rollout-history.ts";
 import { showRolloutStatus } from "./rollout-status.ts";
-import { approveStage, restartRollout, setPaused, showRolloutHistory, undoRollout } from "./steer-rollout.ts";
+import { approveStage, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
 
 export const rolloutCommands: CommandSet = {
@@ -42,9 +43,17 @@ function addRolloutCommands(program: Command, open: Open): void {
   namespacedCommand(rollout.command("restart").description("replace all pods, with the same template"))
     .argument("<object...>")
     .action(async (words: string[], flags: Flags) => restartRollout(await open(flags), words));
-  namespacedCommand(rollout.command("history").description("show the revisions to which a workload can return"))
+  namespacedCommand(rollout.command("history").description("show each revision's time, author, changes and fate"))
     .argument("<object...>")
-    .action(async (words: string[], flags: Flags) => showRolloutHistory(await open(flags), words));
+    .addOption(
+      new Option("--revision <n>", "show one revision in full, with its template; 0 for a table of all")
+        .default(0)
+        .argParser(parseWholeNumber),
+    )
+    .addOption(new Option("-o, --output <form>", "print for a program to read").choices(["json", "yaml"]))
+    .action(async (words: string[], flags: Flags & HistoryFlags) =>
+      showRolloutHistory(await open(flags), words, flags),
+    );
   namespacedCommand(rollout.command("undo").description("return to an earlier revision"))
     .argument("<object...>")
     .addOption(

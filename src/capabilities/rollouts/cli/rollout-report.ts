@@ -1,18 +1,52 @@
 /** Formats the stages and boards for `bramble rollout status`. Pure. */
 
+import { parseTime } from "../../../api/meta/time.ts";
 import { textTable } from "../../../cli/output.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
+import type { PodProgress, UnreadyPod } from "./rollout-objects.ts";
+
+/** Limits a cause, because it may quote the output of a probe. */
+const causeLengthMax = 500;
+/** A pod that is not ready after this time has a problem, even if nothing has failed. */
+const startMsMax = 120_000;
 
 /** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
 export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
-  const cells = ({ node, step, why = "" }: NodeStep) => [node, step, toOneLine(why)];
+  const cells = ({ node, step, why = "" }: NodeStep) => [node, step, toOneLine(why, causeLengthMax)];
   if (before === undefined)
     return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
   const known = new Set(before.map((step) => `${cells(step)}`));
   const changed = steps.map(cells).filter((row) => !known.has(`${row}`));
   return changed.map(([node, step, why]) => `${node}: ${step}${why && ` (${why})`}\n`).join("");
+}
+
+/** Returns one line for each cause that keeps pods from being ready, apart from those in the boards' steps. */
+export function formatUnreadyPods({ steps, unready }: PodProgress): readonly string[] {
+  const others = unready.filter(({ pod }) => !steps.some(({ node }) => node === pod.spec.nodeName));
+  return Array.from(Map.groupBy(others, ({ words }) => words).values(), (pods) => `Pod ${describeUnreadyPods(pods)}`);
+}
+
+/** Describes pods that have a problem of their own after an undo; undefined if they may still be starting. */
+export function describeTroubleAfterUndo(
+  unready: readonly UnreadyPod[],
+  isRestored: (pod: UnreadyPod["pod"]) => boolean,
+  nowMs: number,
+): string | undefined {
+  const isOld = ({ pod }: UnreadyPod) =>
+    nowMs - (parseTime(pod.metadata.creationTimestamp ?? "") ?? nowMs) > startMsMax;
+  const troubled = unready.filter((each) => isRestored(each.pod) && (each.isFailure || isOld(each)));
+  const alike = troubled.filter(({ words }) => words === troubled[0]?.words);
+  return alike.length === 0 ? undefined : `pod ${describeUnreadyPods(alike)}`;
+}
+
+/** Describes pods that have the same cause. */
+function describeUnreadyPods([first, ...others]: readonly UnreadyPod[]): string {
+  const board = first?.pod.spec.nodeName;
+  const name = `${first?.pod.metadata.name}${board === undefined ? "" : ` on ${board}`}`;
+  const subject = others.length === 0 ? `${name} is` : `${name} and ${others.length} more are`;
+  return `${subject} not ready: ${toOneLine(first?.words ?? "", causeLengthMax)}`;
 }
 
 export function formatWaitReason({ phase, message }: RolloutStatus): string | undefined {

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { podResource } from "../../../api/kinds/pod.ts";
 import { administrator } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
-import { RolloutFleet } from "../leader/stages/testing/rollout-fleet.ts";
+import { imageOf, RolloutFleet } from "../leader/stages/testing/rollout-fleet.ts";
 
 let fleet: RolloutFleet;
 beforeEach(async () => {
@@ -77,4 +78,40 @@ it("shows the log of a failed revision from the RolloutState, and writes it nowh
   expect((await rollout("history")).out).toContain("The last log lines of revision 2:\n  no printer");
   const revisions = JSON.stringify((await test.get("/apis/apps/v1/controllerrevisions")).body);
   expect([revisions.includes("bramble.io/failure"), revisions.includes("no printer")]).toEqual([true, false]);
+});
+
+it("quotes the output of a failing probe", async () => {
+  await fleet.create({});
+  await fleet.setImage("unready");
+  await fleet.runs(["unready", "v1", "v1", "v1"]);
+  await fleet.small.pass(500);
+  const { name, uid } = (await fleet.pods()).find((pod) => imageOf(pod) === "unready")?.metadata ?? {};
+  await fleet.small.test.send("POST", "/api/v1/namespaces/default/events", {
+    metadata: { name: "probe" },
+    involvedObject: { kind: "Pod", namespace: "default", name, uid, fieldPath: "spec.containers{main}" },
+    reason: "Unhealthy",
+    message: "Readiness probe failed: executable file\u001b not found",
+  });
+  expect((await rollout("status --watch=false")).out).toMatch(
+    /switching +the container main does not become ready: Readiness probe failed: executable file +not found/,
+  );
+});
+
+it("does not blame an undone version for a later crash of the restored one", async () => {
+  await fleet.create({ "bramble.io/auto-rollback": "true" });
+  await fleet.setImage("crashes");
+  await fleet.is("Undone");
+  await fleet.runs(["v1", "v1", "v1", "v1"]);
+  await fleet.small.pass(500);
+  const state = { terminated: { exitCode: 7 } };
+  const containerStatuses = [{ name: "main", image: "v1", imageID: "", ready: false, restartCount: 1, state }];
+  for (const { metadata } of await fleet.pods())
+    await fleet.small.client.mergePatchStatus(podResource, metadata, { status: { conditions: [], containerStatuses } });
+  const { code, out, err } = await rollout("status");
+  expect([code, err]).toEqual([
+    1,
+    expect.stringContaining("3 more are not ready: the container main crashed with exit code 7"),
+  ]);
+  expect(out).toContain("These pods run revision 3, not the earlier update that was undone.");
+  expect(out).not.toContain("exit code 3");
 });

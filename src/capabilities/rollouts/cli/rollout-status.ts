@@ -10,9 +10,18 @@ import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/error
 import { rollbackWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
-import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
+import { isPodOfRevision } from "../contract/history/revision-history.ts";
+import type { RolloutStatus } from "../contract/rollout-state.ts";
+import { readPodProgress, readRevisions, readRolloutStatus, type UnreadyPod } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
-import { formatBoardSteps, formatRolloutFailure, formatWaitReason, indentLog } from "./rollout-report.ts";
+import {
+  describeTroubleAfterUndo,
+  formatBoardSteps,
+  formatRolloutFailure,
+  formatUnreadyPods,
+  formatWaitReason,
+  indentLog,
+} from "./rollout-report.ts";
 import { requireRollout } from "./steer-rollout.ts";
 
 export async function showRolloutStatus(
@@ -23,7 +32,7 @@ export async function showRolloutStatus(
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const { kind, name } = target;
-  const show = createProgressPrinter(session, kind.singular, name, watch);
+  const show = createProgressPrinter(session, target, watch);
   let workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
@@ -93,11 +102,13 @@ async function waitForWorkloadChange(
  */
 function createProgressPrinter(
   session: ObjectSession,
-  kind: string,
-  name: string,
+  target: Target & { readonly name: string },
   watch: boolean,
 ): (workload: PlainObject) => Promise<boolean> {
   const { out } = session.io;
+  const { name } = target;
+  const kind = target.kind.singular;
+  const shownPods = new Set<string>();
   let shownSteps: readonly NodeStep[] | undefined;
   let shownWait: string | undefined;
   let shownLine: string | undefined;
@@ -105,9 +116,14 @@ function createProgressPrinter(
   return async (workload) => {
     const { metadata } = workload;
     const status = await readRolloutStatus(session, workload);
-    const steps = await readBoardSteps(session, workload, status);
+    const pods = await readPodProgress(session, workload, status);
+    const { steps } = pods;
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
+    for (const line of formatUnreadyPods(pods).filter((each) => !shownPods.has(each))) {
+      shownPods.add(line);
+      out(`${line}\n`);
+    }
     // Ignore the status until the controller has seen the latest change: it may describe the previous version.
     const known = isGenerationObserved(workload) ? status : undefined;
     const isAcknowledged = known?.phase === "Undone" && rollbackWarnings({ metadata }).length === 0;
@@ -117,9 +133,7 @@ function createProgressPrinter(
       const mayBeUndone = watch && known.phase === "Stopped" && !wasStopped;
       wasStopped = true;
       if (mayBeUndone) return false;
-      const log = findMainFailure(known)?.log;
-      if (log) out(`The last log lines of the version that failed:\n${indentLog(log)}`);
-      throw new UsageError(failed);
+      throw new UsageError((await reportFailure(session, target, known, pods.unready)) ?? failed);
     }
     const progress = describeRolloutProgress(kind, name, workload);
     const wait = known && formatWaitReason(known);
@@ -136,4 +150,28 @@ function createProgressPrinter(
     shownLine = line;
     return isSettled || progress.done;
   };
+}
+
+/**
+ * Prints the log of the version that failed. If the restored version has a problem of its own, it returns that problem
+ * instead, because the log would point to the wrong cause.
+ */
+async function reportFailure(
+  session: ObjectSession,
+  target: Target,
+  status: RolloutStatus,
+  unready: readonly UnreadyPod[],
+): Promise<string | undefined> {
+  const { out, nowMs } = session.io;
+  if (status.phase === "Undone" && unready.length > 0) {
+    const current = (await readRevisions(session, target)).revisions.at(-1);
+    const trouble = current && describeTroubleAfterUndo(unready, (pod) => isPodOfRevision(pod, current), nowMs());
+    if (trouble !== undefined) {
+      out(`These pods run revision ${current?.revision}, not the earlier update that was undone.\n`);
+      return trouble;
+    }
+  }
+  const log = findMainFailure(status)?.log;
+  if (log) out(`The last log lines of the version that failed:\n${indentLog(log)}`);
+  return undefined;
 }

@@ -1,14 +1,12 @@
 import { formatTime } from "../../../api/meta/time.ts";
-import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
+import { revisionResource } from "../../../api/rules/workload-revisions.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
-import { parsePlainList, parsePlainObject } from "../../../cli/objects/plain-object.ts";
+import { parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
-import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
-import { readRolloutStatus } from "./rollout-objects.ts";
-import { indentLog } from "./rollout-report.ts";
+import { readRevisions, readRolloutStatus, requireRevision } from "./rollout-objects.ts";
 
 /** Throws `UsageError` for built-in kinds that have no rollouts. Custom kinds may have them. */
 export function requireRollout({ kind: { group, plural, singular } }: Target): void {
@@ -55,33 +53,14 @@ function mergePatch(session: ObjectSession, target: Target, body: object): Promi
   });
 }
 
-export async function showRolloutHistory(session: ObjectSession, words: readonly string[]): Promise<void> {
-  const target = parseTarget(session.kinds, words);
-  const revisions = await readRevisions(session, target);
-  const rows = revisions.map(({ revision, cause = "<none>" }) => [String(revision), toOneLine(cause)]);
-  session.io.out(
-    `${formatObjectName(target.kind, target.name)}\n${textTable([["REVISION", "CHANGE-CAUSE"], ...rows])}`,
-  );
-  const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
-  const { failures = [] } = (await readRolloutStatus(session, workload)) ?? {};
-  for (const { revision } of revisions) {
-    const log = failures.find((failure) => failure.revision === revision && failure.log)?.log;
-    if (log) session.io.out(`\nThe last log lines of revision ${revision}:\n${indentLog(log)}`);
-  }
-}
-
 /** Rolls back to a revision; 0 means the latest earlier revision that has not failed. */
 export async function undoRollout(session: ObjectSession, words: readonly string[], toRevision: number): Promise<void> {
   const target = parseTarget(session.kinds, words);
-  const revisions = await readRevisions(session, target);
-  const chosen =
-    toRevision === 0
-      ? revisions.slice(0, -1).findLast(({ failure }) => failure === undefined)
-      : revisions.find(({ revision }) => revision === toRevision);
-  if (chosen === undefined) {
-    const known = revisions.map(({ revision }) => revision).join(", ");
-    throw new UsageError(`there is no such revision: available are ${known || "none"}`);
-  }
+  const { revisions } = await readRevisions(session, target);
+  const previous = revisions.slice(0, -1).findLast(({ failure }) => failure === undefined);
+  const chosen = requireRevision(revisions, toRevision === 0 ? previous?.revision : toRevision);
+  if (chosen.failure !== undefined)
+    session.io.err(`Warning: this revision has failed before: ${toOneLine(chosen.failure)}\n`);
   await session.request({
     method: "PATCH",
     path: session.pathOf(target),
@@ -89,18 +68,4 @@ export async function undoRollout(session: ObjectSession, words: readonly string
     body: chosen.data,
   });
   session.io.out(`${formatObjectName(target.kind, target.name)} rolled back\n`);
-}
-
-/** Reads the workload's revisions. Throws `UsageError` for kinds without revisions. */
-async function readRevisions(session: ObjectSession, target: Target): Promise<readonly WorkloadRevision[]> {
-  const { singular, plural, group } = target.kind;
-  const kept = group === "apps" ? revisionResource(plural) : undefined;
-  const kind = kept && session.kinds.find(`${kept}.apps`);
-  if (kept === undefined || kind === undefined)
-    throw new UsageError(`a ${singular} has no revisions: use a deployment, daemonset or statefulset`);
-  const { metadata } = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
-  const { items } = parsePlainList(
-    await session.request({ method: "GET", path: session.pathOf({ kind, name: undefined }) }),
-  );
-  return revisionsOf(kept, items, metadata.uid ?? "");
 }

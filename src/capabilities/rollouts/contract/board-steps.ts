@@ -1,7 +1,9 @@
 /** How far a DaemonSet's rollout is on each board, for `bramble rollout status` and the dashboard. Pure. */
 import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
+import type { Event } from "../../../api/kinds/event.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
@@ -9,6 +11,7 @@ import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/templa
 import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
 import { announcedVersion, readNextVersionReadiness } from "./next-version.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
+import { describeLastExit, explainUnreadyPod } from "./unready-pod.ts";
 
 export interface Steps {
   readonly set: DaemonSet;
@@ -17,6 +20,8 @@ export interface Steps {
   readonly pods: readonly Pod[];
   /** The status of the DaemonSet's RolloutState, if it has one. */
   readonly status: RolloutStatus | undefined;
+  /** The events of failed probes. Their output then appears in the steps, so topics must leave them out. */
+  readonly events?: readonly Event[];
   isAway(node: Node): boolean;
 }
 
@@ -27,7 +32,7 @@ export interface NodeStep {
 }
 
 /** Returns the rollout step of each board that should run the pod, sorted by board name. */
-export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonly NodeStep[] {
+export function boardSteps({ set, nodes, pods, status, events = [], isAway }: Steps): readonly NodeStep[] {
   const version = templateHash(set);
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
   const known = status?.version === version ? status : undefined;
@@ -39,16 +44,22 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
     .map((node): NodeStep => {
       const { name } = node.metadata;
       const own = byBoard.get(name) ?? [];
+      const current = own.find((pod) => !isTerminating(pod) && !isPodFinished(pod) && versionOfPod(pod) === version);
       const failure = failures.get(name);
       if (failure !== undefined && (failure.version === version || known?.phase === "Undone")) {
-        const isBack = own.some((pod) => hasReadyContainers(pod) && versionOfPod(pod) !== failure.version);
-        return { node: name, step: isBack ? "gone back" : "switching", why: failure.cause };
+        const restored = own.filter((pod) => !isTerminating(pod) && versionOfPod(pod) !== failure.version);
+        if (restored.some(hasReadyContainers)) return { node: name, step: "gone back", why: failure.cause };
+        // Once the restored pod exists, the failed version is not the reason why the board is not ready.
+        if (restored.length === 0) return { node: name, step: "switching", why: failure.cause };
+        if (!isAway(node)) return { node: name, ...stepOfNewPod(restored[0], events) };
       }
-      if (own.some((pod) => hasReadyContainers(pod) && versionOfPod(pod) === version))
-        return { node: name, step: "done" };
+      if (current !== undefined && hasReadyContainers(current)) {
+        const why = findDoubt(current, hasStages);
+        return why === undefined ? { node: name, step: "done" } : { node: name, step: "switching", why };
+      }
       if (isAway(node)) return { node: name, step: "owed" };
       if (hasStages && !admitted.has(name)) return { node: name, step: "waiting", why: "its stage has not begun" };
-      return { node: name, ...stepFromPods(own, version) };
+      return { node: name, ...stepFromPods(own, version, events) };
     })
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
@@ -58,15 +69,25 @@ function hasReadyContainers(pod: Pod): boolean {
   return !isTerminating(pod) && isConditionTrue(pod.status.conditions, "ContainersReady");
 }
 
-function stepFromPods(pods: readonly Pod[], version: string): Omit<NodeStep, "node"> {
+/** Returns why a pod with ready containers is not done: a readiness gate, or a crash while its version is under test. */
+function findDoubt(pod: Pod, isUnderTest: boolean): string | undefined {
+  const { conditions, containerStatuses = [] } = pod.status;
+  if (pod.spec.readinessGates?.some(({ conditionType }) => !isConditionTrue(conditions, conditionType)))
+    return explainUnreadyPod(pod)?.words;
+  const crashed = containerStatuses.find(({ restartCount }) => isUnderTest && restartCount > boardRestartsOf(pod));
+  return crashed && `the container ${crashed.name} runs again after it ${describeLastExit(crashed) ?? "crashed"}`;
+}
+
+function stepOfNewPod(pod: Pod | undefined, events: readonly Event[]): Omit<NodeStep, "node"> {
+  const why = pod && explainUnreadyPod(pod, events)?.words;
+  return { step: "switching", ...(why !== undefined && { why }) };
+}
+
+function stepFromPods(pods: readonly Pod[], version: string, events: readonly Event[]): Omit<NodeStep, "node"> {
   const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
   const current = live.find((pod) => versionOfPod(pod) === version);
-  if (current !== undefined || live.length === 0) {
-    const { initContainerStatuses = [], containerStatuses = [] } = current?.status ?? {};
-    const waits = [...initContainerStatuses, ...containerStatuses].map(({ state }) => state.waiting);
-    const why = waits.find((waiting) => waiting?.message !== undefined)?.reason;
-    return { step: "switching", ...(why !== undefined && { why }) };
-  }
+  if (current !== undefined || live.length === 0)
+    return stepOfNewPod(current ?? pods.find((pod) => isPodFinished(pod) && versionOfPod(pod) === version), events);
   const announced = live.find((pod) => announcedVersion(pod)?.version === version);
   if (announced === undefined) return { step: "waiting" };
   const answer = readNextVersionReadiness(announced, version);

@@ -8,6 +8,7 @@ import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/b
 import { invalidBooleanWarnings, needsRolloutState, rollbackWarnings } from "../contract/annotations.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
+import { recordTemplateAuthor } from "./record-author.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
 
@@ -18,7 +19,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     readWarnings: rollbackWarnings,
   })),
   admission: {
-    afterDefaults: [validateVariantMetadata],
+    afterDefaults: [recordTemplateAuthor, validateVariantMetadata],
     authorize: [authorizeVariantWrite],
   },
   features: [

@@ -6,7 +6,7 @@ import { describeFailure, findMainFailure } from "../contract/failure-text.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 export function findRolloutProblem(
-  { namespace, resource, kind, name }: Application,
+  { namespace, resource, kind, name, verdict, offline }: Application,
   staging: RolloutStatus,
 ): Trouble | undefined {
   const { phase, message = "", needsAttention, good } = staging;
@@ -23,6 +23,15 @@ export function findRolloutProblem(
   const failure = findMainFailure(staging);
   if (failure === undefined) return undefined;
   const { node, log } = failure;
+  // The pods run the restored version, so the undone one's log would point to the wrong cause of their problem.
+  if (phase === "Undone" && offline.length === 0 && (verdict.state === "Down" || verdict.state === "Degraded"))
+    return {
+      ...about,
+      title: `An earlier update of ${shown} was undone`,
+      advice: `${toSentence(message)} The restored version now has a problem of its own. See it: ${command}`,
+      command,
+      node,
+    };
   const [title, remedy] =
     phase === "Undone"
       ? [`An update of ${shown} was undone`, "Apply a corrected version."]

@@ -20,8 +20,9 @@ export class SourceObjects {
   readonly #signal: AbortSignal;
   readonly #kinds = new Map<string, FoundKind>();
 
-  constructor(transport: ApiTransport, signal: AbortSignal) {
-    this.#client = new ApiClient(transport);
+  /** `changedBy` becomes the author of the revisions that this round causes. */
+  constructor(transport: ApiTransport, changedBy: string, signal: AbortSignal) {
+    this.#client = new ApiClient(transport).withQuery({ changedBy });
     this.#signal = signal;
   }
 

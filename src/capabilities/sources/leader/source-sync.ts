@@ -16,7 +16,7 @@ import { delay } from "../../../lib/clock.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
+import { type ManifestSource, manifestSourceResource, shortRevision } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound } from "./apply-round.ts";
 import {
@@ -123,10 +123,15 @@ export class SourceSync {
   #applySnapshot(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
     const { clock, informers } = this.#context;
     const { namespace = "" } = source.metadata;
+    const author = source.spec.git ? `commit ${shortRevision(snapshot.revision)}` : `source ${source.metadata.name}`;
     let pausedMs = clock.monotonicMs();
     const options = {
       source,
-      objects: new SourceObjects(this.#ports.actAs({ namespace, name: source.spec.serviceAccountName }), signal),
+      objects: new SourceObjects(
+        this.#ports.actAs({ namespace, name: source.spec.serviceAccountName }),
+        author,
+        signal,
+      ),
       sourceAt: (key: string) => informers.for(manifestSourceResource).cache.get(key),
       settled: this.#settled,
       isRepair: snapshot.revision === source.status.revision,

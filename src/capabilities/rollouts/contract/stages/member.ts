@@ -2,11 +2,11 @@
 
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../../../api/meta/condition.ts";
-import { firstLine, publicStateMessage } from "../../../../api/rules/pod-output.ts";
+import { isPodReady } from "../../../../api/kinds/pod-state.ts";
+import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { readNextVersionReadiness } from "../next-version.ts";
 import { crashesMax, findCrashedContainer, wentBackReason } from "../trial.ts";
+import { explainUnreadyPod } from "../unready-pod.ts";
 
 export interface Member {
   readonly name: string;
@@ -50,23 +50,6 @@ export function findNotReadyCause({ pod, old, isAway, isMissing }: Member, versi
   const answer = old && readNextVersionReadiness(old, version);
   if (answer?.reason === "FetchFailed") return { words: answer.message };
   return isMissing ? { words: "its pod cannot be created; the workload's events say why" } : undefined;
-}
-
-function explainUnreadyPod(pod: Pod): Cause | undefined {
-  const { conditions, message, initContainerStatuses = [], containerStatuses = [] } = pod.status;
-  if (isPodFinished(pod)) return { words: firstLine(message ?? "its pod has failed") };
-  if (pod.spec.nodeName === undefined)
-    return { words: findCondition(conditions, "PodScheduled")?.message ?? "no board can take its pod" };
-  const containers = [...initContainerStatuses, ...containerStatuses];
-  // Containers start in order, so a running container may be waiting for the image of a later one.
-  const init = initContainerStatuses.find(({ ready }) => !ready);
-  const next = init ?? containers.find(({ state }) => state.waiting) ?? containers.find(({ ready }) => !ready);
-  if (next === undefined) return containers.length === 0 ? undefined : { words: "its readiness gates are not met" };
-  const { waiting } = next.state;
-  if (waiting === undefined) return { words: `the container ${next.name} does not become ready`, container: next.name };
-  const words = publicStateMessage(next.state);
-  if (words === undefined) return undefined;
-  return { words, container: next.restartCount > 0 ? next.name : undefined };
 }
 
 export function countRestarts({ status }: Pod): number {

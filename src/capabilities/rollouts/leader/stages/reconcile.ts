@@ -25,6 +25,7 @@ import type { RolloutGates } from "./gates.ts";
 import { RolloutJudge } from "./judge.ts";
 import { readLastLogLines } from "./last-lines.ts";
 import type { NewFailure } from "./plan.ts";
+import { planFateAnnotation } from "./replaced-revision.ts";
 import { StateWriter } from "./state-writer.ts";
 import { revisionAnnotationChanges, rolledBackWorkload } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
@@ -101,6 +102,11 @@ function rolloutController<T extends Workload>(
       moment,
     );
     const status = await addFailureLogs(plan.status, plan.found, signal);
+    for (const revision of view.revisions) {
+      const annotations = planFateAnnotation(revision, state?.status, status);
+      if (annotations === undefined) continue;
+      await client.mergePatch(revision.resource, revision.object.metadata, { metadata: { annotations } }, signal);
+    }
     // Write the state first: it stops further stages, and a new leader continues from it.
     await writer.write(workload, state, status, signal);
     if (status.phase === "Stopped")

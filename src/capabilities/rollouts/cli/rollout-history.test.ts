@@ -1,0 +1,98 @@
+import { afterEach, expect, it } from "vitest";
+import { administrator } from "../../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import type { HistoryEntry } from "../contract/history/revision-history.ts";
+import { RolloutFleet, web } from "../leader/stages/testing/rollout-fleet.ts";
+
+let fleet: RolloutFleet;
+afterEach(() => fleet.small.stop());
+
+function rollout(words: string) {
+  const connect = async () => connectionTo(fleet.small.test.api.asTransport(administrator));
+  return brambleCommand(`rollout ${words} ${fleet.resource.plural}/web`, { actions: { connect } });
+}
+
+async function readHistory(): Promise<readonly HistoryEntry[]> {
+  await fleet.small.pass(2_000);
+  return JSON.parse((await rollout("history -o json")).out).revisions;
+}
+
+async function change(query: Record<string, string>, container: object): Promise<void> {
+  const patch = { spec: { template: { spec: { containers: [{ name: "main", ...container }] } } } };
+  await fleet.small.client.withQuery(query).mergePatch(fleet.resource, web, patch);
+  await fleet.small.pass(2_000);
+}
+
+it.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("explains the revisions of a plain %s", async (kind) => {
+  fleet = await RolloutFleet.start(kind);
+  await fleet.create({});
+  await change({ fieldManager: "kubectl-set" }, { image: "v2" });
+  await fleet.runs(Array(4).fill("v2"));
+  await change({ fieldManager: "helm" }, { image: "crashes", env: [{ name: "TOKEN", value: "hunter2" }] });
+  const failing = await readHistory();
+  expect(failing.slice(1)).toMatchObject([
+    { revision: 2, author: "kubectl-set", changes: ["image v1 -> v2"], fate: "running" },
+    {
+      revision: 3,
+      author: "helm",
+      changes: ["image v2 -> crashes", "variable TOKEN added"],
+      fate: "failed",
+      failure: "the container main crashed with exit code 3",
+    },
+  ]);
+  expect((await rollout("status --watch=false")).out).toContain("the container main crashed with exit code 3");
+  const { out } = await rollout("history");
+  expect(out).toMatch(
+    /\nREVISION +CHANGE-CAUSE +TIME +AUTHOR +FATE +CHANGES\n1 +<none> +\d{4}-.* replaced +image v1\n/,
+  );
+  expect(out).toContain("Revision 3 failed: the container main crashed with exit code 3");
+  expect(out).not.toContain("hunter2");
+  expect((await rollout("history --revision 2")).out).toMatch(
+    /Changes since 1: +image v1 -> v2\nTemplate:.*image: v2/s,
+  );
+  expect(await rollout("history --revision 9")).toMatchObject({ code: 1, err: expect.stringContaining("1, 2, 3") });
+
+  await rollout("undo");
+  // As in Kubernetes, a StatefulSet waits for its failed pod until a user deletes that.
+  for (const { metadata, spec } of await fleet.pods())
+    if (kind === "StatefulSet" && spec.containers[0]?.image === "crashes")
+      await fleet.small.test.send("DELETE", `/api/v1/namespaces/default/pods/${metadata.name}`);
+  await fleet.runs(Array(4).fill("v2"));
+  const [first, undone, restored] = await readHistory();
+  expect(first?.time).toBe(failing[0]?.time);
+  expect(undone).toMatchObject({ revision: 3, comparedWith: 2, changes: failing[2]?.changes, fate: "undone" });
+  expect(restored).toMatchObject({ revision: 4, author: expect.any(String), fate: "running" });
+  expect(restored?.changes).toEqual(["image crashes -> v2", "variable TOKEN removed"]);
+  expect(Date.parse(restored?.time ?? "")).toBeGreaterThan(Date.parse(undone?.time ?? ""));
+  for (const plural of [fleet.resource.plural, "replicasets", "controllerrevisions"])
+    expect(JSON.stringify((await fleet.small.test.get(`/apis/apps/v1/${plural}`)).body)).not.toContain("bramble.io/");
+});
+
+it.each(["DaemonSet", "Deployment"] as const)("keeps the authors and fates of a staged %s", async (kind) => {
+  fleet = await RolloutFleet.start(kind);
+  await fleet.create({ "bramble.io/auto-rollback": "true" });
+  await change({ changedBy: "commit 0123456789" }, { image: "unready" });
+  await change({}, { image: "crashes" });
+  await fleet.is("Undone");
+  await fleet.patch({ metadata: { annotations: { "bramble.io/changed-by": "mallory" } } });
+  expect(await readHistory()).toMatchObject([
+    { revision: 2, author: "commit 0123456789", fate: "abandoned" },
+    { revision: 3, author: administrator.user, fate: "undone", failure: expect.stringContaining("exit code 3") },
+    { revision: 4, fate: "running" },
+  ]);
+  expect(JSON.stringify(await fleet.small.client.get(fleet.resource, web))).not.toContain("mallory");
+  expect((await rollout("undo --to-revision 3")).err).toContain("Warning: this revision has failed before");
+});
+
+it("keeps the failure of a revision that was stopped and then replaced", async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.setPolicy({ autoRollback: false });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  await fleet.setImage("crashes");
+  await fleet.is("Stopped");
+  await fleet.setImage("v2");
+  await fleet.runs(Array(4).fill("v2"));
+  expect((await rollout("history")).out).toMatch(
+    /\n2 .* failed .*\nRevision 2 failed on b\d: the container main crashed/s,
+  );
+});

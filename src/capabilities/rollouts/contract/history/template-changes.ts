@@ -1,0 +1,57 @@
+/** Lists the differences between two pod templates. It names fields, and shows no values except images. Pure. */
+import { isPlainObject } from "../../../../api/meta/schema.ts";
+import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
+import type { RevisionTemplate } from "../../../../api/rules/workload-revisions.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+
+interface Difference {
+  /** The names of fields, and of list items that have a name: `spec`, `containers`, `main`, `image`. */
+  readonly path: readonly string[];
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+const restartedAtKey = "kubectl.kubernetes.io/restartedAt";
+
+/** Returns one short text for each change, images first. Without `before`, it lists the images. */
+export function listTemplateChanges(before: RevisionTemplate | undefined, after: RevisionTemplate): readonly string[] {
+  const { containers } = after.spec;
+  if (before === undefined) return containers.map(({ image = "" }) => `image ${image}`);
+  const texts = findDifferences([], before, after).map((each) => describeDifference(each, containers.length > 1));
+  return texts.toSorted((one, other) => Number(other.startsWith("image ")) - Number(one.startsWith("image ")));
+}
+
+function findDifferences(path: readonly string[], before: unknown, after: unknown): readonly Difference[] {
+  if (sameJson(before, after)) return [];
+  const old = listParts(before);
+  const next = listParts(after);
+  const isNewOrGoneItem = (before === undefined || after === undefined) && (old?.has("name") || next?.has("name"));
+  const isVariable = path.at(-2) === "env";
+  if (old === undefined || next === undefined || isNewOrGoneItem || isVariable) return [{ path, before, after }];
+  const names = new Set([...old.keys(), ...next.keys()]);
+  const inner = Array.from(names).flatMap((name) => findDifferences([...path, name], old.get(name), next.get(name)));
+  // If no part differs, the order of a list has changed, or an empty field was added or removed.
+  return inner.length > 0 ? inner : [{ path, before, after }];
+}
+
+/** Returns an object's fields, or a list's items by their names; undefined for a value that is compared as a whole. */
+function listParts(value: unknown): ReadonlyMap<string, unknown> | undefined {
+  if (value === undefined) return new Map();
+  if (!Array.isArray(value)) return isPlainObject(value) ? new Map(Object.entries(value)) : undefined;
+  const items = new Map(value.map((item) => [item?.name, item]));
+  return items.size === value.length && !items.has(undefined) ? items : undefined;
+}
+
+function describeDifference({ path, before, after }: Difference, hasSeveralContainers: boolean): string {
+  const verb = before === undefined ? "added" : after === undefined ? "removed" : "changed";
+  if (path.at(-1) === restartedAtKey && after !== undefined) return "restarted";
+  if (path.at(-1) === stoppedLabel) return after === undefined ? "started" : "stopped";
+  const [top, list, container, ...field] = path;
+  if ((list !== "containers" && list !== "initContainers") || container === undefined)
+    return `${path.slice(top === "spec" ? 1 : 0).join(".")} ${verb}`;
+  const owner = `${list === "containers" ? "container" : "init container"} ${container}`;
+  if (field.length === 0) return `${owner} ${verb}`;
+  const of = hasSeveralContainers || list === "initContainers" ? ` in ${owner}` : "";
+  if (field[0] === "image") return `image ${before} -> ${after}${of}`;
+  return `${field[0] === "env" && field.length === 2 ? `variable ${field[1]}` : field.join(".")} ${verb}${of}`;
+}

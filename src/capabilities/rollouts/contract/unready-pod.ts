@@ -1,0 +1,87 @@
+/** Explains why a pod is not ready. Pure. */
+import type { Event } from "../../../api/kinds/event.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import type { ContainerStatus } from "../../../api/kinds/pod-status.ts";
+import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
+import { firstLine, publicStateMessage } from "../../../api/rules/pod-output.ts";
+
+export interface UnreadyCause {
+  readonly words: string;
+  /** The container whose log may explain the cause. */
+  readonly container?: string | undefined;
+  /** True if something has gone wrong. Otherwise the pod may only need more time. */
+  readonly isFailure: boolean;
+}
+
+/**
+ * Explains a pod that is not Ready; undefined while its board prepares it without an error. With `events`, the text
+ * quotes the output of a failed probe, so it must then be shown only to a user who may read those events.
+ */
+export function explainUnreadyPod(pod: Pod, events: readonly Event[] = []): UnreadyCause | undefined {
+  const { conditions, message, initContainerStatuses = [], containerStatuses = [] } = pod.status;
+  if (isPodFinished(pod)) return { words: firstLine(message ?? "its pod has failed"), isFailure: true };
+  if (pod.spec.nodeName === undefined) {
+    const refusal = findCondition(conditions, "PodScheduled")?.message;
+    return { words: refusal ?? "no board has taken its pod yet", isFailure: refusal !== undefined };
+  }
+  const init = initContainerStatuses.find(({ ready }) => !ready);
+  // Containers start in order, so a running container may be waiting for the image of a later one.
+  const next =
+    init ?? containerStatuses.find(({ state }) => state.waiting) ?? containerStatuses.find(({ ready }) => !ready);
+  if (next !== undefined) return explainContainer(pod, next, next === init, events);
+  return containerStatuses.length === 0 ? undefined : { words: explainReadyContainers(pod), isFailure: false };
+}
+
+/** Describes how the container's last run ended, as in `crashed with exit code 3`; undefined if none has ended. */
+export function describeLastExit({ state, lastState }: ContainerStatus): string | undefined {
+  const end = state.terminated ?? lastState.terminated;
+  if (end === undefined) return undefined;
+  if (end.reason === "OOMKilled") return `ran out of memory (OOMKilled, exit code ${end.exitCode})`;
+  if (end.reason === "StartError") return `could not start: ${end.message ?? "see its events"}`;
+  return `${end.exitCode === 0 ? "ended" : "crashed"} with exit code ${end.exitCode}`;
+}
+
+function explainContainer(
+  pod: Pod,
+  status: ContainerStatus,
+  isInit: boolean,
+  events: readonly Event[],
+): UnreadyCause | undefined {
+  const { name, state, restartCount } = status;
+  const subject = `the ${isInit ? "init container" : "container"} ${name}`;
+  if (state.waiting !== undefined && state.waiting.reason !== "CrashLoopBackOff") {
+    const words = publicStateMessage(state);
+    return words === undefined ? undefined : { words, container: restartCount > 0 ? name : undefined, isFailure: true };
+  }
+  const exit = describeLastExit(status);
+  const probe = findProbeFailure(pod, status, events);
+  const details = probe === undefined ? "" : `: ${probe}`;
+  if (state.running === undefined)
+    return { words: `${subject} ${exit ?? "has crashed"}${details}`, container: name, isFailure: true };
+  const isSidecar = pod.spec.initContainers?.some((each) => each.name === name && each.restartPolicy === "Always");
+  const wait = isInit && !isSidecar ? "has not finished" : "does not become ready";
+  const before = exit === undefined ? "" : ` (its last run ${exit})`;
+  return { words: `${subject} ${wait}${before}${details}`, container: name, isFailure: false };
+}
+
+/** Returns the message of the container's latest failed probe. Only probes that kill can explain a stopped container. */
+function findProbeFailure({ metadata }: Pod, { name, state }: ContainerStatus, events: readonly Event[]) {
+  const failures = events.filter(
+    ({ reason, involvedObject: { uid, fieldPath = "" }, message = "" }) =>
+      reason === "Unhealthy" &&
+      uid === metadata.uid &&
+      fieldPath.endsWith(`{${name}}`) &&
+      (state.running !== undefined || !message.startsWith("Readiness")),
+  );
+  const latest = failures.toSorted((one, other) => (one.lastTimestamp ?? "").localeCompare(other.lastTimestamp ?? ""));
+  return latest.at(-1)?.message?.trim();
+}
+
+/** Explains a pod that is not Ready although all its containers are. */
+function explainReadyContainers({ spec, status: { conditions } }: Pod): string {
+  const gate = spec.readinessGates?.find(({ conditionType }) => !isConditionTrue(conditions, conditionType));
+  if (gate === undefined) return "its board has not confirmed that it is ready";
+  const message = findCondition(conditions, gate.conditionType)?.message;
+  return `its readiness gate ${gate.conditionType} is not met${message ? `: ${firstLine(message)}` : ""}`;
+}
