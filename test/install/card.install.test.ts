@@ -1,4 +1,4 @@
-/** A prepared card founds a fleet, through Debian 13's cloud-init. In test/systems, a card joins one. */
+/** A fleet from two prepared cards, without a login on a board: Debian 13's cloud-init starts each installation. */
 import { spawn } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -59,7 +59,7 @@ function userDataOf(hostName: string): string {
 }
 
 /** The files that Raspberry Pi Imager leaves on a boot partition. */
-async function writeCard(card: string, userData: string): Promise<string> {
+async function writeCard(card: string, userData: string | Uint8Array): Promise<string> {
   mkdirSync(card, { recursive: true });
   writeFileSync(join(card, "config.txt"), "arm_64bit=1\n");
   writeFileSync(join(card, "cmdline.txt"), "rootwait ds=nocloud;i=rpi-imager-1\n");
@@ -121,5 +121,16 @@ describe("prepared cards", () => {
 
     const update = "apt-get update --error-on=any -o Dir::Etc::SourceList=/dev/null && apt-cache policy bramble";
     expect(await board.run("sh", "-c", update)).toContain(`500 http://${server} ./ Packages`);
+  });
+
+  it("join it, with a user-data that Notepad has saved", async () => {
+    const notepad = Buffer.from(`\uFEFF${userDataOf("shed").replaceAll("\n", "\r\n")}`, "utf16le");
+    const card = await writeCard(join(scratch, "shed"), notepad);
+    expect(await onLaptop(`card prepare ${card} --arch amd64`)).toContain("it joins the fleet home");
+    const { board, onCard } = await boot(card, 22);
+    await waitUntil("the card is cleared", firstBootMs, async () => !existsSync(onCard("bramble-install")));
+    expect(await onLaptop("get nodes")).toMatch(/shed +Ready/);
+    expect(await board.run("ls", "/root")).toBe("mine\n");
+    expect(readFileSync(onCard("bramble.yaml"), "utf8")).not.toContain("BR1");
   });
 });
