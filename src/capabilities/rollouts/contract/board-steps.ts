@@ -39,6 +39,9 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
   const failures = new Map(known?.failures?.filter(({ returnsTo }) => returnsTo).map((each) => [each.member, each]));
   const hasStages = known !== undefined && known.good !== undefined && known.good !== version;
   const admitted = new Set(known?.stages?.flatMap(({ members = [] }) => members));
+  // The last stage is left out: it is watched for minutes after the workload counts as rolled out.
+  const hasLaterStage = nodes.some((node) => !admitted.has(node.metadata.name) && decidePlacement(set, node) === "run");
+  const openStage = hasStages && hasLaterStage ? known.stages?.find(({ passed }) => !passed) : undefined;
   return nodes
     .filter((node) => decidePlacement(set, node) === "run")
     .map((node): NodeStep => {
@@ -61,6 +64,7 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
       if (hasStages && !admitted.has(name)) return { node: name, step: "waiting", why: "its stage has not begun" };
       return { node: name, ...stepFromPods(own, version, events) };
     })
+    .map((step) => withholdDone(step, openStage?.members))
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
@@ -94,4 +98,10 @@ function stepFromPods(pods: readonly Pod[], version: string, events: readonly Ev
   if (answer === undefined || answer.reason === "Fetching") return { step: "fetching" };
   if (answer.reason === "Ready") return { step: "waiting", why: "it has the images, and waits for its turn" };
   return { step: answer.reason.startsWith("Fetch") ? "fetching" : "waiting", why: answer.message };
+}
+
+/** A pod without a probe is Ready until it crashes, so a board is done only when its stage has passed. */
+function withholdDone(step: NodeStep, watched: readonly string[] = []): NodeStep {
+  if (step.step !== "done" || !watched.includes(step.node)) return step;
+  return { ...step, step: "switching", why: "its pod runs, and is watched until its stage has passed" };
 }

@@ -1,11 +1,13 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
+import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
 import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
 import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import type { AnyResource } from "../../../../api/resource.ts";
+import { boardSteps } from "../../contract/board-steps.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { imageOf, RolloutFleet, web } from "./testing/rollout-fleet.ts";
 
@@ -187,6 +189,24 @@ describe("the boards of a DaemonSet", () => {
     expect(fleet.reached.has("v2")).toBe(false);
     plug("b3");
     await fleet.runs(all("v2"));
+  });
+
+  it("are done only when their stage has passed", async () => {
+    await start({ stages: [canary, { ...rest, approval: true }] });
+    const { client } = fleet.small;
+    const readCanaryStep = async () =>
+      boardSteps({
+        set: await client.get(daemonSetResource, web),
+        nodes: (await client.list(nodeResource)).items,
+        pods: await fleet.pods(),
+        status: await fleet.status(),
+        isAway: () => false,
+      }).find(({ node }) => node === "b3");
+    await fleet.setImage("v2");
+    await fleet.says("the stage canary waits until");
+    expect(await readCanaryStep()).toMatchObject({ step: "switching", why: expect.stringContaining("is watched") });
+    await fleet.says("bramble rollout approve");
+    expect(await readCanaryStep()).toEqual({ node: "b3", step: "done" });
   });
 
   it("prove nothing for the time in which they are away", async () => {
