@@ -1,8 +1,60 @@
-/** Loads the code of a workload's history when its page opens. */
+/** The revisions of a workload with their changes and fates, and a button to return to each. */
+import { type KubeApi, objectPath } from "../../../dashboard/link/kube-api.ts";
+import { ActionButton } from "../../../dashboard/parts/actions.tsx";
+import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
 import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { session } from "../../../dashboard/store.ts";
+import type { HistoryRow } from "./read-history.ts";
 
+/** Renders nothing for a kind without revisions, or if the user may not read them. */
 export function WorkloadHistory({ workload }: { readonly workload: WorkloadState }) {
-  const { value: code } = useAnswer(() => import("./revision-list.tsx"), "");
-  return code === undefined ? null : <code.RevisionList key={workload.uid} workload={workload} />;
+  const { uid, name, updated, complete, staging, verdict, images } = workload;
+  const read = async (api: KubeApi) => ({
+    uid,
+    ...(await (await import("./read-history.ts")).readHistory(api, workload)),
+  });
+  // Reloads when a rollout begins, fails or ends.
+  const { value } = useAnswer(read, `${[uid, updated === 0, complete, staging?.phase, verdict.state, images]}`, 60_000);
+  // The answer may still belong to the workload that the page showed before.
+  if (value?.uid !== uid || !value.rows?.length) return null;
+  return (
+    <section class="card" aria-labelledby="history">
+      <h2 id="history">History</h2>
+      <ul class="events" aria-label={`Revisions of ${name}`}>
+        {value.rows.map((row, index) => (
+          <li key={row.revision} class="event">
+            <Badge tone={row.tone}>{`Revision ${row.revision}: ${row.fate}`}</Badge>
+            <div class="event-message">
+              {row.lines.map((line) => (
+                <div key={line}>{line}</div>
+              ))}
+              {row.failure !== undefined && <pre class="last-lines">{row.failure}</pre>}
+              <div class="quiet" title={row.time}>
+                {row.time !== undefined && <Ago atMs={Date.parse(row.time)} />}
+                {row.origin}
+              </div>
+            </div>
+            {index === 0 ? <span class="quiet">current</span> : <RollBack workload={workload} row={row} />}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function RollBack({ workload, row }: { readonly workload: WorkloadState; readonly row: HistoryRow }) {
+  const { namespace, resource, name } = workload;
+  const contentType = "application/strategic-merge-patch+json";
+  return (
+    <ActionButton
+      label={row.label}
+      action={{ verb: "patch", group: "apps", resource, namespace, name }}
+      run={async () => {
+        await session.value?.api.request({ method: "PATCH", path: objectPath(workload), body: row.patch, contentType });
+      }}
+      done={`${name} returns to revision ${row.revision}.`}
+      confirm={row.confirm}
+    />
+  );
 }
