@@ -36,6 +36,7 @@ export const workloadResources = ["daemonsets", "deployments", "statefulsets", "
 /** The details of a rollout. The first extension that returns a value wins. */
 export interface WorkloadAdditions {
   staging?(workload: ApiObject): RolloutTelemetry["staging"];
+  updates?(workload: ApiObject): RolloutTelemetry["updates"];
   boardSteps?(view: DaemonSetView): TargetBoards;
 }
 
@@ -107,7 +108,8 @@ export class Applications {
     if (described === undefined) return undefined;
     const { object, template, pods } = described;
     const [staging] = this.#additions.flatMap((each) => each.staging?.(object) ?? []);
-    const rollout = { ...described.rollout, ...(staging && { staging }) };
+    const updates = this.#findUpdates(object);
+    const rollout = { ...described.rollout, ...(staging && { staging }), ...(updates && { updates }) };
     return {
       resource,
       namespace,
@@ -147,6 +149,17 @@ export class Applications {
       pods: pods.filter((pod) => isKnownToRun(pod, isOffline)),
       boards: services.length === 0 ? [] : view.nodes.filter(({ metadata }) => !isOffline(metadata.name)),
     });
+  }
+
+  /** Lists the containers of a workload for which the leader looks for newer images. */
+  listUpdatedContainers({ resource, namespace, name }: Pick<Application, "resource" | "namespace" | "name">): string[] {
+    const known = workloadResources.find((each) => each === resource);
+    const object = known && this.informers[known].cache.get(`${namespace}/${name}`);
+    return (object && this.#findUpdates(object))?.map(({ container }) => container) ?? [];
+  }
+
+  #findUpdates(workload: ApiObject): RolloutTelemetry["updates"] {
+    return this.#additions.find((each) => each.updates)?.updates?.(workload);
   }
 
   #describeWorkload(resource: string, key: string, view: FleetView): Described | undefined {

@@ -258,7 +258,9 @@ export class Telemetry {
     } else if (topic.about === "workload" && topic.resource !== "jobs") {
       // Jobs are not announced: they are short-lived, and Home Assistant would keep a history of each.
       if (exists)
-        this.outlets.publishDiscovery(discoveryTopic(fleet, topic), () => applicationDiscovery(fleet, version, topic));
+        this.outlets.publishDiscovery(discoveryTopic(fleet, topic), () =>
+          applicationDiscovery(fleet, version, topic, this.#topics.applications.listUpdatedContainers(topic)),
+        );
       else this.outlets.retain(discoveryTopic(fleet, topic), undefined);
     }
   }

@@ -80,6 +80,7 @@ describe("columns", () => {
     Reboot: "Name Phase Age Message",
     ReleaseTrust: "Name Keys Age",
     RolloutPolicy: "Name Stages Switch hours Age",
+    ImageUpdate: "Name Mode Newer Age",
     RolloutState: "Name Phase Stage Age Message",
     TelemetryExport: "Name Address Age Delivery",
     Upgrade: "Name Version Target Phase Done Age Message",

@@ -55,6 +55,7 @@ export const minimalObjects: Readonly<Record<string, object>> = {
     spec: { changes: [{ list: JSON.stringify({ serial: 1, keys: ["RW".padEnd(56, "A")] }) }] },
   },
   "bramble.io/v1/RolloutPolicy": { metadata: fleet, spec: { stages: [{ name: "all" }] } },
+  "bramble.io/v1/ImageUpdate": { metadata },
   "bramble.io/v1/RolloutState": { metadata, status: { version: "5d8f", phase: "Complete" } },
   "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },
   "bramble.io/v1/Upgrade": { metadata: { name: "fleet" }, spec: { version: "1.0.0", list: "{}", signature: "s" } },

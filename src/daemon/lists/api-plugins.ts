@@ -8,6 +8,7 @@ import { monitoringApiPlugin } from "../../capabilities/monitoring/leader/api-pl
 import { namesApiPlugin } from "../../capabilities/names/leader/api-plugin.ts";
 import { rolloutsApiPlugin } from "../../capabilities/rollouts/leader/api-plugin.ts";
 import { sourcesApiPlugin } from "../../capabilities/sources/leader/api-plugin.ts";
+import { updatesApiPlugin } from "../../capabilities/updates/leader/api-plugin.ts";
 import { upgradesApiPlugin } from "../../capabilities/upgrades/leader/api-plugin.ts";
 import { volumesApiPlugin } from "../../capabilities/volumes/leader/api-plugin.ts";
 
@@ -19,6 +20,7 @@ export const apiPlugins: readonly ApiPlugin[] = [
   devicesApiPlugin,
   imagesApiPlugin,
   rolloutsApiPlugin,
+  updatesApiPlugin,
   upgradesApiPlugin,
   backupsApiPlugin,
   volumesApiPlugin,

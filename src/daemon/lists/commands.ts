@@ -9,6 +9,7 @@ import { cardCommands } from "../../capabilities/install/linux/card-commands.ts"
 import { monitoringCommands } from "../../capabilities/monitoring/linux/commands.ts";
 import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
 import { theftCommands } from "../../capabilities/theft/cli/theft-commands.ts";
+import { updateCommands } from "../../capabilities/updates/cli/update-commands.ts";
 import { upgradeCommands } from "../../capabilities/upgrades/linux/commands.ts";
 import { claimOperations, volumeCommands } from "../../capabilities/volumes/linux/commands.ts";
 import { rekeyCommands } from "../../cli/rekey-command.ts";
@@ -17,6 +18,7 @@ import { holdingFinders } from "./holdings.ts";
 export const commandSets = [
   cardCommands,
   imageCommands,
+  updateCommands,
   deviceCommands,
   boardsAddCommands,
   monitoringCommands,

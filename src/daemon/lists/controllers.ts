@@ -3,12 +3,13 @@
 import { backupsLeader } from "../../capabilities/backups/linux/backups-leader.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
 import { devicesLeader } from "../../capabilities/devices/leader/devices-leader.ts";
-import { registryImagesLeader } from "../../capabilities/images/linux/look-up-image.ts";
+import { openRegistryReader, registryImagesLeader } from "../../capabilities/images/linux/look-up-image.ts";
 import { acmeIngressLeader } from "../../capabilities/ingress/linux/acme-leader.ts";
 import { namesLeader } from "../../capabilities/names/leader/names-leader.ts";
 import { rolloutsLeader } from "../../capabilities/rollouts/leader/rollouts-leader.ts";
 import { sourcesLeader } from "../../capabilities/sources/linux/sources-leader.ts";
 import { theftLeader } from "../../capabilities/theft/leader/theft-leader.ts";
+import { updatesLeader } from "../../capabilities/updates/leader/updates-leader.ts";
 import { upgradesLeader } from "../../capabilities/upgrades/linux/upgrades-leader.ts";
 import { volumesLeader } from "../../capabilities/volumes/leader/volumes-leader.ts";
 import type { ControllerExtension } from "../../controllers/controller-extension.ts";
@@ -24,6 +25,7 @@ export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension
   acmeIngressLeader,
   volumesLeader,
   registryImagesLeader,
+  (leader) => updatesLeader(leader, openRegistryReader),
   sourcesLeader,
   backupsLeader,
   upgradesLeader,

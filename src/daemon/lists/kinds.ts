@@ -10,6 +10,7 @@ import { telemetryExportResource } from "../../capabilities/monitoring/contract/
 import { rolloutPolicyResource } from "../../capabilities/rollouts/contract/rollout-policy.ts";
 import { rolloutStateResource } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import { manifestSourceResource } from "../../capabilities/sources/contract/manifest-source.ts";
+import { imageUpdateResource } from "../../capabilities/updates/contract/image-update.ts";
 import { rebootResource } from "../../capabilities/upgrades/contract/reboot.ts";
 import { releaseTrustResource } from "../../capabilities/upgrades/contract/release-trust.ts";
 import { upgradeResource } from "../../capabilities/upgrades/contract/upgrade.ts";
@@ -19,6 +20,7 @@ export const builtInKinds: KindTable = kubernetesKindsWith([
   backupScheduleResource,
   deviceResource,
   imagePinResource,
+  imageUpdateResource,
   loadedImageResource,
   manifestSourceResource,
   rebootResource,

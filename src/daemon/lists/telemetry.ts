@@ -7,6 +7,7 @@ import { monitoringTelemetry } from "../../capabilities/monitoring/linux/monitor
 import { rolloutsTelemetry } from "../../capabilities/rollouts/leader/rollouts-telemetry.ts";
 import { sourcesTelemetry } from "../../capabilities/sources/leader/sources-telemetry.ts";
 import { theftTelemetry } from "../../capabilities/theft/leader/theft-telemetry.ts";
+import { updatesTelemetry } from "../../capabilities/updates/leader/updates-telemetry.ts";
 import { upgradesTelemetry } from "../../capabilities/upgrades/leader/upgrades-telemetry.ts";
 import { volumesTelemetry } from "../../capabilities/volumes/leader/telemetry/volumes-telemetry.ts";
 import type { TelemetryExtension } from "../../telemetry/extension.ts";
@@ -14,6 +15,7 @@ import type { TelemetryExtension } from "../../telemetry/extension.ts";
 export const telemetryExtensions: readonly TelemetryExtension[] = [
   composeTelemetry,
   rolloutsTelemetry,
+  updatesTelemetry,
   volumesTelemetry,
   devicesTelemetry,
   sourcesTelemetry,

@@ -62,6 +62,26 @@ const stagingSchema = z.object({
   paused: z.boolean().optional(),
 });
 
+const containerUpdateSchema = z.object({
+  container: z.string(),
+  installed: z.string().meta({ description: "The tag that runs; with its digest if the tag has moved." }),
+  latest: z
+    .string()
+    .meta({ description: "The highest usable version; equal to `installed` if there is no newer one." }),
+  newer: z.array(
+    z.object({
+      tag: z.string(),
+      level: z.enum(["digest", "patch", "minor", "major"]),
+      digest: z.string(),
+      state: z.enum(["Available", "Waiting", "Reported", "Undone", "NoBuild"]),
+      message: z.string().optional().meta({ description: "Why the fleet does not take it now." }),
+    }),
+  ),
+  note: z.string().optional().meta({ description: "Why the image is not looked up, or which tags are left out." }),
+  problem: z.string().optional().meta({ description: "Why the last look has failed, or an invalid setting." }),
+});
+export type ContainerUpdateTelemetry = z.infer<typeof containerUpdateSchema>;
+
 const scheduleSchema = z.object({
   cron: z.string().meta({ description: "The schedule as in the CronJob, such as `*/5 * * * *`." }),
   timeZone: z.string().optional().meta({ description: "The schedule's time zone; UTC if absent." }),
@@ -98,6 +118,9 @@ export const workloadTelemetrySchema = z.object({
   staging: stagingSchema
     .optional()
     .meta({ description: "For workloads with a RolloutPolicy or `bramble.io/auto-rollback`, and paused ones." }),
+  updates: z.array(containerUpdateSchema).optional().meta({
+    description: "[Newer images](guides/image-updates.md), for workloads with `bramble.io/updates`.",
+  }),
   suspended: z.boolean().optional().meta({
     description: "Whether a Job or CronJob is suspended, or a Deployment paused. Absent for other workloads.",
   }),

@@ -46,7 +46,13 @@ export function fleetDiscovery(fleet: string, version: string) {
   };
 }
 
-export function applicationDiscovery(fleet: string, version: string, workload: WorkloadTopic) {
+/** `updated` has the containers that get an update entity. */
+export function applicationDiscovery(
+  fleet: string,
+  version: string,
+  workload: WorkloadTopic,
+  updated: readonly string[] = [],
+) {
   const id = deviceId(fleet, workload);
   const { namespace, name } = workload;
   const topic = telemetryTopic(fleet, workload);
@@ -72,7 +78,23 @@ export function applicationDiscovery(fleet: string, version: string, workload: W
         json_attributes_topic: topic,
         json_attributes_template: "{{ value_json.verdict | tojson }}",
       },
+      ...Object.fromEntries(
+        updated.map((container) => [`update_${container}`, buildUpdateEntity(id, topic, container)]),
+      ),
     },
+  };
+}
+
+/** The entity has no command topic, and so no install button: the public topics are read-only. */
+function buildUpdateEntity(id: string, topic: string, container: string) {
+  return {
+    platform: "update",
+    unique_id: `${id}_update_${container}`,
+    name: `Image of ${container}`,
+    state_topic: topic,
+    value_template:
+      `{% for each in value_json.updates | default([]) if each.container == '${container}' %}` +
+      "{{ {'installed_version': each.installed, 'latest_version': each.latest} | tojson }}{% endfor %}",
   };
 }
 

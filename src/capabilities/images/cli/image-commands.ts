@@ -28,7 +28,7 @@ import type { ImageActions } from "./image-actions.ts";
 import { type LoadFlags, loadImage } from "./load-images.ts";
 
 export function addImageCommands(program: Command, actions: CliActions & ImageActions, io: CliContext): void {
-  const image = program.command("image").description("load your own images into the fleet, without a registry");
+  const image = program.command("image").description("load your own images into the fleet, and find newer ones");
   const command = (name: string, description: string) =>
     addConnectionOptions(image.command(name).description(description));
   const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);

@@ -1,0 +1,116 @@
+/** The images of a workload's pod template, and the change of the template that takes an update. */
+import { z } from "zod";
+import { type DaemonSet, daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
+import { type Deployment, deploymentResource } from "../../../api/kinds/apps/deployment.ts";
+import { type StatefulSet, statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
+import { type CronJob, cronJobResource } from "../../../api/kinds/batch/cron-job.ts";
+import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import { UsageError } from "../../../lib/errors.ts";
+
+export type Workload = DaemonSet | Deployment | StatefulSet | CronJob;
+
+export const workloadResources = [
+  daemonSetResource,
+  deploymentResource,
+  statefulSetResource,
+  cronJobResource,
+] as readonly Resource<Workload>[];
+
+export function getTemplate({ spec }: Workload): PodTemplateSpec {
+  return "jobTemplate" in spec ? spec.jobTemplate.spec.template : spec.template;
+}
+
+export function withTemplate(workload: Workload, template: PodTemplateSpec): Workload {
+  const { spec } = workload;
+  const changed =
+    "jobTemplate" in spec
+      ? { jobTemplate: { ...spec.jobTemplate, spec: { ...spec.jobTemplate.spec, template } } }
+      : { template };
+  return { ...workload, spec: { ...spec, ...changed } } as Workload;
+}
+
+/** Whether a ManifestSource applies the workload. It would put its own image back within a minute. */
+export function isFromSource({ metadata }: Workload): boolean {
+  return metadata.annotations?.[sourceAnnotation] !== undefined;
+}
+
+const takenSchema = z.object({ container: z.string(), written: z.string(), image: z.string(), build: z.string() });
+
+/** Set by the fleet on a pod template: the updates that it has taken, and the images that the user had written. */
+const takenAnnotation = defineJsonAnnotation("bramble.io/taken-updates", z.array(takenSchema));
+
+export interface ContainerImage {
+  readonly container: string;
+  readonly image: string;
+  readonly policy: string | undefined;
+  /** Undefined if the image is named by its digest alone. */
+  readonly tag: string | undefined;
+  readonly digest: string | undefined;
+  /** Present if `image` comes from an update, and not from the user. */
+  readonly taken: z.infer<typeof takenSchema> | undefined;
+}
+
+/** Returns undefined if the image is named by its digest alone. */
+export function readImageTag(image: string): string | undefined {
+  const [named = "", digest] = image.split("@");
+  return /:([^:/]+)$/.exec(named)?.[1] ?? (digest === undefined ? "latest" : undefined);
+}
+
+export function listImages(workload: Workload): readonly ContainerImage[] {
+  const { metadata = {}, spec } = getTemplate(workload);
+  const records = takenAnnotation.read({ metadata }).value ?? [];
+  return [...spec.containers, ...(spec.initContainers ?? [])].map(({ name, image = "", imagePullPolicy }) => {
+    return {
+      container: name,
+      image,
+      policy: imagePullPolicy,
+      tag: readImageTag(image),
+      digest: image.split("@")[1],
+      taken: records.find((record) => record.container === name && record.image === image),
+    };
+  });
+}
+
+/** Replaces the images of some containers, by container name. */
+export function withImages(template: PodTemplateSpec, images: ReadonlyMap<string, string>): PodTemplateSpec {
+  const { containers, initContainers } = template.spec;
+  const replace = (list: typeof containers) =>
+    list.map((each) => (images.has(each.name) ? { ...each, image: images.get(each.name) } : each));
+  const init = initContainers && { initContainers: replace(initContainers) };
+  return { ...template, spec: { ...template.spec, containers: replace(containers), ...init } };
+}
+
+export interface ChosenUpdate {
+  readonly container: string;
+  /** The container's image when the update was found. */
+  readonly image: string;
+  readonly tag: string;
+  readonly digest: string;
+  readonly build: string;
+}
+
+/** Returns the workload with the updates. Each image names its digest, so boards run exactly the build that was found. */
+export function withUpdates(workload: Workload, updates: readonly ChosenUpdate[]): Workload {
+  const records = listImages(workload).flatMap(({ container, image, taken }) => {
+    const update = updates.find((each) => each.container === container);
+    if (update === undefined) return taken ?? [];
+    if (update.image !== image) throw new UsageError(`the image of ${container} has just changed: try again`);
+    const repository = image.replace(/@.*/, "").replace(/:[^:/]+$/, "");
+    const updated = `${repository}:${update.tag}@${update.digest}`;
+    return { container, written: taken?.written ?? image, image: updated, build: update.build };
+  });
+  const template = withImages(getTemplate(workload), new Map(records.map((each) => [each.container, each.image])));
+  const annotations = { ...template.metadata?.annotations, ...takenAnnotation.entry(records) };
+  return withTemplate(workload, { ...template, metadata: { ...template.metadata, annotations } });
+}
+
+/**
+ * Builds the merge patch that gives the changed fields back to the managers that had them in `before`. Without it, the
+ * user's next server-side apply of another image would be refused as a conflict.
+ */
+export function buildOwnersPatch({ metadata: { managedFields } }: Workload): object {
+  return { metadata: { managedFields } };
+}

@@ -1,0 +1,133 @@
+/** Keeps the ImageUpdate of each workload that wants updates, starts its looks, and takes the updates that are due. */
+import { ApiError } from "../../../api/api-error.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
+import { autoRollbackAnnotation, rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
+import { imageUpdateKey, isLookPending } from "../contract/image-update.ts";
+import type { UpdateSettings } from "../contract/update-settings.ts";
+import { getTemplate, isFromSource, type Workload } from "../contract/workload-images.ts";
+import { computeLookDelayMs } from "./look-schedule.ts";
+import { planContainer } from "./plan.ts";
+import { UpdateWriter } from "./update-writer.ts";
+import { readWorkloadFacts, type WorkloadFacts } from "./workload-facts.ts";
+import { type LookOrder, type OpenRegistry, WorkloadLooks } from "./workload-looks.ts";
+
+export interface UpdaterOptions extends ControllerContext {
+  /** Undefined while the clock may be wrong. */
+  readonly timeMs: () => number | undefined;
+  readonly openRegistry: OpenRegistry;
+  /** Queues a reconcile for the key of an ImageUpdate. */
+  readonly wake: (key: string) => void;
+  readonly electedMs: number;
+}
+
+/** An update is taken only this soon after a look, so that a release that was withdrawn meanwhile is not taken. */
+const freshMs = 60_000;
+/** The least time between two looks for a workload, however often users ask. */
+const gapMs = 2_000;
+/** The longest wait between reconciles. They notice minimum ages that are reached, and a clock that was set. */
+const recheckMsMax = 600_000;
+
+export class ImageUpdater {
+  readonly #options: UpdaterOptions;
+  readonly #writer: UpdateWriter;
+  readonly #looks = new Map<string, WorkloadLooks>();
+  /** One look runs at a time in each namespace, so a namespace's slow registry delays only its own workloads. */
+  readonly #turns = new KeyedMutex();
+
+  constructor(options: UpdaterOptions) {
+    this.#options = options;
+    this.#writer = new UpdateWriter(options);
+  }
+
+  forget(key: string): void {
+    this.#looks.delete(key);
+  }
+
+  async reconcile(
+    resource: Resource<Workload>,
+    workload: Workload,
+    settings: UpdateSettings,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const { clock, informers, timeMs, openRegistry } = this.#options;
+    const key = imageUpdateKey(workload);
+    const looks = this.#looks.get(key) ?? new WorkloadLooks(this.#options, openRegistry);
+    this.#looks.set(key, looks);
+    const before = await this.#writer.ensureState(workload, signal);
+    const facts = readWorkloadFacts(informers, workload);
+    const inputs = hashInputs(workload, facts, settings);
+    const look = looks.last?.inputs === inputs ? looks.last : undefined;
+    const obstacle = looks.refusal ?? facts.obstacle;
+    const rules = { settings, isFromSource: isFromSource(workload), obstacle, nowMs: timeMs() };
+    const plans = facts.images.map((image) => {
+      const previous = before.status.containers?.find(({ name }) => name === image.container);
+      return planContainer(image, previous, look?.results.get(image.container), rules);
+    });
+    const status = {
+      mode: settings.mode,
+      problem: settings.problem,
+      inputs: look?.inputs ?? (before.status.inputs === inputs ? inputs : undefined),
+      lookRequest: look?.lookRequest ?? before.status.lookRequest,
+      containers: plans.map((plan) => plan.status),
+    };
+    const state = await this.#writer.writeStatus(before, status, signal);
+    if (needsRollbackTurnedOn(workload, settings) && looks.refusal === undefined)
+      return recordRefusal(looks, this.#writer.turnOnRollback(resource, workload, signal));
+    const due = plans.flatMap((plan) => plan.due ?? []);
+    if (due.length > 0 && look !== undefined && clock.monotonicMs() - look.endedMs < freshMs)
+      return recordRefusal(looks, this.#writer.takeUpdates(resource, workload, due, signal));
+    const order = { workload, facts, state, inputs, pattern: settings.pattern };
+    return this.#scheduleLook(looks, order, due.length > 0 || isLookPending(state), signal);
+  }
+
+  #scheduleLook(looks: WorkloadLooks, order: LookOrder, isWanted: boolean, signal: AbortSignal): Outcome {
+    if (looks.isLooking) return done;
+    const { clock, timeMs, electedMs, wake } = this.#options;
+    const { uid = "", namespace = "" } = order.workload.metadata;
+    const uptimeMs = clock.monotonicMs();
+    const sinceLookMs = looks.last && uptimeMs - looks.last.endedMs;
+    const failures = looks.last?.failures ?? 0;
+    const history = { uid, nowMs: timeMs(), uptimeMs, sinceElectionMs: uptimeMs - electedMs, sinceLookMs, failures };
+    const delayMs = isWanted ? gapMs - (sinceLookMs ?? gapMs) : computeLookDelayMs(history);
+    if (delayMs > 0) return { kind: "after", delayMs: Math.min(delayMs, recheckMsMax) };
+    looks.isLooking = true;
+    void this.#turns
+      .run(namespace, () => looks.run(order, signal))
+      .then(() => {
+        looks.isLooking = false;
+        wake(imageUpdateKey(order.workload));
+      });
+    return done;
+  }
+}
+
+/** Waits for a change of the workload. If a policy or a webhook refuses it, the next reconcile shows the cause. */
+async function recordRefusal(looks: WorkloadLooks, change: Promise<void>): Promise<Outcome> {
+  try {
+    await change;
+    return done;
+  } catch (thrown) {
+    if (!(thrown instanceof ApiError) || ![400, 403, 422].includes(thrown.code)) throw thrown;
+    looks.refusal = `the workload cannot be changed: ${toOneLine(thrown.message, 400)}`;
+    return { kind: "after", delayMs: 0 };
+  }
+}
+
+/** Nobody watches an automatic update, so a broken one must be undone, unless the user has decided otherwise. */
+function needsRollbackTurnedOn(workload: Workload, { mode }: UpdateSettings): boolean {
+  if (mode === "notify" || workload.kind === "CronJob" || isFromSource(workload)) return false;
+  return rolloutPolicyName(workload) === undefined && !workload.metadata.annotations?.[autoRollbackAnnotation];
+}
+
+function hashInputs(workload: Workload, { images, architectures }: WorkloadFacts, { pattern }: UpdateSettings): string {
+  const { imagePullSecrets, serviceAccountName } = getTemplate(workload).spec;
+  const names = images.map(({ container, image, policy, isLoaded }) => [container, image, policy, isLoaded]);
+  return contentVersion(
+    JSON.stringify([workload.metadata.uid, names, architectures, pattern, imagePullSecrets, serviceAccountName]),
+  );
+}

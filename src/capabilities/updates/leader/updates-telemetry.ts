@@ -1,0 +1,57 @@
+/** Adds newer images to the topic of their workload, and reports looks that keep failing. */
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { parseTime } from "../../../api/meta/time.ts";
+import type { ContainerUpdateTelemetry } from "../../../protocol/telemetry/workload-telemetry.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
+import { rolloutStateName } from "../../rollouts/contract/rollout-state.ts";
+import { type ContainerUpdates, imageUpdateKey, imageUpdateResource } from "../contract/image-update.ts";
+import { describeNewerImage } from "../contract/newer-image.ts";
+import { readImageTag } from "../contract/workload-images.ts";
+
+/** A registry that is away for a weekend needs nobody's attention. */
+const patienceMs = 3 * 86_400_000;
+
+export const updatesTelemetry: TelemetryExtension = ({ follow }) => {
+  const states = follow(imageUpdateResource, (state) => {
+    const { kind = "", name = "" } = controllerOf(state) ?? {};
+    // Users may patch the owner, and its name must not put arbitrary text into a topic.
+    if (rolloutStateName(kind, name) !== state.metadata.name) return [];
+    return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...namespacedName({ ...state.metadata, name }) }];
+  });
+  const findStatus = (workload: Pick<ApiObject, "kind" | "metadata">) =>
+    states.size === 0 ? undefined : states.get(imageUpdateKey(workload))?.status;
+  return {
+    updates(workload) {
+      const status = findStatus(workload);
+      return status?.containers?.map((container) => buildTelemetry(container, status.problem));
+    },
+    findInApplication(found, application) {
+      const { namespace, resource, kind, name } = application;
+      const { problem, problemSince: since } = findStatus(application)?.containers?.find((each) => each.problem) ?? {};
+      const sinceMs = parseTime(since ?? "");
+      if (sinceMs === undefined) return;
+      const command = `bramble image updates --check -n ${namespace}`;
+      const title = `The fleet cannot look for newer images of ${namespace}/${name}`;
+      const advice = `${problem}. To try again now, run: ${command}`;
+      const trouble = { severity: "warning", title, advice, command, kind, namespace, name, since } as const;
+      found.addFrom(`updates.${namespace}.${resource}.${name}`, trouble, sinceMs + patienceMs);
+    },
+  };
+};
+
+function buildTelemetry(status: ContainerUpdates, settingsProblem: string | undefined): ContainerUpdateTelemetry {
+  const { name, image = "", running = "", newer = [], note, problem = settingsProblem } = status;
+  const tag = readImageTag(image) ?? image;
+  const latest = newer.find(({ state }) => state !== "Undone" && state !== "NoBuild");
+  const installed = latest?.level === "digest" ? describeNewerImage({ ...latest, digest: running }) : tag;
+  return {
+    container: name,
+    installed,
+    latest: latest === undefined ? installed : describeNewerImage(latest),
+    newer: newer.map(({ tag, level, digest, state, message }) => ({ tag, level, digest, state, message })),
+    note,
+    problem,
+  };
+}

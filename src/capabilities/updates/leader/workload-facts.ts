@@ -1,0 +1,95 @@
+/** Reads from the leader's caches which builds a workload runs, on which boards, and whether it can begin a rollout. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { fullImageName } from "../../../api/rules/images/image-name.ts";
+import { loadedImageName, namespacePinName } from "../../../api/rules/images/pod-images.ts";
+import { podOwner } from "../../../api/rules/pod-owner.ts";
+import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
+import { stoppedLabel } from "../../../api/rules/stopped-workload.ts";
+import type { SharedInformers } from "../../../client/shared-informers.ts";
+import { acceptsAnyArchitecture } from "../../images/contract/architectures.ts";
+import { imagePinResource } from "../../images/contract/image-pin.ts";
+import { pinKeysOf } from "../../images/contract/image-pins.ts";
+import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { needsRolloutState, pausedAnnotation, readBooleanAnnotation } from "../../rollouts/contract/annotations.ts";
+import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
+import { imageUpdateKey } from "../contract/image-update.ts";
+import { type ContainerImage, getTemplate, listImages, type Workload } from "../contract/workload-images.ts";
+import type { WatchedImage } from "./plan.ts";
+
+export interface WorkloadFacts {
+  readonly images: readonly WatchedImage[];
+  readonly architectures: readonly string[];
+  /** A board that runs the workload. Its variants of the pull Secrets are used. */
+  readonly board: string | undefined;
+  /** Why the workload cannot begin a rollout now. */
+  readonly obstacle: string | undefined;
+}
+
+export function readWorkloadFacts(informers: SharedInformers, workload: Workload): WorkloadFacts {
+  const { kind, metadata } = workload;
+  const template = getTemplate(workload);
+  const pods = informers
+    .for(podResource)
+    .cache.list()
+    .filter((pod) => {
+      const owner = pod.metadata.namespace === metadata.namespace && isPodActive(pod) ? podOwner(pod) : undefined;
+      return owner?.name === metadata.name && owner.resource === `${kind.toLowerCase()}s`;
+    });
+  const nodes = informers.for(nodeResource).cache.list();
+  const eligible = nodes.filter((node) => matchesNodeSelectorAndAffinity(template.spec, node));
+  const architectures = (eligible.length === 0 ? nodes : eligible).flatMap(
+    ({ status }) => status.nodeInfo?.architecture || [],
+  );
+  const isEmulated = acceptsAnyArchitecture({ metadata: { ...template.metadata, name: "" } });
+  return {
+    images: listImages(workload).map((each) => ({
+      ...each,
+      running: each.digest ?? findRunningDigest(informers, workload, each, pods),
+      isLoaded: informers.for(loadedImageResource).cache.get(loadedImageName(each.image)) !== undefined,
+    })),
+    architectures: isEmulated ? [] : [...new Set(architectures)].sort(),
+    board: pods.find(({ spec }) => spec.nodeName !== undefined)?.spec.nodeName,
+    obstacle: findObstacle(informers, workload, pods),
+  };
+}
+
+/** Returns the digest of the image's ImagePin or, if a board has resolved the tag itself, the one that its pod reports. */
+function findRunningDigest(
+  informers: SharedInformers,
+  { metadata: { namespace } }: Workload,
+  { container, image, policy }: ContainerImage,
+  pods: readonly Pod[],
+): string | undefined {
+  const users = pods.filter(({ spec }) =>
+    [...spec.containers, ...(spec.initContainers ?? [])].some(
+      (each) => each.name === container && each.image === image,
+    ),
+  );
+  const sharedKey = `${namespace}/${namespacePinName(image)}`;
+  const keys = policy === "Always" ? users.flatMap(pinKeysOf) : [sharedKey];
+  const pins = keys.flatMap((key) => informers.for(imagePinResource).cache.get(key) ?? []);
+  const pinned = pins.find(({ spec }) => spec.image === fullImageName(image))?.spec.digest;
+  const reported = users
+    .flatMap(({ status }) => [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])])
+    .flatMap(({ name, imageID = "" }) => (name === container && /@(sha256:[0-9a-f]{64})$/.exec(imageID)?.[1]) || []);
+  return pinned ?? reported.sort()[0];
+}
+
+function findObstacle(informers: SharedInformers, workload: Workload, pods: readonly Pod[]): string | undefined {
+  const { spec, metadata } = workload;
+  const isStopped = getTemplate(workload).spec.nodeSelector?.[stoppedLabel] !== undefined;
+  if (isStopped || ("replicas" in spec && spec.replicas === 0) || ("suspend" in spec && spec.suspend))
+    return "the workload is stopped, so the build cannot be tested";
+  if (("paused" in spec && spec.paused) || readBooleanAnnotation(workload, pausedAnnotation))
+    return "the workload's rollouts are paused";
+  if ("jobTemplate" in spec || !needsRolloutState(workload)) return undefined;
+  const state = informers.for(rolloutStateResource).cache.get(imageUpdateKey(workload));
+  const status = state !== undefined && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
+  // A first version has nothing to go back to, so an update need not wait while that version is watched.
+  const isFirstAndReady = status?.good === undefined && pods.length > 0 && pods.every(isPodReady);
+  const isFree = status !== undefined && (status.phase !== "Progressing" || isFirstAndReady);
+  return isFree ? undefined : "the current rollout must end first";
+}

@@ -1,0 +1,110 @@
+/** Newer images from Debian's docker-registry reach a fleet by themselves, by a command and by a click. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { file, makeImage, shellLayer } from "../../src/capabilities/images/board/testing/made-image.ts";
+import { runCommand } from "../../src/platform/host/run-command.ts";
+import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram } from "./lab-board.ts";
+import { boardPaths } from "./lab-names.ts";
+import { boardNamed } from "./lab-record.ts";
+import { trustRegistry } from "./lab-registry.ts";
+import { layUplink } from "./lab-uplink.ts";
+import { MosquittoSub } from "./mosquitto-sub.ts";
+import { removeLab } from "./remove-lab.ts";
+
+const name = "test-updates";
+const dataDir = boardPaths(name, "b1").bramble;
+const patiently = { timeout: 150_000, interval: 2_000 };
+
+describe("a Compose service with bramble.io/updates: patch", { tags: "long", timeout: 240_000, retry: 0 }, () => {
+  let lab: Lab;
+  let registry: DockerRegistry;
+  let directory: string;
+
+  const bramble = (line: string) => runCommand([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
+  const kubectl = (line: string) => lab.kubectl(line.split(" "));
+  const applyFile = () => bramble(`apply -f ${join(directory, "compose.yaml")} -n default`);
+  const readPhase = () => kubectl("get rolloutstate daemonset.app -o jsonpath={.status.phase}");
+
+  /** Pushes an image that prints its version and then runs, unless it is broken. */
+  async function push(tag: string, version = tag): Promise<void> {
+    const rest = version === "broken" ? "exit 3" : "trap exit TERM; sleep 86400 & wait";
+    await registry.upload(
+      await makeImage([shellLayer(), [file("start", `echo ${version}; ${rest}`)]]),
+      `farm/app:${tag}`,
+    );
+  }
+
+  async function waitForVersion(version: string): Promise<void> {
+    const readLogs = () => kubectl("logs -l app.kubernetes.io/name=app --tail=1").catch(String);
+    await expect.poll(readLogs, patiently).toMatch(new RegExp(`^(${version}\\s*){3}$`));
+  }
+
+  async function openDashboardAccess(): Promise<{ readonly token: string; readonly url: string }> {
+    const printed = await lab.on("b1")([brambleProgram, "dashboard", "--data-dir", dataDir]);
+    return { token: printed.split("\n")[0] ?? "", url: /https:\/\/\S+/.exec(printed)?.[0] ?? "" };
+  }
+
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), "updates-"));
+    await removeLab(name);
+    lab = await upLab({ name, boards: 3, voters: 1, bramble: true, say: () => {} });
+    registry = await startDockerRegistry({ ...(await layUplink(lab.record)), port: 5000 });
+    await trustRegistry(lab, registry);
+    await kubectl(
+      `create secret docker-registry farm --docker-server=${registry.host} --docker-username=farm --docker-password=${registryPassword}`,
+    );
+    await kubectl('patch serviceaccount default -p {"imagePullSecrets":[{"name":"farm"}]}');
+    const spec = { stages: [{ name: "all", waitSeconds: 5 }], deadlineSeconds: 30 };
+    const policy = { apiVersion: "bramble.io/v1", kind: "RolloutPolicy", metadata: { name: "quick" }, spec };
+    await lab.kubectl(["apply", "-f", "-"], JSON.stringify(policy));
+    const deploy = { mode: "global", labels: { "bramble.io/updates": "patch", "bramble.io/rollout-policy": "quick" } };
+    const app = { image: `${registry.host}/farm/app:1.0.9`, command: ["sh", "/start"], deploy };
+    writeFileSync(join(directory, "compose.yaml"), JSON.stringify({ name: "farm", services: { app } }));
+  }, 180_000);
+  afterAll(async () => {
+    await registry?.stop();
+    await removeLab(name);
+    rmSync(directory, { recursive: true });
+  });
+
+  it("runs a pushed patch release on all boards by itself, also after the old file is applied again", async () => {
+    await push("1.0.9");
+    await applyFile();
+    await waitForVersion("1.0.9");
+    expect(await bramble("image updates --check")).toMatch(/daemonset\/app +app +\S+:1\.0\.9 +patch +- +Up to date/);
+    await push("1.0.10");
+    await push("2.0.0");
+    await bramble("image updates --check");
+    await waitForVersion("1.0.10");
+    await applyFile();
+    expect(await kubectl("get daemonset app -o jsonpath={..image}")).toContain(":1.0.10@sha256:");
+  });
+
+  it("undoes a broken release, which stays out, and only reports a major one", async () => {
+    await push("1.0.11", "broken");
+    await bramble("image updates --check");
+    await expect.poll(readPhase, patiently).toBe("Undone");
+    await waitForVersion("1.0.10");
+    const printed = await bramble("image updates --check");
+    expect(printed).toMatch(/:1\.0\.10 +patch +2\.0\.0 +Available: a major version is never taken automatically/);
+    expect(printed).toMatch(/1\.0\.11 +Undone: it was undone, and is not tried again/);
+    await expect(bramble("image update daemonset/app")).rejects.toThrow("To take it, add --to 2.0.0");
+    await expect(bramble("image update daemonset/app --to 1.0.11")).rejects.toThrow("it was undone");
+    expect(await readPhase()).toBe("Undone");
+  });
+
+  it("shows the major release in a topic", async () => {
+    const { token } = await openDashboardAccess();
+    const filter = `bramble/${name}/telemetry/v1/namespaces/default/workloads/daemonsets/app`;
+    const host = boardNamed(lab.record, "b1").address;
+    const sub = new MosquittoSub({ host, caFile: join(dataDir, "pki", "ca.crt"), user: "test", token, filter });
+    onTestFinished(() => sub.close());
+    await expect
+      .poll(() => JSON.parse(sub.latest(filter)?.payload ?? "{}").updates, patiently)
+      .toMatchObject([{ container: "app", installed: "1.0.10", latest: "2.0.0" }]);
+  });
+});
