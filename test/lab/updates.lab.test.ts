@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { file, makeImage, shellLayer } from "../../src/capabilities/images/board/testing/made-image.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
+import { signIn } from "../dashboard/browser.ts";
 import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
+import { openBrowser } from "./lab-browser.ts";
 import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
 import { trustRegistry } from "./lab-registry.ts";
@@ -106,5 +108,25 @@ describe("a Compose service with bramble.io/updates: patch", { tags: "long", tim
     await expect
       .poll(() => JSON.parse(sub.latest(filter)?.payload ?? "{}").updates, patiently)
       .toMatchObject([{ container: "app", installed: "1.0.10", latest: "2.0.0" }]);
+  });
+
+  it("leaves it to one command, or one click, to update a workload with notify", async () => {
+    for (const tag of ["3.0.0", "3.0.1", "4.0.0"]) await push(tag);
+    await kubectl(`create deployment tool --replicas=0 --image=${registry.host}/farm/app:3.0.0`);
+    await kubectl("annotate deployment tool bramble.io/updates=notify");
+    await expect.poll(() => kubectl("get imageupdates"), patiently).toContain("4.0.0,3.0.1");
+    expect(await bramble("image update deployment/tool")).toBe("deployment.apps/tool: app gets 3.0.1\n");
+
+    const { token, url } = await openDashboardAccess();
+    await using browser = await openBrowser(lab);
+    const { page } = await browser.page();
+    page.setDefaultTimeout(60_000);
+    await signIn(page, url, token);
+    await page.getByRole("link", { name: /^Image updates: \d/ }).click();
+    await page.locator("section", { hasText: "default/tool" }).getByRole("button", { name: "Update to 4.0.0" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Update to 4.0.0" }).click();
+    await expect
+      .poll(() => kubectl("get deployment tool -o jsonpath={..image}"), patiently)
+      .toContain(":4.0.0@sha256:");
   });
 });
