@@ -15,6 +15,8 @@ export type ShareKind = <T extends ApiObject>(
 export interface SliceHooks {
   /** Additional objects for the slice of a board with these pods. They replace those of earlier extensions. */
   objectsFor?(board: string, pods: readonly Pod[]): readonly SliceObject[];
+  /** Changes a pod before the objects that it refers to are looked up. Returns the same result for the same pod. */
+  adaptPod?(pod: Pod): Pod;
   /** Returns the object as it is sent to this board; undefined to withhold it. */
   adapt?(board: string, object: SliceObject): SliceObject | undefined;
   /** Registers more kinds whose objects are sent to all boards. */

@@ -66,7 +66,8 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
   const fleetNames = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
   if (fleetNames !== undefined) add(fullObjectForBoard(fleetNames));
   for (const hooks of source.hooks) hooks.objectsFor?.(board, source.podsOn(board)).forEach(add);
-  for (const pod of source.podsOn(board)) {
+  for (const stored of source.podsOn(board)) {
+    const pod = source.hooks.reduce((adapted, { adaptPod }) => adaptPod?.(adapted) ?? adapted, stored);
     add(podForBoard(pod));
     const namespace = pod.metadata.namespace ?? "";
     for (const { kind, name } of referencesOf(pod)) {

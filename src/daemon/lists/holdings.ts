@@ -1,7 +1,7 @@
 /** Lists the data that capabilities have put on a board, for `bramble boards remove --stolen`. */
 import { backupHoldings } from "../../capabilities/backups/contract/backup-holdings.ts";
 import { ingressHoldings } from "../../capabilities/ingress/contract/ingress-holdings.ts";
-import { variantHoldings } from "../../capabilities/rollouts/contract/values/variant-holdings.ts";
+import { keptSecretHoldings, variantHoldings } from "../../capabilities/rollouts/contract/values/variant-holdings.ts";
 import type { HoldingFinder } from "../../capabilities/theft/contract/holding.ts";
 import { volumeHoldings } from "../../capabilities/volumes/contract/volume-holdings.ts";
 
@@ -9,6 +9,7 @@ import { volumeHoldings } from "../../capabilities/volumes/contract/volume-holdi
 export const holdingFinders: readonly HoldingFinder[] = [
   ingressHoldings,
   variantHoldings,
+  keptSecretHoldings,
   volumeHoldings,
   backupHoldings,
 ];

@@ -24,6 +24,7 @@ import { AwayBoards } from "../../../src/controllers/away-boards.ts";
 import { planDaemonSet } from "../../../src/controllers/daemon-set/plan.ts";
 import { podForBoard } from "../../../src/controllers/daemon-set/pod-for-board.ts";
 import { planRevisions } from "../../../src/controllers/template-revisions.ts";
+import type { ModelValues } from "./model-values.ts";
 
 /** What outlives a leader. */
 export interface Stored {
@@ -35,6 +36,7 @@ export interface Stored {
   /** By board. */
   readonly pods: Map<string, Pod>;
   podsMade: number;
+  readonly values: ModelValues;
 }
 
 export class ModelLeader {
@@ -52,10 +54,14 @@ export class ModelLeader {
   tick(nowMs: number, dies: () => boolean): void {
     const stored = this.#stored;
     const { set, nodes } = stored;
+    for (const [board, pod] of stored.pods) stored.pods.set(board, stored.values.annotate(pod));
     const pods = Array.from(stored.pods.values());
     const terms = readRolloutSettings(set, () => stored.policy);
     const closedFor = createHoursCheck(terms.hours, nowMs, this.#zones);
     const view = daemonSetView(set, stored.revisions, { nodes, podsOf: () => pods });
+    const stamped = stored.status && stored.values.sync(set, view, stored.status, dies);
+    stored.set = stamped ?? set;
+    if (stamped !== undefined || dies()) return;
     const { status } = this.#judge.planFromCase(
       { previous: stored.status, view, terms, closedFor },
       { monotonicMs: nowMs, nowMs },
@@ -90,7 +96,9 @@ export class ModelLeader {
     for (const board of plan.create) {
       const target = plan.boards.find(({ name }) => name === board)?.target ?? { set, hash: plan.hash };
       const uid = `web-${stored.podsMade++}`;
-      const { metadata, spec, ...pod } = withTrialAnnotation(podForBoard(target.set, board, target.hash, uid), gate);
+      const { metadata, spec, ...pod } = stored.values.annotate(
+        withTrialAnnotation(podForBoard(target.set, board, target.hash, uid), gate),
+      );
       stored.pods.set(board, {
         ...pod,
         metadata: { ...metadata, uid, creationTimestamp: formatTime(nowMs) },

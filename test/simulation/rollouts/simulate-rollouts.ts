@@ -11,6 +11,7 @@ import { makeDaemonSet, makeNode } from "../../../src/client/testing/objects.ts"
 import { seededRandom } from "../../../src/lib/random.ts";
 import { faults, imageOf, isBad, ModelBoard } from "./model-board.ts";
 import { ModelLeader, type Stored } from "./model-leader.ts";
+import { describeRun, ModelValues, settings } from "./model-values.ts";
 
 const boardCount = 200;
 const canaries = ["b007", "b063", "b120"];
@@ -98,6 +99,7 @@ class ModelFleet {
       status: undefined,
       revisions: [],
       podsMade: 0,
+      values: new ModelValues(),
       pods: new Map(),
       nodes: new Map(nodes.map((node) => [node.metadata.name, node])),
     };
@@ -157,13 +159,17 @@ class ModelFleet {
           },
         });
       if (!isLinked || pod === undefined) continue;
-      const reported = board.act(pod, this.#nowMs);
+      const reported = board.act(this.#stored.values.resolve(pod), this.#nowMs);
       if (reported === undefined) pods.delete(name);
-      else pods.set(name, reported);
+      else pods.set(name, reported.status === pod.status ? pod : { ...pod, status: reported.status });
     }
     let isDead = false;
     this.#leader.tick(this.#nowMs, () => (isDead ||= !this.#isCalm && this.#random.next() < 0.02));
     if (isDead) [this.#leader, this.#leaders] = [new ModelLeader(this.#stored, zones), this.#leaders + 1];
+    this.#versions.set(
+      templateHash(this.#stored.set),
+      this.#stored.values.describeTemplate(this.#stored.set.spec.template),
+    );
     const { good = "", phase, attempt = 0 } = this.#stored.status ?? {};
     const image = this.#versions.get(good);
     if (image !== undefined && !this.#provedMs.has(image)) this.#provedMs.set(image, this.#nowMs);
@@ -174,6 +180,7 @@ class ModelFleet {
     return (
       this.#stored.status?.version === templateHash(this.#stored.set) &&
       this.#stored.status.version === this.#stored.status.good &&
+      this.#stored.status.phase !== "Progressing" &&
       this.#behind().length === 0
     );
   }
@@ -222,7 +229,12 @@ class ModelFleet {
       .map(({ name }) => name)
       .filter((name) => {
         const pod = this.#stored.pods.get(name);
-        return pod === undefined || isTerminating(pod) || !isPodReady(pod) || imageOf(pod) !== expected;
+        return (
+          pod === undefined ||
+          isTerminating(pod) ||
+          !isPodReady(pod) ||
+          imageOf(this.#stored.values.resolve(pod)) !== expected
+        );
       });
   }
 
@@ -247,16 +259,22 @@ class ModelFleet {
     board.reset();
   }
 
+  /** Changes the value, the image or only its build. An image often comes with a value, which may correct a bad one. */
   #push(kind: string): void {
-    const image = `${kind}-${this.#pushed.length}`;
-    const { set } = this.#stored;
+    const name = `${kind}-${this.#pushed.length}`;
+    const { set, values } = this.#stored;
     const { template } = set.spec;
-    const containers = template.spec.containers.map((container) => ({ ...container, image }));
+    const isValue = this.#pushed.length > 0 && kind !== "unfetchable" && this.#random.next() < 0.4;
+    if (isValue) values.current = name;
+    else if (this.#random.next() < 0.6) values.current = `good-${this.#pushed.length}`;
+    const build = this.#random.next() < 0.5 ? `@sha256:${`${this.#pushed.length}`.padStart(64, "0")}` : "";
+    const image = isValue ? (template.spec.containers[0]?.image ?? "") : `${name}${build}`;
+    const envFrom = [{ configMapRef: { name: settings.name } }];
+    const containers = template.spec.containers.map((container) => ({ ...container, image, envFrom }));
     this.#stored.set = {
       ...set,
       spec: { ...set.spec, template: { ...template, spec: { ...template.spec, containers } } },
     };
-    this.#pushed.push(image);
-    this.#versions.set(templateHash(this.#stored.set), image);
+    this.#pushed.push(describeRun(image, values.current));
   }
 }

@@ -7,6 +7,7 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { applyOrderOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { managedByLabel, managedByThis } from "../../../controllers/endpoints/plan.ts";
+import { isCopyName } from "../../rollouts/contract/values/kept-copies.ts";
 import { backupsSinceAnnotation, oldestAllowedMs } from "../contract/backups-since.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
@@ -33,6 +34,8 @@ function shouldRestore(object: ApiObject): boolean {
   if (skippedKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
   // Skips generated Endpoints, which have no owner reference. Their addresses may belong to other pods by now.
   if (object.kind === "Endpoints" && object.metadata.labels?.[managedByLabel] === managedByThis) return false;
+  // A kept copy belongs to a revision, and revisions are not restored.
+  if (isCopyName(object.metadata.name) && isSecret(object)) return false;
   if (isSecret(object)) return object.type !== "kubernetes.io/service-account-token";
   return isClaim(object) ? !isTemporaryClaim(object) : controllerOf(object) === undefined;
 }

@@ -48,3 +48,6 @@ export function listServiceAliases(service: Annotated): readonly string[] {
     .slice(0, aliasesMax)
     .map((alias) => alias.toLowerCase());
 }
+
+/** In the pod template of a Compose service: a hash of its files, credentials and built image. A change is a rollout. */
+export const contentAnnotation = "bramble.io/content";

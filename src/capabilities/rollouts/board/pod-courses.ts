@@ -7,6 +7,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
+import { keptValuesAnnotation } from "../contract/values/kept-copies.ts";
 import { type GoodPod, networkPolicyObjects, objectsReferencedByPod, stripPodForSaving } from "./good-pod.ts";
 import type { PodHistory } from "./plan.ts";
 
@@ -18,7 +19,15 @@ interface TrackedPod {
   /** When the pod became unready. Undefined while the pod is Ready or waits for an image. */
   unreadyAtMs?: number | undefined;
   /** The pod's containers and configuration when it last became Ready. Later configuration changes are untested. */
-  proof?: { readonly containers: string; readonly values: readonly SliceObject[]; images?: GoodPod["images"] };
+  proof?: Proof;
+}
+
+interface Proof {
+  readonly containers: string;
+  /** The pod, with the names under which it got `values`. */
+  pod: Pod;
+  values: readonly SliceObject[];
+  images?: GoodPod["images"];
 }
 
 export class PodHistories {
@@ -44,6 +53,7 @@ export class PodHistories {
       const isAdopted = known === undefined && good?.pod.metadata.uid === uid;
       tracked.proof = {
         containers: ids.join(),
+        pod: isAdopted ? good.pod : pod,
         values: isAdopted ? good.values : objectsReferencedByPod(pod, this.#slice()),
       };
     }
@@ -72,6 +82,12 @@ export class PodHistories {
     const { uid = "" } = pod.metadata;
     const proof = this.#trackedPods.get(uid)?.proof;
     if (proof === undefined) return undefined;
+    const readStamp = ({ metadata }: Pod) => metadata.annotations?.[keptValuesAnnotation];
+    if (readStamp(proof.pod) !== readStamp(pod)) {
+      // A running pod gets its values under other names when they begin to be kept, or when it joins another revision.
+      proof.pod = pod;
+      proof.values = objectsReferencedByPod(pod, this.#slice());
+    }
     const policies = networkPolicyObjects(pod, this.#slice());
     proof.images ??= await this.#readPodImages(uid);
     return { pod: stripPodForSaving(pod), values: proof.values, policies, images: proof.images };

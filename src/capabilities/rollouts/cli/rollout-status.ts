@@ -139,6 +139,8 @@ function createProgressPrinter(
     const wait = known && formatWaitReason(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;
+    // The pods of a version that is being restored must not count as a successful rollout.
+    if (known?.undoing !== undefined) return false;
     // Stop waiting if only rolled-back or offline boards remain: rolled-back boards never count as updated.
     const isSettled =
       known?.phase !== "Stopped" &&

@@ -16,6 +16,11 @@ export const pausedAnnotation = "bramble.io/rollout-paused";
 /** The user's approval of a stage. Its value is the `status.approval` of the workload's RolloutState. */
 export const approvedAnnotation = "bramble.io/rollout-approved";
 
+/** Set by the fleet while a workload's pods run other values than its ConfigMaps and Secrets have: which, and why. */
+export const valuesDifferAnnotation = "bramble.io/values-differ";
+/** Set by the fleet on a revision: the keys whose values differ from the revision before it. */
+export const changedValuesAnnotation = "bramble.io/changed-values";
+
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
 export function readBooleanAnnotation({ metadata }: Annotated, key: string): boolean | undefined {
   const text = (metadata.annotations?.[key] ?? "").trim().toLowerCase();
@@ -28,10 +33,12 @@ export function rolloutPolicyName({ metadata }: Annotated): string | undefined {
 
 /** Whether the fleet keeps a RolloutState for this workload. */
 export function needsRolloutState(workload: Annotated): boolean {
-  const flags = [autoRollbackAnnotation, pausedAnnotation];
-  return (
-    rolloutPolicyName(workload) !== undefined || flags.some((key) => readBooleanAnnotation(workload, key) === true)
-  );
+  return wantsSafeRollouts(workload) || readBooleanAnnotation(workload, pausedAnnotation) === true;
+}
+
+/** Whether the workload has a RolloutPolicy, or goes back by itself. */
+export function wantsSafeRollouts(workload: Annotated): boolean {
+  return rolloutPolicyName(workload) !== undefined || readBooleanAnnotation(workload, autoRollbackAnnotation) === true;
 }
 
 export function invalidBooleanWarnings(workload: Annotated): readonly string[] {
@@ -43,5 +50,10 @@ export function invalidBooleanWarnings(workload: Annotated): readonly string[] {
 /** Warns of a rollback, because `kubectl rollout status` would report the restored version as a success. */
 export function rollbackWarnings({ metadata }: Annotated): readonly string[] {
   const text = metadata.annotations?.[undoneAnnotation];
+  return text ? [toOneLine(text, 300)] : [];
+}
+
+export function valuesWarnings({ metadata }: Annotated): readonly string[] {
+  const text = metadata.annotations?.[valuesDifferAnnotation];
   return text ? [toOneLine(text, 300)] : [];
 }

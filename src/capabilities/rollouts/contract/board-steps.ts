@@ -49,7 +49,10 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
       const own = byBoard.get(name) ?? [];
       const current = own.find((pod) => !isTerminating(pod) && !isPodFinished(pod) && versionOfPod(pod) === version);
       const failure = failures.get(name);
-      if (failure !== undefined && (failure.version === version || known?.phase === "Undone")) {
+      if (
+        failure !== undefined &&
+        (failure.version === version || known?.phase === "Undone" || known?.undoing !== undefined)
+      ) {
         const restored = own.filter((pod) => !isTerminating(pod) && versionOfPod(pod) !== failure.version);
         if (restored.some(hasReadyContainers)) return { node: name, step: "gone back", why: failure.cause };
         // Once the restored pod exists, the failed version is not the reason why the board is not ready.

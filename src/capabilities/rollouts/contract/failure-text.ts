@@ -14,10 +14,11 @@ export function findMainFailure({
   version,
   good,
   message,
+  undoing,
   failures = [],
 }: RolloutStatus): RolloutFailure | undefined {
   const own = failures.filter((failure) =>
-    phase === "Undone" ? failure.version !== good : failure.version === version,
+    phase === "Undone" || undoing !== undefined ? failure.version !== good : failure.version === version,
   );
-  return own.find(({ cause }) => message?.endsWith(cause)) ?? own[0];
+  return own.find(({ cause }) => (undoing ?? message)?.endsWith(cause)) ?? own[0];
 }

@@ -3,24 +3,31 @@
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
-import { invalidBooleanWarnings, needsRolloutState, rollbackWarnings } from "../contract/annotations.ts";
+import {
+  invalidBooleanWarnings,
+  needsRolloutState,
+  rollbackWarnings,
+  valuesWarnings,
+} from "../contract/annotations.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
 import { recordTemplateAuthor } from "./record-author.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
+import { addKeptValues, keepStampOnReplace, protectCopies } from "./values/kept/admission.ts";
 
 export const rolloutsApiPlugin: ApiPlugin = {
   kindRules: [daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
     resource,
     warnings: invalidBooleanWarnings,
-    readWarnings: rollbackWarnings,
+    readWarnings: (workload: ApiObject) => [...rollbackWarnings(workload), ...valuesWarnings(workload)],
   })),
   admission: {
-    afterDefaults: [recordTemplateAuthor, validateVariantMetadata],
-    authorize: [authorizeVariantWrite],
+    afterDefaults: [keepStampOnReplace, recordTemplateAuthor, validateVariantMetadata, addKeptValues],
+    authorize: [authorizeVariantWrite, protectCopies],
   },
   features: [
     {

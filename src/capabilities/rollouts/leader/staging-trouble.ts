@@ -9,10 +9,14 @@ export function findRolloutProblem(
   { namespace, resource, kind, name, verdict, offline }: Application,
   staging: RolloutStatus,
 ): Trouble | undefined {
-  const { phase, message = "", needsAttention, good } = staging;
+  const { phase, message = "", needsAttention, good, undoing } = staging;
   const shown = `${namespace}/${name}`;
   const about = { severity: "warning", namespace, kind, name, workload: { resource, name }, isPast: true } as const;
   const command = `bramble rollout status -n ${namespace} ${resource}/${name}`;
+  if (undoing !== undefined) {
+    const advice = `${toSentence(message)} See all boards: ${command}`;
+    return { ...about, title: `An update of ${shown} is being undone`, advice, command };
+  }
   if (phase === "Progressing" && needsAttention)
     return {
       ...about,

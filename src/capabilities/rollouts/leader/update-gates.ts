@@ -16,8 +16,15 @@ import { templateVersion } from "../../../controllers/deployment/template-text.t
 import { indexByControllerUid } from "../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../controllers/status-writer.ts";
 import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "../../../controllers/update-gates.ts";
-import { approvedAnnotation, pausedAnnotation, undoneAnnotation } from "../contract/annotations.ts";
+import {
+  approvedAnnotation,
+  changedValuesAnnotation,
+  pausedAnnotation,
+  undoneAnnotation,
+  valuesDifferAnnotation,
+} from "../contract/annotations.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
+import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { daemonSetRules, planAnnotations, withTrialAnnotation } from "./daemon-set/fetch-first.ts";
 import { buildNoticePod, buildNoticePodStatus, planNotice } from "./daemon-set/notice.ts";
 import { limitSizesToStage, replicaSetVersion } from "./deployment-staging.ts";
@@ -113,7 +120,14 @@ export function createUpdateGates(context: ControllerContext, gates: RolloutGate
     deployment: deploymentGate,
     statefulSet: statefulSetGate,
     replicaSet: replicaSetGate,
-    annotations: [approvedAnnotation, pausedAnnotation, undoneAnnotation],
+    annotations: [
+      valuesDifferAnnotation,
+      changedValuesAnnotation,
+      buildsAnnotation,
+      approvedAnnotation,
+      pausedAnnotation,
+      undoneAnnotation,
+    ],
     watches: (kind, workloads) => gates.watchesFor(kind, workloads),
   };
 }

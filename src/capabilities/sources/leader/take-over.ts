@@ -5,6 +5,7 @@
 import { isPlainObject } from "../../../api/meta/schema.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
+import { stampAnnotation } from "../../rollouts/contract/values/kept-copies.ts";
 
 export const sourceManager = "bramble-source";
 
@@ -15,8 +16,13 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The managers to take over from: users, and the leader's rollbacks. Fields that other programs add are kept. */
 const overruled = /^(kubectl(-.*)?|bramble(-controller|-rollback)?)$/;
 const template = ["f:spec", "f:template"];
-/** The restart annotation is not taken over, because removing it would restart the pods again. */
-const restartMark = [...template, "f:metadata", "f:annotations", "f:kubectl.kubernetes.io/restartedAt"];
+/** These annotations are not taken over, because removing them would restart the pods again. */
+const lastingMarks = ["kubectl.kubernetes.io/restartedAt", stampAnnotation].map((key) => [
+  ...template,
+  "f:metadata",
+  "f:annotations",
+  `f:${key}`,
+]);
 /** This annotation must be removed with the next template, even if that equals the rolled-back template. */
 const undoneMark = ["f:metadata", "f:annotations", `f:${undoneAnnotation}`];
 
@@ -31,7 +37,7 @@ export function managersAfterTakeOver({ apiVersion, metadata }: PlainObject): Ma
       const fields = managedFieldTree(entry);
       const inTemplate = overruled.test(entry.manager ?? "") ? subtreeAt(fields, template) : {};
       const part = mergeFields(
-        subtractFields(inTemplate, subtreeAt(fields, restartMark)),
+        lastingMarks.reduce((rest, mark) => subtractFields(rest, subtreeAt(fields, mark)), inTemplate),
         subtreeAt(fields, undoneMark),
       );
       taken = mergeFields(taken, part);

@@ -218,3 +218,11 @@ it.each([
 ])("refuses with file, line and cause: %#", (file, message) => {
   expect(() => converted(file)).toThrow(message);
 });
+
+it("asks for an undo with failure_action: rollback, and refuses an unknown action", () => {
+  const convert = (action: string) => converted(service(`deploy: {update_config: {failure_action: ${action}}}`));
+  const { find, notes } = convert("rollback");
+  expect(notes).toEqual([]);
+  expect(find("Deployment", "a").metadata.annotations).toMatchObject({ "bramble.io/auto-rollback": "true" });
+  expect(() => convert("undo")).toThrow("write rollback, pause or continue");
+});

@@ -2,7 +2,8 @@
 
 import { labelKey } from "../../../../api/validation/names.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
-import { appNameLabel, startsAfterAnnotation } from "../annotations.ts";
+import { autoRollbackAnnotation } from "../../../rollouts/contract/annotations.ts";
+import { appNameLabel, contentAnnotation, startsAfterAnnotation } from "../annotations.ts";
 import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
@@ -33,6 +34,7 @@ export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly Dra
   );
   const { main, name, replicas } = pod;
   const annotations = {
+    ...(retries === undefined && asksForRollback(pod, conversion) && { [autoRollbackAnnotation]: "true" }),
     ...Object.fromEntries(labelsToAnnotations(main.get("deploy", "labels"), conversion)),
     [dataPlaceAnnotation]: bindMountLocation(pod, conversion),
   };
@@ -53,6 +55,21 @@ export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly Dra
       { apiVersion: "apps/v1", kind: "Deployment", name, ...object },
       { spec: { replicas, strategy: deploymentStrategy(pod), selector, template } },
     );
+}
+
+/** Whether one of the pod's services has `failure_action: rollback`. */
+function asksForRollback({ services }: DraftPod, conversion: Conversion): boolean {
+  const actions = services.flatMap((service) => service.get("deploy", "update_config", "failure_action") ?? []);
+  for (const action of actions) {
+    if (!["rollback", "pause", "continue"].includes(action.text()))
+      throw action.error(`failure_action is ${action.quotedText()}: write rollback, pause or continue`);
+    if (action.text() === "continue")
+      conversion.note(
+        action,
+        "failure_action: continue has no effect, because an update waits for a failed pod: remove it",
+      );
+  }
+  return actions.some((action) => action.text() === "rollback");
 }
 
 /** As with Compose, the old container ends before the new one starts, unless `update_config` says otherwise. */
@@ -178,8 +195,7 @@ function buildPodTemplate(
       [...all("labels"), ...all("annotations")].flatMap((labels) => labelsToAnnotations(labels, conversion)),
     ),
     ...Object.fromEntries(pod.annotations),
-    "bramble.io/content":
-      pod.contents.length > 0 ? contentVersion(JSON.stringify(pod.contents)).slice(0, 8) : undefined,
+    [contentAnnotation]: pod.contents.length > 0 ? contentVersion(JSON.stringify(pod.contents)).slice(0, 8) : undefined,
   };
   return {
     metadata: { labels: { [appNameLabel]: pod.name }, annotations: omitIfEmpty(annotations) },

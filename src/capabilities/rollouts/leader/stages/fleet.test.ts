@@ -69,10 +69,8 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
     await fleet.small.pass(8_000);
     expect(await fleet.status()).toMatchObject({ phase: "Progressing" });
     await fleet.small.pass(4_000);
-    expect(await fleet.status()).toMatchObject({
-      phase: "Undone",
-      message: expect.stringContaining("not Ready after 10 s"),
-    });
+    expect(await fleet.status()).toMatchObject({ undoing: expect.stringContaining("not Ready after 10 s") });
+    await fleet.is("Undone");
     await fleet.runs(all("v1"));
   });
 

@@ -6,6 +6,7 @@ import { MemberTimes, type Moment } from "../../contract/stages/member-times.ts"
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
 import { planRollout, type RolloutPlan } from "./plan.ts";
+import { withUndoProgress } from "./undo-progress.ts";
 import { beginVersion } from "./versions.ts";
 import type { WorkloadView } from "./workload.ts";
 
@@ -36,14 +37,16 @@ export class RolloutJudge {
     const members = view
       .membersFor(version, status.good)
       .map((member) => (member.isMissing && !admitted.has(member.name) ? { ...member, isMissing: false } : member));
-    return planRollout({
+    const times = this.#times.observe(version, members, moment);
+    const plan = planRollout({
       status,
       terms,
       members,
       layout: view.layout,
       revision: view.revisions.find((revision) => revision.version === version)?.number,
-      times: this.#times.observe(version, members, moment),
+      times,
       closedFor: ({ node }) => closedFor(node),
     });
+    return withUndoProgress(plan, members, times, view);
   }
 }

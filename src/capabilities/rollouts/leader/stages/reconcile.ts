@@ -18,16 +18,21 @@ import type { LeaderContext } from "../../../../controllers/controller-extension
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
 import { indexByControllerUid } from "../../../../controllers/indexes.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
-import { needsRolloutState, undoneAnnotation } from "../../contract/annotations.ts";
-import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
+import { needsRolloutState } from "../../contract/annotations.ts";
+import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
+import { valuesRecord } from "../../contract/values/kept-copies.ts";
+import { FleetValues } from "../values/fleet-values.ts";
+import { createPodMover, type MovePods } from "../values/kept/unchanged-pods.ts";
+import { type KeptWorkload, ValuesKeeper } from "../values/kept/values-keeper.ts";
 import type { RolloutGates } from "./gates.ts";
 import { RolloutJudge } from "./judge.ts";
 import { readLastLogLines } from "./last-lines.ts";
 import type { NewFailure } from "./plan.ts";
 import { planFateAnnotation } from "./replaced-revision.ts";
+import { RevisionPins } from "./revision-pins.ts";
 import { StateWriter } from "./state-writer.ts";
-import { revisionAnnotationChanges, rolledBackWorkload } from "./undo.ts";
+import { revisionAnnotationChanges, rolledBackWorkload, withUndoneAnnotation } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
 import { type CachedObjects, isUnderRollout, type Workload, type WorkloadView } from "./workload.ts";
 
@@ -46,7 +51,17 @@ export function rolloutControllers(
   const revisions = context.informers.for(controllerRevisionResource).cache.indexBy(indexByControllerUid);
   const sets = context.informers.for(replicaSetResource).cache.indexBy(indexByControllerUid);
   const objectUid = ({ metadata }: ApiObject) => metadata.uid ?? "";
-  const shared = { context, gates, boards, writer: new StateWriter(context) };
+  const values = new FleetValues(context.informers);
+  const pins = new RevisionPins(context);
+  const shared: Shared = {
+    context,
+    gates,
+    boards,
+    pins,
+    writer: new StateWriter(context),
+    keeper: new ValuesKeeper(context, values),
+    moveUnchangedPods: createPodMover(context, values, pins),
+  };
   return [
     rolloutController(shared, daemonSetResource, "daemon-set-rollout", (set, held) =>
       daemonSetView(set, revisions.get(objectUid(set)), held),
@@ -65,10 +80,13 @@ interface Shared {
   readonly gates: RolloutGates;
   readonly boards: BoardStreams;
   readonly writer: StateWriter;
+  readonly pins: RevisionPins;
+  readonly keeper: ValuesKeeper;
+  readonly moveUnchangedPods: MovePods;
 }
 
 function rolloutController<T extends Workload>(
-  { context, gates, boards, writer }: Shared,
+  { context, gates, boards, writer, pins, keeper, moveUnchangedPods }: Shared,
   resource: Resource<T>,
   name: string,
   viewOf: (workload: T, holdings: CachedObjects) => WorkloadView,
@@ -85,15 +103,20 @@ function rolloutController<T extends Workload>(
     const workload = workloads.cache.get(key);
     if (workload === undefined || workload.metadata.deletionTimestamp !== undefined || !isUnderRollout(workload)) {
       judges.delete(key);
-      if (workload !== undefined && !needsRolloutState(workload)) await deleteRolloutState(workload, signal);
-      return done;
+      return workload !== undefined && !needsRolloutState(workload) ? deleteRolloutState(workload, signal) : done;
     }
     const judge = judges.get(key) ?? new RolloutJudge();
     judges.set(key, judge);
-    const view = viewOf(workload, {
-      nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
-      podsOf: ({ metadata }) => podsByController.get(metadata.uid ?? ""),
-    });
+    const known = gates.findState(workload);
+    const values = known && (await keeper.sync(toKeptWorkload(workload, readView(workload), known, signal), signal));
+    if (values?.isPending) return { kind: "after", delayMs: values.recheckMs ?? gatherMs };
+    const delayMs = shortestWaitMs([await advanceRollout(workload, judge, signal), values?.recheckMs]);
+    return delayMs === undefined ? done : { kind: "after", delayMs: Math.min(delayMs, recheckMsMax) };
+  }
+
+  /** Returns the time until the rollout must be checked again, even if nothing changes. */
+  async function advanceRollout(workload: T, judge: RolloutJudge, signal: AbortSignal): Promise<number | undefined> {
+    const view = readView(workload);
     const state = gates.findState(workload);
     const terms = gates.settingsFor(workload);
     const moment = { monotonicMs: clock.monotonicMs(), nowMs: context.timeMs() };
@@ -107,16 +130,15 @@ function rolloutController<T extends Workload>(
       if (annotations === undefined) continue;
       await client.mergePatch(revision.resource, revision.object.metadata, { metadata: { annotations } }, signal);
     }
+    await pins.sync(view, status, signal);
+    const record = state?.status.version === status.version ? undefined : state && valuesRecord.read(state).value;
+    if (record !== undefined) await moveUnchangedPods(workload, view, record, signal);
     // Write the state first: it stops further stages, and a new leader continues from it.
     await writer.write(workload, state, status, signal);
     if (status.phase === "Stopped")
       await rollBackOrWarn(workload, view, status, terms, state?.status.phase !== "Stopped", signal);
     else await updateRollbackAnnotations(workload, view, status, signal);
-    const delayMs = shortestWaitMs([
-      plan.recheckMs,
-      status.phase === "Progressing" ? gates.hoursRecheckMs(terms) : undefined,
-    ]);
-    return delayMs === undefined ? done : { kind: "after", delayMs: Math.min(delayMs, recheckMsMax) };
+    return shortestWaitMs([plan.recheckMs, status.phase === "Progressing" ? gates.hoursRecheckMs(terms) : undefined]);
   }
 
   /** Adds container logs to the new failures. Must run while the failed pods still exist. */
@@ -147,8 +169,8 @@ function rolloutController<T extends Workload>(
       writer.record(
         workload,
         "Warning",
-        "RolledBack",
-        `back at the template of revision ${good.number}, because ${status.message}`,
+        "RollingBack",
+        `going back to revision ${good.number}, because ${status.message}`,
       );
     } else if (isNew) {
       const remedy =
@@ -170,20 +192,33 @@ function rolloutController<T extends Workload>(
       if (annotations === undefined) continue;
       await client.mergePatch(revision.resource, revision.object.metadata, { metadata: { annotations } }, signal);
     }
-    if (status.phase !== "Undone") await removeUndoneAnnotation(workload, signal);
+    await updateUndoneAnnotation(workload, status, signal);
   }
 
-  async function deleteRolloutState(workload: T, signal: AbortSignal): Promise<void> {
+  async function deleteRolloutState(workload: T, signal: AbortSignal): Promise<Outcome> {
     const state = gates.findState(workload);
-    if (state === undefined) return;
-    await removeUndoneAnnotation(workload, signal);
+    if (state === undefined) return done;
+    const { isPending } = await keeper.release(toKeptWorkload(workload, readView(workload), state, signal), signal);
+    if (isPending) return { kind: "after", delayMs: gatherMs };
+    await updateUndoneAnnotation(workload, undefined, signal);
     await client.remove(rolloutStateResource, state, {}, signal);
+    return done;
   }
 
-  async function removeUndoneAnnotation(workload: T, signal: AbortSignal): Promise<void> {
-    const { [undoneAnnotation]: mark, ...annotations } = workload.metadata.annotations ?? {};
-    if (mark !== undefined)
-      await updateWorkload({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
+  async function updateUndoneAnnotation(workload: T, status: RolloutStatus | undefined, signal: AbortSignal) {
+    const updated = withUndoneAnnotation(workload, status);
+    if (updated !== undefined) await updateWorkload(updated, signal);
+  }
+
+  function readView(workload: T): WorkloadView {
+    return viewOf(workload, {
+      nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
+      podsOf: ({ metadata }) => podsByController.get(metadata.uid ?? ""),
+    });
+  }
+
+  function toKeptWorkload(workload: T, view: WorkloadView, state: RolloutState, signal: AbortSignal): KeptWorkload {
+    return { workload, view, state, update: (changes) => updateWorkload({ ...workload, ...changes } as T, signal) };
   }
 
   /** Updates the workload and waits for the cache. Fails if the workload has changed meanwhile. */
@@ -206,6 +241,7 @@ function rolloutController<T extends Workload>(
     for: resource,
     watches: [
       ...gates.watchesFor(resource.kind, workloads),
+      keeper.watchValues(() => Array.from(judges.keys()).flatMap((key) => workloads.cache.get(key) ?? [])),
       watch(pods, ({ object }) => trackedWorkloadKeys(ownerKey(object)), gatherMs),
       watch(informers.for(controllerRevisionResource), byOwner),
       watch(informers.for(replicaSetResource), byOwner, gatherMs),

@@ -14,7 +14,13 @@ export function planFateAnnotation(
   if (version === status.version || version === status.good)
     return marked === undefined ? undefined : { [fateAnnotation]: null };
   // An undone revision gets the annotation `bramble.io/failure` instead.
-  if (version !== before?.version || version === before.good || status.phase === "Undone") return undefined;
+  if (
+    version !== before?.version ||
+    version === before.good ||
+    status.undoing !== undefined ||
+    status.phase === "Undone"
+  )
+    return undefined;
   const failure = findMainFailure(before);
   const fate = failure === undefined ? "abandoned" : describeFailure(failure);
   return marked === fate ? undefined : { [fateAnnotation]: fate };

@@ -86,6 +86,8 @@ export class StateWriter {
       this.record(workload, "Normal", "StageBegun", `the stage ${stage} has begun`);
     if (phase === "Complete" && same?.phase === "Progressing")
       this.record(workload, "Normal", "VersionProved", "the current version has passed its rollout");
+    if (phase === "Undone" && same?.phase !== "Undone")
+      this.record(workload, "Warning", "RolledBack", `the earlier version is Ready again, after ${message}`);
     if (phase !== "Progressing" || message === same?.message) return;
     if (status.needsAttention) this.record(workload, "Warning", "RolloutBlocked", message);
     else if (status.approval !== undefined) this.record(workload, "Normal", "ApprovalNeeded", message);

@@ -19,13 +19,29 @@ export function rolledBackWorkload<T extends Workload>(
   const annotations = {
     ...others,
     ...(cause !== undefined && { [changeCauseKey]: cause }),
-    [undoneAnnotation]: `the last update was undone, because ${message}`,
+    [undoneAnnotation]: describeUndo(message, false),
   };
   return {
     ...workload,
     metadata: { ...workload.metadata, annotations },
     spec: { ...workload.spec, template: good.template() },
   };
+}
+
+/** Returns the workload with its `undone` annotation brought up to date; undefined if it needs no change. */
+export function withUndoneAnnotation<T extends Workload>(
+  workload: T,
+  status: RolloutStatus | undefined,
+): T | undefined {
+  const { [undoneAnnotation]: mark, ...others } = workload.metadata.annotations ?? {};
+  const text = status?.phase === "Undone" ? describeUndo(status.message ?? "", true) : status?.undoing && mark;
+  if (mark === undefined || mark === text) return undefined;
+  const annotations = text === undefined ? others : { ...others, [undoneAnnotation]: text };
+  return { ...workload, metadata: { ...workload.metadata, annotations } };
+}
+
+function describeUndo(cause: string, isComplete: boolean): string {
+  return `the last update ${isComplete ? "was" : "is being"} undone, because ${cause}`;
 }
 
 const causeMark = "undone, because ";
@@ -39,8 +55,11 @@ export function revisionAnnotationChanges(
   const [own = ""] = cause.split(causeMark).map((part) => part.replace(/; $/, ""));
   if (version === status.good)
     return marked === undefined ? undefined : { [failureAnnotation]: null, [changeCauseKey]: own || null };
-  const failure = status.phase === "Undone" ? findMainFailure(status) : undefined;
-  const text = status.message ?? "";
-  if (failure?.version !== version || marked === text) return undefined;
-  return { [failureAnnotation]: text, [changeCauseKey]: `${own && `${own}; `}${causeMark}${status.message}` };
+  const isUndone = status.phase === "Undone";
+  const text = isUndone ? status.message : status.undoing;
+  if (text === undefined || findMainFailure(status)?.version !== version) return undefined;
+  const history = isUndone ? `${own && `${own}; `}${causeMark}${text}` : own;
+  return marked === text && cause === history
+    ? undefined
+    : { [failureAnnotation]: text, [changeCauseKey]: history || null };
 }

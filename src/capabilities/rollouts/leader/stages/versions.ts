@@ -16,19 +16,21 @@ export interface VersionChange {
 export function beginVersion(change: VersionChange): RolloutStatus {
   const { previous, version, running } = change;
   const isPromoted =
-    previous !== undefined && version !== previous.good && countsAsGood(previous, change.previousMembers);
+    previous !== undefined &&
+    ![version, previous.version].includes(previous.good ?? "") &&
+    countsAsGood(previous, change.previousMembers);
   const good = isPromoted ? previous.version : (previous?.good ?? mostReadyVersion(running, version));
   const isUndone = previous?.phase === "Stopped" && version === good;
   const abandoned = [...(previous?.abandoned ?? []), ...(previous === undefined ? [] : [previous.version])];
   return {
     version,
     attempt: (previous?.attempt ?? 0) + 1,
-    phase: isUndone ? "Undone" : version === good ? "Complete" : "Progressing",
+    phase: version === good && !isUndone ? "Complete" : "Progressing",
     good,
     earlier: isPromoted ? previous.good : previous?.earlier,
     abandoned: [...new Set(abandoned)].filter((other) => other !== good && other !== version),
     failures: previous?.failures?.filter((failure) => isUndone || failure.version === good),
-    ...(isUndone && { message: previous.message }),
+    ...(isUndone && { undoing: previous.message ?? "it has failed" }),
   };
 }
 

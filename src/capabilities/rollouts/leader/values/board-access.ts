@@ -1,9 +1,11 @@
 /** Keeps boards from reading the values of other boards through the API. */
 import type { HiddenFromBoard } from "../../../../apiserver/authorization/node/board-objects.ts";
+import { isCopyName } from "../../contract/values/kept-copies.ts";
 import { selectsBoard, variantBaseName } from "../../contract/values/variant.ts";
 
-/** Whether to hide the object from a board: it is a variant for other boards, or a variant overrides it on this one. */
+/** Whether to hide the object: it is a kept copy, a variant for other boards, or a variant overrides it on this board. */
 export const hasValuesOfOtherBoards: HiddenFromBoard = (object, board, siblings) =>
-  variantBaseName(object) === undefined
+  isCopyName(object.metadata.name) ||
+  (variantBaseName(object) === undefined
     ? siblings.some((other) => variantBaseName(other) === object.metadata.name && selectsBoard(other, board))
-    : !selectsBoard(object, board);
+    : !selectsBoard(object, board));

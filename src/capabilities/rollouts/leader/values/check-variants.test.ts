@@ -129,3 +129,8 @@ describe("a variant", () => {
     expect(replies.map(({ status }) => status)).toEqual([403, 200, 403, 403]);
   });
 });
+
+it("a user cannot create a kept copy of a Secret", async () => {
+  const reply = await asUser("POST", secrets, { metadata: { name: `db.kept-${"0".repeat(20)}` } });
+  expect(reply).toMatchObject({ status: 403, body: { message: expect.stringContaining("this name is reserved") } });
+});

@@ -1,9 +1,20 @@
 /** Resolves cached ConfigMaps and Secrets for each board. The cost per board does not grow with the fleet. */
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
 import { secretResource } from "../../../../api/kinds/secret.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
 import { oldAndNewObjects } from "../../../../client/define-controller.ts";
 import type { SharedInformers } from "../../../../client/shared-informers.ts";
+import type { Family } from "../../contract/values/family.ts";
+import {
+  findCopyId,
+  isCopyName,
+  keptValuesAnnotation,
+  readStampedFamily,
+  type ValuesRef,
+} from "../../contract/values/kept-copies.ts";
 import { type Resolved, resolveValues } from "../../contract/values/resolve.ts";
 import {
   type Board,
@@ -29,6 +40,10 @@ function baseIndexKeys(variant: Values): readonly string[] {
   return base === undefined ? [] : [`${variant.metadata.namespace}/${base}`, anyBoard];
 }
 
+function copyOwnerIndexKeys(object: ApiObject): readonly string[] {
+  return isCopyName(object.metadata.name) ? [controllerOf(object)?.uid ?? ""] : [];
+}
+
 export class FleetValues {
   readonly #kinds;
   readonly #nodes;
@@ -41,6 +56,7 @@ export class FleetValues {
       informer,
       byBoard: informer.cache.indexBy(baseAndBoardIndexKeys),
       byBase: informer.cache.indexBy(baseIndexKeys),
+      byOwner: informer.cache.indexBy(copyOwnerIndexKeys),
     });
     this.#kinds = { ConfigMap: indexed(configMaps), Secret: indexed(secrets) };
     this.#nodes = informers.for(nodeResource);
@@ -64,6 +80,32 @@ export class FleetValues {
   /** Returns all variants of the kind, or only those that override the object `base`. */
   variants(kind: ValuesKind, base?: { readonly namespace: string; readonly name: string }): readonly Values[] {
     return this.#kinds[kind].byBase.get(base === undefined ? anyBoard : `${base.namespace}/${base.name}`);
+  }
+
+  /** Returns an object with all its variants. A variant has none itself. */
+  findFamily(kind: ValuesKind, namespace: string, name: string): Family {
+    const base = this.findStored(kind, namespace, name);
+    const isBase = base !== undefined && variantBaseName(base) === undefined;
+    return { base, variants: isBase ? this.variants(kind, { namespace, name }) : [] };
+  }
+
+  /** Returns an object as the pod gets it, current or kept, with the variants that select the pod's board. */
+  findFamilyOfPod({ metadata: { namespace = "", annotations }, spec }: Pod, ref: ValuesRef): Family {
+    const board = spec.nodeName ?? "";
+    const stamp = annotations?.[keptValuesAnnotation] ?? "";
+    const find = (kind: ValuesKind, name: string) => this.findStored(kind, namespace, name);
+    const { base, variants = [] } =
+      findCopyId(stamp, ref) === undefined
+        ? { base: find(ref.kind, ref.name), variants: this.variantsOn(board, ref.kind, namespace, ref.name) }
+        : (readStampedFamily(stamp, ref, find) ?? {});
+    return {
+      base: base === undefined || this.isWithheld(board, base) ? undefined : base,
+      variants: variants.filter((variant) => selectsBoard(variant, this.board(board))),
+    };
+  }
+
+  listOwnedCopies({ metadata: { uid = "" } }: ApiObject): readonly (Values & ApiObject)[] {
+    return [...this.#kinds.ConfigMap.byOwner.get(uid), ...this.#kinds.Secret.byOwner.get(uid)];
   }
 
   /** The variants of an object that select the board. */

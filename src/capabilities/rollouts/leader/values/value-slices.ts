@@ -4,31 +4,46 @@ import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import type { SliceObject } from "../../../../protocol/board-link.ts";
 import { nextVersionCondition, timeZoneAnnotation } from "../../contract/next-version.ts";
-import { resolvedDataFields } from "../../contract/values/resolve.ts";
+import { isCopyName, readCopiedFamily, withKeptReferences } from "../../contract/values/kept-copies.ts";
+import { type Resolved, resolvedDataFields, resolveValues } from "../../contract/values/resolve.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
 import { FleetValues } from "./fleet-values.ts";
 
-export const valueSlices: SliceExtension = ({ informers, touch }) => {
+function withResolvedValues(object: SliceObject, resolved: Resolved): SliceObject {
+  const versions = [resolved.base, ...resolved.variants].map((layer) => layer.metadata.resourceVersion);
+  return {
+    ...object,
+    ...resolvedDataFields(resolved),
+    metadata: { ...object.metadata, resourceVersion: contentVersion(versions) },
+  };
+}
+
+export const valueSlices: SliceExtension = ({ informers, touch, touchAll }) => {
   const values = new FleetValues(informers);
-  values.onChange((_, object) => touch(values.boardsOf(object).map(({ name }) => name)));
+  values.onChange((_, object) =>
+    isCopyName(object.metadata.name) ? touchAll() : touch(values.boardsOf(object).map(({ name }) => name)),
+  );
   const adapt = (board: string, object: SliceObject): SliceObject | undefined => {
     const { kind, metadata } = object;
     if (kind !== "ConfigMap" && kind !== "Secret") return object;
     const { namespace = "", name } = metadata;
+    if (isCopyName(name)) {
+      const { base, variants = [] } =
+        readCopiedFamily(kind, name, (_, copy) => values.findStored(kind, namespace, copy)) ?? {};
+      if (base === undefined || values.isWithheld(board, base)) return undefined;
+      // The annotations list the variants of other boards.
+      const copy = { ...object, metadata: { ...metadata, annotations: {} } };
+      return withResolvedValues(copy, resolveValues(base, variants, values.board(board)));
+    }
     const stored = values.findStored(kind, namespace, name);
     if (stored === undefined) return object;
     if (variantBaseName(stored) !== undefined) return values.isWithheld(board, stored) ? undefined : object;
     if (values.variantsOn(board, kind, namespace, name).length === 0) return object;
-    const resolved = values.resolve(board, kind, stored);
-    const versions = [stored, ...resolved.variants].map((layer) => layer.metadata.resourceVersion);
-    return {
-      ...object,
-      ...resolvedDataFields(resolved),
-      metadata: { ...metadata, resourceVersion: contentVersion(versions) },
-    };
+    return withResolvedValues(object, values.resolve(board, kind, stored));
   };
   return {
     adapt,
+    adaptPod: withKeptReferences,
     reportedAnnotations: [timeZoneAnnotation],
     passingConditions: [nextVersionCondition],
   };

@@ -23,6 +23,7 @@ import { inParallel } from "../../../../../lib/in-parallel.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
 import { restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
 import { FleetValues } from "../fleet-values.ts";
+import { listValueReferences } from "../value-uses.ts";
 import {
   digestAnnotation,
   isRestarting,
@@ -31,7 +32,7 @@ import {
   restartingAnnotation,
   type ValuesPlan,
 } from "./plan.ts";
-import { createPodValuesReader, listValueReferences } from "./pod-values.ts";
+import { createPodValuesReader } from "./pod-values.ts";
 import { type RestartRules, readRestartAnnotation, restartRules, type Workload } from "./restart-rules.ts";
 
 /** Lets other code delay the restarts of single pods. */

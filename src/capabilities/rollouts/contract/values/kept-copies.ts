@@ -1,0 +1,147 @@
+/**
+ * A kept copy is an immutable ConfigMap or Secret with the values that a revision of a workload runs. A stamp names the
+ * copies of one revision, as in `configmap/sensor=3fa4…,secret/db=none`. See docs/design/values.md.
+ */
+import { z } from "zod";
+import type { Container } from "../../../../api/kinds/container.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
+import { memoize } from "../../../../lib/memoize.ts";
+import type { Family } from "./family.ts";
+import { nodesAnnotation, type Values, type ValuesKind, variantOfLabel } from "./variant.ts";
+
+/** Set by the fleet in a pod template: the kept copies of its ConfigMaps and Secrets. A change of it is a new revision. */
+export const stampAnnotation = "bramble.io/values";
+/** Set by the fleet on a pod: the kept copies that its board gets in place of its ConfigMaps and Secrets. */
+export const keptValuesAnnotation = "bramble.io/kept-values";
+/** On a kept copy of a ConfigMap or Secret: the original, its board selector, and the copies of its variants. */
+const keptFromAnnotation = "bramble.io/kept-from";
+/** On a RolloutState: the values of templates without `bramble.io/values`, and digests of the values last seen. */
+const valuesRecordAnnotation = "bramble.io/values-record";
+
+/** The id in a stamp for an object that did not exist. */
+export const absentId = "none";
+
+export interface ValuesRef {
+  readonly kind: ValuesKind;
+  readonly name: string;
+}
+
+export type FindValues = (kind: ValuesKind, name: string) => Values | undefined;
+
+export const keptFrom = defineJsonAnnotation(
+  keptFromAnnotation,
+  z.object({
+    name: z.string(),
+    uid: z.string(),
+    /** Set for the copy of a variant. */
+    variant: z.object({ of: z.string(), nodes: z.string() }).optional(),
+    /** The names of the copies of its variants. */
+    variants: z.array(z.string()),
+  }),
+);
+
+const recordSchema = z.object({
+  /** The stamp of the values that the workload had when the fleet began to keep them. */
+  first: z.string(),
+  /** A stamp without copies that the template had at that time, for example after a restore. It stands for `first`. */
+  stale: z.string().optional(),
+  /** The digests of the values that were last seen. Only a change of these starts a rollout, so an undo lasts. */
+  seen: z.record(z.string(), z.string()),
+});
+export type ValuesRecord = z.infer<typeof recordSchema>;
+export const valuesRecord = defineJsonAnnotation(valuesRecordAnnotation, recordSchema);
+
+interface Annotated {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+}
+
+/** Returns the stamp that applies to a template, or to a pod made from it. */
+export function resolveStamp({ metadata }: Annotated, { first, stale }: ValuesRecord): string {
+  const stamp = metadata.annotations?.[stampAnnotation];
+  return stamp === undefined || stamp === stale ? first : stamp;
+}
+
+export function formatValuesRef({ kind, name }: ValuesRef): string {
+  return `${kind.toLowerCase()}/${name}`;
+}
+
+/** Returns the id of the object's copy, or `absentId`; undefined if the stamp does not list the object. */
+export function findCopyId(stamp: string, ref: ValuesRef): string | undefined {
+  const prefix = `${formatValuesRef(ref)}=`;
+  const entry = stamp.split(",").find((each) => each.startsWith(prefix));
+  return entry?.slice(prefix.length);
+}
+
+/** Returns a name such as `sensor.kept-3fa4…`. A long name is cut; the id covers all of it. */
+export function buildCopyName(name: string, id: string): string {
+  return `${name.slice(0, 200).replace(/[.-]+$/, "")}.kept-${id}`;
+}
+
+export function isCopyName(name: string): boolean {
+  return /\.kept-([0-9a-f]{20}|none)$/.test(name);
+}
+
+/** Returns the object from which a copy was made, as it was then; undefined if `copy` is not a kept copy. */
+export const readOriginal = memoize((copy: Values): Values | undefined => {
+  const from = isCopyName(copy.metadata.name) ? keptFrom.read(copy).value : undefined;
+  if (from === undefined) return undefined;
+  const { name, uid, variant } = from;
+  const labels = variant && { [variantOfLabel]: variant.of };
+  const annotations = variant && { [nodesAnnotation]: variant.nodes };
+  return { ...copy, metadata: { ...copy.metadata, name, uid, labels, annotations } };
+});
+
+/** Returns the original of a copy with its variants; undefined if one of the copies is missing. */
+export function readCopiedFamily(kind: ValuesKind, copyName: string, find: FindValues): Family | undefined {
+  const copy = find(kind, copyName);
+  const base = copy && readOriginal(copy);
+  if (copy === undefined || base === undefined) return undefined;
+  const names = keptFrom.read(copy).value?.variants ?? [];
+  const variants = names.flatMap((name) => find(kind, name) ?? []).flatMap((variant) => readOriginal(variant) ?? []);
+  return variants.length === names.length ? { base, variants } : undefined;
+}
+
+/** Returns the values that a stamp has for an object; undefined if it does not list the object, or a copy is missing. */
+export function readStampedFamily(stamp: string, ref: ValuesRef, find: FindValues): Family | undefined {
+  const id = findCopyId(stamp, ref);
+  if (id === absentId) return { base: undefined, variants: [] };
+  return id === undefined ? undefined : readCopiedFamily(ref.kind, buildCopyName(ref.name, id), find);
+}
+
+/** Returns the pod as its board gets it: variables and volumes name the kept copies. Pull Secrets stay as they are. */
+export function withKeptReferences(pod: Pod): Pod {
+  return pod.metadata.annotations?.[keptValuesAnnotation] === undefined ? pod : renameReferences(pod);
+}
+
+const renameReferences = memoize((original: Pod): Pod => {
+  const stamp = original.metadata.annotations?.[keptValuesAnnotation] ?? "";
+  const pod: Pod = JSON.parse(JSON.stringify(original));
+  const findName = (kind: ValuesKind, name: string) => {
+    const id = findCopyId(stamp, { kind, name });
+    return id === undefined ? name : buildCopyName(name, id);
+  };
+  const rename = (kind: ValuesKind, source: { name?: string | undefined } | undefined) => {
+    if (source?.name !== undefined) source.name = findName(kind, source.name);
+  };
+  const renameVariables = ({ env = [], envFrom = [] }: Container) => {
+    for (const { configMapRef, secretRef } of envFrom) {
+      rename("ConfigMap", configMapRef);
+      rename("Secret", secretRef);
+    }
+    for (const { valueFrom } of env) {
+      rename("ConfigMap", valueFrom?.configMapKeyRef);
+      rename("Secret", valueFrom?.secretKeyRef);
+    }
+  };
+  [...(pod.spec.initContainers ?? []), ...pod.spec.containers].forEach(renameVariables);
+  for (const { configMap, secret, projected } of pod.spec.volumes ?? []) {
+    rename("ConfigMap", configMap);
+    if (secret?.secretName !== undefined) secret.secretName = findName("Secret", secret.secretName);
+    for (const source of projected?.sources ?? []) {
+      rename("ConfigMap", source.configMap);
+      rename("Secret", source.secret);
+    }
+  }
+  return pod;
+});

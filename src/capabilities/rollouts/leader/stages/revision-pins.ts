@@ -1,0 +1,90 @@
+/** Ties builds to revisions: notes the ImagePins of a good revision on it, and puts them back when it is to run again. */
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodActive } from "../../../../api/kinds/pod-state.ts";
+import { imageOrigins } from "../../../../api/rules/images/image-name.ts";
+import { imagePinName, imageUsesOf, namespacePinName } from "../../../../api/rules/images/pod-images.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { type ImagePin, imagePinResource } from "../../../images/contract/image-pin.ts";
+import { findPodStartedWithPin, isPrefetchPin } from "../../../images/contract/image-pins.ts";
+import { type Build, buildsAnnotation, revisionBuilds } from "../../contract/revision-builds.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
+import type { WorkloadView } from "./workload.ts";
+
+export class RevisionPins {
+  readonly #client;
+  readonly #pins;
+
+  constructor({ client, informers }: ControllerContext) {
+    this.#client = client;
+    this.#pins = informers.for(imagePinResource);
+  }
+
+  /** Must run before `status` is written, which lets the workload's controller create pods. */
+  async sync(view: WorkloadView, status: RolloutStatus, signal: AbortSignal): Promise<void> {
+    const listPods = (version: string) =>
+      view.pods.filter((pod) => isPodActive(pod) && view.versionOf(pod) === version);
+    for (const { version, resource, object } of view.revisions) {
+      // A failed revision notes no builds, so that applying it again takes a build that was repaired meanwhile.
+      const builds = version === status.good ? this.#listBuilds(listPods(version)) : [];
+      const text = JSON.stringify(builds);
+      if (builds.length > 0 && object.metadata.annotations?.[buildsAnnotation] !== text) {
+        const patch = { metadata: { annotations: { [buildsAnnotation]: text } } };
+        await this.#client.mergePatch(resource, object.metadata, patch, signal);
+      }
+      if (version !== status.version || status.phase !== "Progressing" || listPods(version).length > 0) continue;
+      for (const build of revisionBuilds.read(object).value ?? [])
+        await this.#restorePin(object.metadata.namespace, build, signal);
+    }
+  }
+
+  /** Gives `next`, the same pod in another revision, the builds of `pod`. Returns false if that revision has others. */
+  async carryOver(pod: Pod, next: Pod, signal: AbortSignal): Promise<boolean> {
+    const { namespace } = pod.metadata;
+    const names = listPinNames(next);
+    for (const [index, old] of listPinNames(pod).entries()) {
+      const name = names[index] ?? old;
+      const spec = this.#findPin(namespace, old)?.spec;
+      const present = this.#findPin(namespace, name)?.spec;
+      if (spec === undefined) continue;
+      if (present === undefined) await this.#writePin(namespace, name, spec, signal);
+      else if (present.digest !== spec.digest) return false;
+    }
+    return true;
+  }
+
+  #listBuilds(pods: readonly Pod[]): readonly Build[] {
+    const [pod] = pods;
+    return Array.from(new Set(pod && listPinNames(pod))).flatMap((name) => {
+      const pin = this.#findPin(pod?.metadata.namespace, name);
+      if (pin === undefined || findPodStartedWithPin(pin, pods) === undefined) return [];
+      const { image, origin, digest, size, architectures } = pin.spec;
+      return { pin: name, spec: { image, origin, digest, size, architectures } };
+    });
+  }
+
+  /** Writes the pin without a pod's uid, so that it is valid for the revision's next pod. */
+  async #restorePin(namespace: string | undefined, { pin: name, spec }: Build, signal: AbortSignal): Promise<void> {
+    const pin = this.#findPin(namespace, name);
+    // Other workloads may depend on the build that a pin for the whole namespace has now.
+    const isShared = name === namespacePinName(spec.image);
+    const isLeft = pin !== undefined && (pin.spec.digest === spec.digest ? isPrefetchPin(pin) : isShared);
+    if (!isLeft) await this.#writePin(namespace, name, spec, signal);
+  }
+
+  async #writePin(namespace: string | undefined, name: string, spec: ImagePin["spec"], signal: AbortSignal) {
+    const present = this.#findPin(namespace, name);
+    const pin = { apiVersion: "bramble.io/v1", kind: "ImagePin", metadata: { name, namespace }, spec } as const;
+    const written = await (present === undefined
+      ? this.#client.create(imagePinResource, pin, signal)
+      : this.#client.update(imagePinResource, { ...present, spec }, signal));
+    await this.#pins.whenCaughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  #findPin(namespace: string | undefined, name: string): ImagePin | undefined {
+    return this.#pins.cache.get(`${namespace}/${name}`);
+  }
+}
+
+function listPinNames(pod: Pod): readonly string[] {
+  return imageOrigins.flatMap((origin) => imageUsesOf(pod).map((use) => imagePinName(pod, use, origin)));
+}

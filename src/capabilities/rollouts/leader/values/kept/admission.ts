@@ -1,0 +1,84 @@
+/** The admission steps for kept values: they tie new pods to their copies, and guard the copies and the stamp. */
+import { ApiError } from "../../../../../api/api-error.ts";
+import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
+import { isConfigMap, isSecret } from "../../../../../api/kinds/kind-guards.ts";
+import type { Pod } from "../../../../../api/kinds/pod.ts";
+import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
+import type { ApiObject } from "../../../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../../../api/meta/owner.ts";
+import { podOwner } from "../../../../../api/rules/pod-owner.ts";
+import {
+  type AdmissionContext,
+  forNewPods,
+  type MutatingStep,
+  type ValidatingStep,
+} from "../../../../../apiserver/admission/admission.ts";
+import { objectKey } from "../../../../../apiserver/storage/object-key.ts";
+import { wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { rolloutStateName, rolloutStateResource } from "../../../contract/rollout-state.ts";
+import {
+  isCopyName,
+  keptFrom,
+  keptValuesAnnotation,
+  resolveStamp,
+  stampAnnotation,
+  type ValuesRecord,
+  valuesRecord,
+} from "../../../contract/values/kept-copies.ts";
+import { listValueReferences } from "../value-uses.ts";
+
+const workloadResources = ["daemonsets", "deployments", "statefulsets"];
+
+/** Names the copies of its revision on a new pod, so that it never starts with the current values by mistake. */
+export const addKeptValues: MutatingStep = forNewPods(async (context, { namespace }, pod) => {
+  const record = await findRecord(context, namespace, pod);
+  const stamp = (record && resolveStamp(pod, record)) || undefined;
+  const { [keptValuesAnnotation]: given, ...others } = pod.metadata.annotations ?? {};
+  if (given === stamp) return pod;
+  const annotations = stamp === undefined ? others : { ...others, [keptValuesAnnotation]: stamp };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+});
+
+async function findRecord(
+  { fleet }: AdmissionContext,
+  namespace: string | undefined,
+  pod: Pod,
+): Promise<ValuesRecord | undefined> {
+  const owner = podOwner(pod);
+  if (!owner || !workloadResources.includes(owner.resource) || listValueReferences(pod).length === 0) return undefined;
+  const name = rolloutStateName(owner.resource.slice(0, -1), owner.name);
+  const state = (await fleet.get(objectKey(rolloutStateResource, { namespace, name })))?.object;
+  const record = state && valuesRecord.read(state).value;
+  const controller = controllerOf(pod);
+  if (state === undefined || record === undefined || controller === undefined) return undefined;
+  const child =
+    controller.kind === "ReplicaSet"
+      ? (await fleet.get(objectKey(replicaSetResource, { namespace, name: controller.name })))?.object
+      : pod;
+  // An earlier workload of the same name may have left the state behind.
+  return child !== undefined && controllerOf(child)?.uid === controllerOf(state)?.uid ? record : undefined;
+}
+
+/** Refuses to create a copy, or to change its origin. Either would change a workload's values without a rollout. */
+export const protectCopies: ValidatingStep = (_, { resource, name, object, oldObject, identity }) => {
+  if (object === undefined || !(isConfigMap(object) || isSecret(object)) || !isCopyName(name)) return undefined;
+  const readOrigin = ({ metadata }: ApiObject) => metadata.annotations?.[keptFrom.key];
+  const isUnchanged = oldObject !== undefined && readOrigin(oldObject) === readOrigin(object);
+  if (isUnchanged || identity.groups.includes("system:masters")) return undefined;
+  const why =
+    "this name is reserved for the fleet's copies of earlier values: change the original, or choose another name";
+  throw ApiError.forbidden(resource, name, why);
+};
+
+/** Keeps the stamp when `kubectl replace` sends a template without it, which would look like an undo to the first values. */
+export const keepStampOnReplace: MutatingStep = (_, { resource, subresource, object, oldObject, query }) => {
+  const isReplace = query["fieldManager"] === "kubectl-replace" && subresource === undefined;
+  if (!isReplace || !workloadResources.includes(resource.plural) || !wantsSafeRollouts(object)) return object;
+  const readSpec = (workload: object | undefined) => (workload as { spec?: { template: PodTemplateSpec } })?.spec;
+  const stamp = readSpec(oldObject)?.template.metadata.annotations?.[stampAnnotation];
+  const spec = readSpec(object);
+  if (stamp === undefined || spec === undefined) return object;
+  const { metadata } = spec.template;
+  const annotations = { [stampAnnotation]: stamp, ...metadata.annotations };
+  return { ...object, spec: { ...spec, template: { ...spec.template, metadata: { ...metadata, annotations } } } };
+};

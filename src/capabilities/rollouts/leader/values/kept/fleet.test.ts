@@ -1,0 +1,294 @@
+/** Values and builds in revisions, with a real voter, its controllers, and simulated boards. */
+import { afterEach, describe, expect, it } from "vitest";
+import { controllerRevisionResource } from "../../../../../api/kinds/apps/controller-revision.ts";
+import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
+import { configMapResource } from "../../../../../api/kinds/config-map.ts";
+import { type Pod, podResource, podSchema } from "../../../../../api/kinds/pod.ts";
+import { secretResource } from "../../../../../api/kinds/secret.ts";
+import type { AnyResource } from "../../../../../api/resource.ts";
+import { imagePinName } from "../../../../../api/rules/images/pod-images.ts";
+import { revisionsOf } from "../../../../../api/rules/workload-revisions.ts";
+import { imagePinResource } from "../../../../images/contract/image-pin.ts";
+import { keptSecretHoldings } from "../../../contract/values/variant-holdings.ts";
+import { RolloutFleet, web } from "../../stages/testing/rollout-fleet.ts";
+
+let fleet: RolloutFleet;
+/** The boards on which a pod has started with each value of MODE. */
+let reached: Map<string, Set<string>>;
+afterEach(() => fleet.small.stop());
+
+const home = "/api/v1/namespaces/default";
+const restarts = { "bramble.io/restart-on-change": "true" };
+const careful = { ...restarts, "bramble.io/rollout-policy": "careful" };
+const canary = { name: "canary", nodeSelector: { matchLabels: { ring: "canary" } }, waitSeconds: 1 };
+const all = (mode: string) => [mode, mode, mode, mode];
+const crashed = { name: "main", image: "", imageID: "", ready: false, restartCount: 2 };
+const crashState = {
+  state: { waiting: { reason: "CrashLoopBackOff", message: "back-off" } },
+  lastState: { terminated: { exitCode: 3 } },
+};
+const container = {
+  name: "main",
+  image: "v1",
+  envFrom: [{ configMapRef: { name: "sensor" } }, { configMapRef: { name: "extra", optional: true } }],
+};
+const volumes = [
+  { name: "db", projected: { sources: [{ secret: { name: "db", items: [{ key: "password", path: "p" }] } }] } },
+];
+const template = { metadata: { labels: { app: "web" } }, spec: { containers: [container], volumes } };
+
+async function send(method: "POST" | "PATCH" | "DELETE", path: string, body?: object, type = "merge-patch") {
+  const reply = await fleet.small.test.send(
+    method,
+    path,
+    body,
+    method === "PATCH" ? `application/${type}+json` : undefined,
+  );
+  expect(reply.status, JSON.stringify(reply.body)).toBeLessThan(300);
+}
+
+const setMode = (MODE: string) => send("PATCH", `${home}/configmaps/sensor`, { data: { MODE } });
+const setPassword = (password: string) => send("PATCH", `${home}/secrets/db`, { stringData: { password } });
+const readAnnotations = async () => (await fleet.small.client.get(fleet.resource, web)).metadata.annotations ?? {};
+const listUids = async () => (await fleet.pods()).map(({ metadata }) => metadata.uid).sort();
+const findRevisionResource = (): AnyResource =>
+  fleet.resource.kind === "Deployment" ? replicaSetResource : controllerRevisionResource;
+const listRevisions = async () => (await fleet.small.client.list(findRevisionResource())).items;
+const listCopies = async (resource: AnyResource) =>
+  (await fleet.small.client.list(resource)).items.filter(({ metadata }) => metadata.name.includes(".kept-"));
+
+/** Reads the values from the board's slice, under the names that its own copy of the pod has. */
+function readOnBoard({ metadata, spec }: Pod) {
+  const slice = fleet.small.boards.get(spec.nodeName ?? "")?.slice;
+  const sent = podSchema.safeParse(slice?.get(`Pod default/${metadata.name}`)).data?.spec;
+  const read = (kind: string, name: string | undefined) => Object(slice?.get(`${kind} default/${name}`)?.["data"]);
+  const [sensor, extra] = (sent?.containers[0]?.envFrom ?? []).map((from) =>
+    read("ConfigMap", from.configMapRef?.name),
+  );
+  const secret = read("Secret", sent?.volumes?.[0]?.projected?.sources?.[0]?.secret?.name);
+  return { mode: `${extra?.MODE ?? sensor?.MODE}`, password: atob(secret.password ?? "") };
+}
+
+const listModes = async () => (await fleet.pods()).map((pod) => readOnBoard(pod).mode).sort();
+const runs = (modes: readonly string[]) =>
+  fleet.small.until(`it runs ${modes}`, async () => `${await listModes()}` === `${modes}`);
+
+/** A pod crashes if its MODE is `bad`. */
+async function start(kind: "DaemonSet" | "Deployment" | "StatefulSet", annotations: Record<string, string>, spec = {}) {
+  fleet = await RolloutFleet.start(kind);
+  reached = new Map();
+  for (const [name, board] of fleet.small.boards) {
+    const { statusOf } = board;
+    board.statusOf = (object) => {
+      const { mode } = readOnBoard(podSchema.parse(object));
+      reached.set(mode, (reached.get(mode) ?? new Set<string>()).add(name));
+      return mode === "bad" ? { containerStatuses: [{ ...crashed, ...crashState }] } : statusOf?.(object);
+    };
+  }
+  const first = kind === "StatefulSet" ? { name: "canary", count: 1, waitSeconds: 1 } : canary;
+  await fleet.setPolicy({ deadlineSeconds: 3, stages: [first, { name: "rest", approval: true }] });
+  await send("POST", `${home}/configmaps`, { metadata: { name: "sensor" }, data: { MODE: "one" } });
+  await send("POST", `${home}/secrets`, { metadata: { name: "db" }, stringData: { password: "first", unused: "x" } });
+  await fleet.create(annotations, "v1", { template, ...spec });
+  if (annotations !== restarts) await fleet.is("Complete");
+}
+
+async function approve(): Promise<void> {
+  await fleet.small.until("it asks for approval", async () => (await fleet.status())?.approval !== undefined);
+  await fleet.patch({ metadata: { annotations: { "bramble.io/rollout-approved": (await fleet.status())?.approval } } });
+  await fleet.is("Complete");
+}
+
+describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind) => {
+  it("tries a value on the canary alone, returns from it, and says that it differs", async () => {
+    await start(kind, careful);
+    await setMode("bad");
+    await fleet.is("Undone");
+    expect(await listModes()).toEqual(all("one"));
+    expect(reached.get("bad")?.size).toBe(1);
+    expect((await fleet.small.client.get(configMapResource, { ...web, name: "sensor" })).data).toEqual({ MODE: "bad" });
+    await fleet.small.pass(2_500);
+    expect(await readAnnotations()).toMatchObject({
+      "bramble.io/undone": expect.stringContaining("the last update was undone, because revision 2 failed"),
+      "bramble.io/values-differ": expect.stringContaining("the pods run earlier values (configmap/sensor: MODE)"),
+    });
+    // A key that the workload does not read leaves the undo alone, and a deleted pod returns with the kept values.
+    const { attempt } = (await fleet.status()) ?? {};
+    await send("PATCH", `${home}/secrets/db`, { stringData: { unused: "y" } });
+    for (const pod of await fleet.pods()) await fleet.small.client.remove(podResource, pod, {});
+    await fleet.small.pass(2_500);
+    await runs(all("one"));
+    expect(await fleet.status()).toMatchObject({ attempt, phase: "Undone" });
+    await setMode("two");
+    await runs(["one", "one", "one", "two"]);
+    await approve();
+    expect(await listModes()).toEqual(all("two"));
+    expect(await readAnnotations()).not.toHaveProperty("bramble.io/values-differ");
+  });
+
+  it("returns to a Secret that was deleted when a user undoes, and removes copies with their revisions", async () => {
+    await start(kind, careful, { revisionHistoryLimit: 1 });
+    const listPasswords = async () => (await fleet.pods()).map((pod) => readOnBoard(pod).password);
+    await setPassword("second");
+    await approve();
+    const changes = (await listRevisions()).flatMap(
+      ({ metadata }) => metadata.annotations?.["bramble.io/changed-values"] ?? [],
+    );
+    expect(changes).toEqual(["secret/db: password"]);
+    await send("DELETE", `${home}/secrets/db`);
+    await fleet.small.pass(2_500);
+    expect((await readAnnotations())["bramble.io/values-differ"]).toContain("Secret db does not exist");
+    expect(await listPasswords()).toEqual(all("second"));
+    const { uid = "" } = (await fleet.small.client.get(fleet.resource, web)).metadata;
+    const [earlier] = revisionsOf(
+      kind === "Deployment" ? "replicasets" : "controllerrevisions",
+      await listRevisions(),
+      uid,
+    );
+    await send(
+      "PATCH",
+      `/apis/apps/v1/namespaces/default/${fleet.resource.plural}/web`,
+      Object(earlier?.data),
+      "strategic-merge-patch",
+    );
+    await approve();
+    expect(await listPasswords()).toEqual(all("first"));
+    await send("POST", `${home}/secrets`, { metadata: { name: "db" }, stringData: { password: "third" } });
+    await approve();
+    await setPassword("fourth");
+    await approve();
+    await fleet.small.pass(1_000);
+    const kept = (await listCopies(secretResource)).map((copy) => atob(Object(copy).data.password));
+    expect(kept).toContain("fourth");
+    expect(kept).not.toContain("second");
+  });
+
+  it("restarts nothing when its values begin and cease to be kept", async () => {
+    await start(kind, restarts);
+    const before = await listUids();
+    expect(await listCopies(configMapResource)).toEqual([]);
+    await fleet.patch({ metadata: { annotations: careful } });
+    await fleet.is("Complete");
+    expect(await listCopies(configMapResource)).toHaveLength(1);
+    await fleet.patch({ metadata: { annotations: { "bramble.io/rollout-policy": null } } });
+    await fleet.small.pass(2_500);
+    expect(await listCopies(configMapResource)).toEqual([]);
+    expect(await listUids()).toEqual(before);
+    expect(await listRevisions()).toHaveLength(1);
+    await setMode("two");
+    await runs(all("two"));
+  });
+});
+
+it.each(["DaemonSet", "StatefulSet"] as const)("a variant restarts only its board's pods of a %s", async (kind) => {
+  await start(kind, careful);
+  const [{ spec: { nodeName: board = "" } = {} } = {}] = await fleet.pods();
+  const others = (await fleet.pods()).filter(({ spec }) => spec.nodeName !== board).map(({ metadata }) => metadata.uid);
+  const metadata = {
+    name: "own",
+    labels: { "bramble.io/variant-of": "sensor" },
+    annotations: { "bramble.io/nodes": `kubernetes.io/hostname=${board}` },
+  };
+  await send("POST", `${home}/configmaps`, { metadata, data: { MODE: "own" } });
+  await approve();
+  expect(await listUids()).toEqual(expect.arrayContaining(others));
+  for (const pod of await fleet.pods()) expect(readOnBoard(pod).mode).toBe(pod.spec.nodeName === board ? "own" : "one");
+  for (const [name, { slice }] of fleet.small.boards)
+    if (name !== board) expect(JSON.stringify([...slice.values()])).not.toContain('"MODE":"own"');
+});
+
+it("follows a value that changes again in mid-rollout, also an optional object, and back", async () => {
+  await start("DaemonSet", careful);
+  const others = (await fleet.pods()).filter(({ spec }) => spec.nodeName !== "b3").map(({ metadata }) => metadata.uid);
+  await setMode("two");
+  await runs(["one", "one", "one", "two"]);
+  await send("POST", `${home}/configmaps`, { metadata: { name: "extra" }, data: { MODE: "three" } });
+  await runs(["one", "one", "one", "three"]);
+  await send("DELETE", `${home}/configmaps/extra`);
+  await setMode("one");
+  await runs(all("one"));
+  await fleet.is("Complete");
+  expect(await listUids()).toEqual(expect.arrayContaining(others));
+});
+
+it("undoes one of two workloads that share a ConfigMap, and tries again with its next template", async () => {
+  await start("DaemonSet", careful);
+  const labels = { app: "other" };
+  const spec = { selector: { matchLabels: labels }, template: { ...template, metadata: { labels } } };
+  const metadata = { name: "other", annotations: { ...restarts, "bramble.io/auto-rollback": "true" } };
+  for (const board of fleet.small.boards.values()) {
+    const { statusOf } = board;
+    board.statusOf = (object) => (object.metadata.name.startsWith("other") ? undefined : statusOf?.(object));
+  }
+  await send("POST", "/apis/apps/v1/namespaces/default/daemonsets", { metadata, spec });
+  await runs([...all("one"), ...all("one")]);
+  await setMode("bad");
+  await fleet.is("Undone");
+  await runs([...all("bad"), ...all("one")]);
+  await fleet.patch({ spec: { template: { metadata: { annotations: { restarted: "1" } } } } });
+  await fleet.says("revision 4 failed");
+  expect(reached.get("bad")).toEqual(new Set(["b3"]));
+});
+
+it("does not say undone while the earlier version is not Ready", async () => {
+  await start("Deployment", careful, { strategy: { type: "Recreate" } });
+  const working = Array.from(fleet.small.boards.values(), (board) => ({ board, statusOf: board.statusOf }));
+  for (const { board } of working) board.statusOf = () => ({ containerStatuses: [{ ...crashed, ...crashState }] });
+  await setMode("two");
+  await fleet.says("the earlier version is not Ready");
+  await fleet.small.pass(8_000);
+  expect(await fleet.status()).toMatchObject({ phase: "Progressing" });
+  expect((await readAnnotations())["bramble.io/undone"]).toContain("is being undone");
+  expect(await fleet.events("RolledBack")).toEqual([]);
+  for (const { board, statusOf } of working) board.statusOf = statusOf;
+  for (const pod of await fleet.pods()) await fleet.small.client.remove(podResource, pod, {});
+  await fleet.is("Undone");
+});
+
+it("puts the build of the good revision back, after its pin has expired", async () => {
+  await start("Deployment", careful, { strategy: { type: "Recreate" } });
+  const { client } = fleet.small;
+  const [pod] = await fleet.pods();
+  if (pod === undefined) throw new Error("no pod");
+  const name = imagePinName(pod, { image: "v1", policy: "Always" }, "pulled");
+  const build = {
+    image: "docker.io/library/v1:latest",
+    origin: "pulled",
+    digest: `sha256:${"1".repeat(64)}`,
+    size: 1,
+  } as const;
+  const pin = { apiVersion: "bramble.io/v1", kind: "ImagePin", metadata: { ...web, name } } as const;
+  await client.create(imagePinResource, { ...pin, spec: { ...build, podUID: pod.metadata.uid } });
+  const started = { ...crashed, restartCount: 0, ready: true, containerID: "docker://1", state: { running: {} } };
+  await client.mergePatchStatus(podResource, pod.metadata, { status: { containerStatuses: [started] } });
+  await fleet.small.pass(500);
+  await client.delete(imagePinResource, pin.metadata, {});
+  await setMode("bad");
+  await fleet.is("Undone");
+  expect((await client.get(imagePinResource, pin.metadata)).spec).toMatchObject(build);
+});
+
+it("lists the earlier values of a Secret for a stolen board", async () => {
+  await start("DaemonSet", careful);
+  await setPassword("second");
+  await runs(all("one"));
+  await fleet.small.pass(2_500);
+  const holdings = [{ id: "secret/default/db", what: "", secret: { namespace: "default", name: "db" } }];
+  const found = await keptSecretHoldings.find({
+    name: "b1",
+    node: undefined,
+    holdings,
+    list: async (resource) => (await fleet.small.client.list(resource)).items,
+  });
+  expect(found.filter(({ advice }) => advice !== undefined)).toMatchObject([{ what: "earlier values of db" }]);
+});
+
+it("keeps its stamp when `kubectl replace` sends the manifest again", async () => {
+  await start("DaemonSet", careful);
+  await setMode("two");
+  await runs(["one", "one", "one", "two"]);
+  const { metadata, spec } = Object(await fleet.small.client.get(fleet.resource, web));
+  const path = "/apis/apps/v1/namespaces/default/daemonsets/web?fieldManager=kubectl-replace";
+  const reply = await fleet.small.test.send("PUT", path, { metadata, spec: { ...spec, template } });
+  expect(reply.body).toMatchObject({ spec: { template: { metadata: spec.template.metadata } } });
+});

@@ -1,0 +1,222 @@
+/** Writes what `chooseValues` decides: the copies, the template's stamp, and the annotations that tell of them. */
+import { configMapResource } from "../../../../../api/kinds/config-map.ts";
+import type { Pod } from "../../../../../api/kinds/pod.ts";
+import { secretResource } from "../../../../../api/kinds/secret.ts";
+import type { AnyResource } from "../../../../../api/resource.ts";
+import type { ControllerContext } from "../../../../../client/controller-context.ts";
+import type { Watch } from "../../../../../client/define-controller.ts";
+import { EventRecorder } from "../../../../../client/event-recorder.ts";
+import { objectKey } from "../../../../../client/object-cache.ts";
+import { PodWriter } from "../../../../../controllers/pod-writer.ts";
+import { canonicalJson } from "../../../../../lib/canonical-json.ts";
+import { messageOf } from "../../../../../lib/errors.ts";
+import { contentAnnotation } from "../../../../compose/contract/annotations.ts";
+import { changedValuesAnnotation, valuesDifferAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
+import {
+  type FindValues,
+  keptFrom,
+  keptValuesAnnotation,
+  readStampedFamily,
+  resolveStamp,
+  type ValuesRecord,
+  valuesRecord,
+} from "../../../contract/values/kept-copies.ts";
+import { type Values, variantBaseName } from "../../../contract/values/variant.ts";
+import type { Revision, Workload, WorkloadView } from "../../stages/workload.ts";
+import type { FleetValues } from "../fleet-values.ts";
+import { createPodValuesReader } from "../restart/pod-values.ts";
+import { readRestartAnnotation } from "../restart/restart-rules.ts";
+import { listValueReferences } from "../value-uses.ts";
+import type { Copy } from "./build-copies.ts";
+import { chooseValues, isNewTemplate, type ValuesChoice } from "./choose-values.ts";
+import { describeChangedKeys, type FindFamily } from "./compare.ts";
+import { findUnusedCopies } from "./unused-copies.ts";
+
+/** Debounce time: one `apply` often changes the template and several objects, which then make one revision. */
+const settleMs = 1_000;
+const retryMs = 10_000;
+
+export interface KeptWorkload {
+  readonly workload: Workload;
+  readonly view: WorkloadView;
+  readonly state: RolloutState;
+  /** Replaces the workload, and waits for the cache. */
+  update(workload: Workload): Promise<void>;
+}
+
+export interface KeeperResult {
+  /** Whether the rollout must wait, because the workload is about to change or has just changed. */
+  readonly isPending: boolean;
+  readonly recheckMs?: number;
+}
+
+/** Whether each revision of the workload keeps its values. The files of a Compose service always restart its pods. */
+function keepsValues(workload: Workload): boolean {
+  const isCompose = workload.spec.template.metadata.annotations?.[contentAnnotation] !== undefined;
+  return wantsSafeRollouts(workload) && (readRestartAnnotation(workload) === true || isCompose);
+}
+
+export class ValuesKeeper {
+  readonly #context: ControllerContext;
+  readonly #values: FleetValues;
+  readonly #valuesOf;
+  readonly #recorder: EventRecorder;
+  readonly #podWriter: PodWriter;
+  /** When each workload's debounce time ends, by uid. */
+  readonly #settlesAtMs = new Map<string | undefined, number>();
+
+  constructor(context: ControllerContext, values: FleetValues) {
+    this.#context = context;
+    this.#values = values;
+    this.#valuesOf = createPodValuesReader(values);
+    this.#recorder = new EventRecorder(context, "values-controller");
+    this.#podWriter = new PodWriter(context, this.#recorder);
+  }
+
+  /** Turns a change of values into a change of the template. Must run before the rollout looks at a new template. */
+  async sync(kept: KeptWorkload, signal: AbortSignal): Promise<KeeperResult> {
+    const { workload, view, state } = kept;
+    if (!keepsValues(workload)) return this.release(kept, signal);
+    const { namespace = "", uid } = workload.metadata;
+    const choice = chooseValues({
+      workload,
+      view,
+      status: state.status,
+      record: valuesRecord.read(state).value,
+      findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
+      findCopy: this.#createFinder(workload),
+      findFault: () => this.#findFault(view.pods),
+    });
+    const isNew = isNewTemplate({ view, status: state.status });
+    const nowMs = this.#context.clock.monotonicMs();
+    const settlesAtMs = this.#settlesAtMs.get(uid) ?? nowMs + settleMs;
+    this.#settlesAtMs.delete(uid);
+    if ((isNew || choice.type === "change") && nowMs < settlesAtMs) {
+      this.#settlesAtMs.set(uid, settlesAtMs);
+      return { isPending: true, recheckMs: settlesAtMs - nowMs };
+    }
+    try {
+      for (const copy of choice.copies) await this.#createCopy(copy, signal);
+    } catch (error) {
+      if (signal.aborted) throw error;
+      this.#settlesAtMs.set(uid, settlesAtMs);
+      const difference = `its values cannot be kept for a rollout: ${messageOf(error)}`;
+      // A rollout that is under way goes on, so that it can still be undone.
+      return { isPending: (await this.#reportDifference(kept, difference)) || isNew, recheckMs: retryMs };
+    }
+    return { isPending: await this.#applyChoice(kept, choice, signal) };
+  }
+
+  /** Returns the pods to the current values, and deletes the copies. The stamp stays, as removing it would be a rollout. */
+  async release(kept: KeptWorkload, signal: AbortSignal): Promise<KeeperResult> {
+    await this.#writeRecord(kept.state, undefined, signal);
+    await this.#annotatePods(kept.view.pods, undefined, signal);
+    await this.#deleteCopies(this.#values.listOwnedCopies(kept.workload), signal);
+    return { isPending: await this.#reportDifference(kept, undefined) };
+  }
+
+  /** Returns a watch that wakes those of the listed workloads that read a changed object, or own a changed copy. */
+  watchValues(listWorkloads: () => readonly Workload[]): Watch {
+    return (wake) =>
+      this.#values.onChange((kind, object) => {
+        const { namespace, name } = object.metadata;
+        const names = [name, variantBaseName(object), keptFrom.read(object).value?.name];
+        const readsObject = ({ spec }: Workload) =>
+          listValueReferences(spec.template).some((use) => use.kind === kind && names.includes(use.name));
+        for (const workload of listWorkloads())
+          if (workload.metadata.namespace === namespace && keepsValues(workload) && readsObject(workload))
+            wake(objectKey(workload));
+      });
+  }
+
+  /** Returns whether the workload was changed. */
+  async #applyChoice(kept: KeptWorkload, choice: ValuesChoice, signal: AbortSignal): Promise<boolean> {
+    const { workload, view, state } = kept;
+    if (choice.type === "change") {
+      await kept.update({ ...workload, spec: { ...workload.spec, template: choice.template } });
+      const message = "The values have changed, and are rolled out as a revision";
+      this.#recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
+      return true;
+    }
+    const { record, difference } = choice;
+    await this.#writeRecord(state, record, signal);
+    await this.#annotatePods(view.pods, record, signal);
+    await this.#noteChangedKeys(kept, record, signal);
+    await this.#deleteCopies(findUnusedCopies(workload, view, record, this.#values.listOwnedCopies(workload)), signal);
+    return this.#reportDifference(kept, difference);
+  }
+
+  #createFinder({ metadata: { namespace = "" } }: Workload): FindValues {
+    return (kind, name) => this.#values.findStored(kind, namespace, name);
+  }
+
+  #findFault(pods: readonly Pod[]): string | undefined {
+    return pods
+      .filter((pod) => pod.spec.nodeName !== undefined && this.#valuesOf(pod).fault === undefined)
+      .map((pod) => this.#valuesOf({ ...pod, metadata: { ...pod.metadata, annotations: {} } }).fault)
+      .find((fault) => fault !== undefined);
+  }
+
+  async #createCopy(copy: Copy, signal: AbortSignal): Promise<void> {
+    const { client, informers } = this.#context;
+    const informer = informers.for(findResource(copy));
+    if (informer.cache.get(objectKey(copy)) !== undefined) return;
+    const written = await client.create(findResource(copy), copy, signal);
+    await informer.whenCaughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  async #deleteCopies(copies: readonly Copy[], signal: AbortSignal): Promise<void> {
+    for (const copy of copies) await this.#context.client.remove(findResource(copy), copy, {}, signal);
+  }
+
+  async #writeRecord(state: RolloutState, record: ValuesRecord | undefined, signal: AbortSignal): Promise<void> {
+    const text = record && canonicalJson(record);
+    if (state.metadata.annotations?.[valuesRecord.key] === text) return;
+    const { client, informers } = this.#context;
+    const patch = { metadata: { annotations: { [valuesRecord.key]: text ?? null } } };
+    const written = await client.mergePatch(rolloutStateResource, state.metadata, patch, signal);
+    await informers.for(rolloutStateResource).whenCaughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  /** Annotates the pods that were created before the record was written. Admission annotates later ones. */
+  #annotatePods(pods: readonly Pod[], record: ValuesRecord | undefined, signal: AbortSignal): Promise<void> {
+    const changes = pods.flatMap((pod) => {
+      const stamp = (record && resolveStamp(pod, record)) || undefined;
+      const isRight = pod.metadata.annotations?.[keptValuesAnnotation] === stamp;
+      return isRight ? [] : { pod, annotations: { [keptValuesAnnotation]: stamp ?? null } };
+    });
+    return this.#podWriter.annotate(changes, signal);
+  }
+
+  /** Notes on the newest revision which keys have changed, for readers of the history who may not read the copies. */
+  async #noteChangedKeys({ workload, view }: KeptWorkload, record: ValuesRecord, signal: AbortSignal): Promise<void> {
+    const [newest, previous] = view.revisions.toSorted((one, other) => other.number - one.number);
+    if (newest === undefined || previous === undefined) return;
+    const valuesIn =
+      (revision: Revision): FindFamily =>
+      (use) =>
+        readStampedFamily(resolveStamp(revision.template(), record), use, this.#createFinder(workload));
+    const text = describeChangedKeys(listValueReferences(newest.template()), valuesIn(previous), valuesIn(newest));
+    const { metadata } = newest.object;
+    const noted = metadata.annotations?.[changedValuesAnnotation];
+    // Once the revision directly before it is deleted, the comparison is with an older one, and must not replace the note.
+    if (text === (noted ?? "") || (noted !== undefined && previous.number < newest.number - 1)) return;
+    const annotations = { [changedValuesAnnotation]: text || null };
+    await this.#context.client.mergePatch(newest.resource, metadata, { metadata: { annotations } }, signal);
+  }
+
+  /** Returns whether the workload was changed. */
+  async #reportDifference({ workload, update }: KeptWorkload, message: string | undefined): Promise<boolean> {
+    const { [valuesDifferAnnotation]: reported, ...others } = workload.metadata.annotations ?? {};
+    if (reported === message) return false;
+    const annotations = message === undefined ? others : { ...others, [valuesDifferAnnotation]: message };
+    await update({ ...workload, metadata: { ...workload.metadata, annotations } });
+    if (message !== undefined) this.#recorder.record(workload, { type: "Warning", reason: "ValuesDiffer", message });
+    return true;
+  }
+}
+
+function findResource({ kind }: Values): AnyResource {
+  return kind === "Secret" ? secretResource : configMapResource;
+}
