@@ -27,6 +27,7 @@ export interface WorkloadRevision {
   readonly uid: string;
   /** The values that the label `controller-revision-hash` may have on the pods of a ControllerRevision. */
   readonly podLabels: readonly string[];
+  readonly annotations: Readonly<Record<string, string>>;
   readonly template: RevisionTemplate;
   /** The strategic merge patch that restores this revision of the workload. */
   readonly data: unknown;
@@ -140,5 +141,6 @@ function describeRevision(metadata: z.infer<typeof metadataSchema>, revision: nu
     isUndone: undoneBecause !== undefined,
     isAbandoned,
     uid,
+    annotations,
   };
 }

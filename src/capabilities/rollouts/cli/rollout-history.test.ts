@@ -1,4 +1,5 @@
 import { afterEach, expect, it } from "vitest";
+import { podSchema } from "../../../api/kinds/pod.ts";
 import { administrator } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
 import type { HistoryEntry } from "../contract/history/revision-history.ts";
@@ -95,4 +96,37 @@ it("keeps the failure of a revision that was stopped and then replaced", async (
   expect((await rollout("history")).out).toMatch(
     /\n2 .* failed .*\nRevision 2 failed on b\d: the container main crashed/s,
   );
+});
+
+it.each([
+  ["auto-rollback", "crashed 3 times, last with exit code 3, after a change of secret/db: password"],
+  ["restart-on-change", "crashed with exit code 3, after a change of secret/db: password"],
+])("names the changed key, and never its value, when a pod with %s crashes", async (annotation, cause) => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  const secrets = "/api/v1/namespaces/default/secrets";
+  const { test, boards } = fleet.small;
+  await test.send("POST", secrets, { metadata: { name: "db" }, stringData: { password: "first", user: "app" } });
+  const containers = [{ name: "main", image: "v1", envFrom: [{ secretRef: { name: "db" } }] }];
+  const template = { metadata: { labels: { app: "web" } }, spec: { containers } };
+  await fleet.create({ "bramble.io/restart-on-change": "true", [`bramble.io/${annotation}`]: "true" }, "v1", {
+    template,
+  });
+  await fleet.small.pass(3_000);
+  for (const board of boards.values()) {
+    const { statusOf } = board;
+    board.statusOf = (object) => {
+      const secret = podSchema.parse(object).spec.containers[0]?.envFrom?.[0]?.secretRef?.name;
+      const isBad = JSON.stringify(board.slice.get(`Secret default/${secret}`))?.includes(btoa("hunter2"));
+      const crashing = { ...object, spec: { containers: [{ name: "main", image: "crashes" }] } };
+      return statusOf?.(isBad ? crashing : object);
+    };
+  }
+  await test.send("PATCH", `${secrets}/db`, { stringData: { password: "hunter2" } }, "application/merge-patch+json");
+  await fleet.small.pass(6_000);
+  const { out, err } = await rollout("status --watch=false");
+  expect(`${out}${err}`).toContain(cause);
+  const history = await readHistory();
+  expect(JSON.stringify(history)).not.toMatch(new RegExp(`hunter2|${btoa("hunter2")}`));
+  if (annotation === "auto-rollback")
+    expect(history[0]).toMatchObject({ revision: 2, changes: ["values secret/db: password"], fate: "undone" });
 });

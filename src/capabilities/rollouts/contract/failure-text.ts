@@ -8,6 +8,11 @@ export function describeFailure({ version, revision, node, cause }: RolloutFailu
   return `${which} failed${where}: ${cause}`;
 }
 
+/** Adds the names of changed keys, such as `configmap/sensor: MODE`, to the cause of a failure. */
+export function withChangedValues(cause: string, changedValues: string | undefined): string {
+  return changedValues === undefined ? cause : `${cause}, after a change of ${changedValues}`;
+}
+
 /** Returns the failure that stopped or undid the rollout, or else the current version's first failure. */
 export function findMainFailure({
   phase,

@@ -5,6 +5,8 @@ import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { ContainerStatus } from "../../../api/kinds/pod-status.ts";
 import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
 import { firstLine, publicStateMessage } from "../../../api/rules/pod-output.ts";
+import { changedValuesAnnotation } from "./annotations.ts";
+import { withChangedValues } from "./failure-text.ts";
 
 export interface UnreadyCause {
   readonly words: string;
@@ -29,7 +31,11 @@ export function explainUnreadyPod(pod: Pod, events: readonly Event[] = []): Unre
   // Containers start in order, so a running container may be waiting for the image of a later one.
   const next =
     init ?? containerStatuses.find(({ state }) => state.waiting) ?? containerStatuses.find(({ ready }) => !ready);
-  if (next !== undefined) return explainContainer(pod, next, next === init, events);
+  if (next !== undefined) {
+    const cause = explainContainer(pod, next, next === init, events);
+    const changedValues = pod.metadata.annotations?.[changedValuesAnnotation];
+    return cause && { ...cause, words: withChangedValues(cause.words, changedValues) };
+  }
   return containerStatuses.length === 0 ? undefined : { words: explainReadyContainers(pod), isFailure: false };
 }
 

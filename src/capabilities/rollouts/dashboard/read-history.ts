@@ -10,6 +10,7 @@ import { labelSelectorText } from "../../../api/selectors/label-selector.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
+import { valuesDifferAnnotation } from "../contract/annotations.ts";
 import { explainHistory, type Fate, type HistoryEntry } from "../contract/history/revision-history.ts";
 
 export interface HistoryRow extends Pick<HistoryEntry, "revision" | "time" | "fate" | "failure"> {
@@ -28,6 +29,8 @@ export interface HistoryRow extends Pick<HistoryEntry, "revision" | "time" | "fa
 export interface History {
   /** The current revision comes first. */
   readonly rows: readonly HistoryRow[];
+  /** Set while the pods run other values than their ConfigMaps and Secrets have. */
+  readonly valuesDiffer: string | undefined;
 }
 
 const tones: Partial<Record<Fate, Tone>> = { running: "good", waiting: "busy", abandoned: "warning" };
@@ -50,7 +53,7 @@ export async function readHistory(api: KubeApi, workload: WorkloadState): Promis
   const revisions = revisionsOf(kept, items, uid);
   const entries = explainHistory({ revisions, pods: pods?.items, staging });
   const rows = entries.map((entry, index) => buildRow(name, entry, revisions[index]?.data));
-  return { rows: rows.toReversed() };
+  return { rows: rows.toReversed(), valuesDiffer: object.metadata.annotations?.[valuesDifferAnnotation] };
 }
 
 function buildRow(name: string, entry: HistoryEntry, patch: unknown): HistoryRow {

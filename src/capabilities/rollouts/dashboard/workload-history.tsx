@@ -21,6 +21,7 @@ export function WorkloadHistory({ workload }: { readonly workload: WorkloadState
   return (
     <section class="card" aria-labelledby="history">
       <h2 id="history">History</h2>
+      {value.valuesDiffer !== undefined && <p class="notice tone-warning">{value.valuesDiffer}</p>}
       <ul class="events" aria-label={`Revisions of ${name}`}>
         {value.rows.map((row, index) => (
           <li key={row.revision} class="event">

@@ -2,6 +2,8 @@
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "../../../../api/kinds/pod-state.ts";
 import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
+import { changedValuesAnnotation } from "../annotations.ts";
+import { revisionBuilds } from "../revision-builds.ts";
 import { explainUnreadyPod } from "../unready-pod.ts";
 import { listTemplateChanges } from "./template-changes.ts";
 
@@ -38,7 +40,7 @@ export interface HistoryFacts {
 /** Returns one entry for each revision, in the same order. */
 export function explainHistory(facts: HistoryFacts): readonly HistoryEntry[] {
   return facts.revisions.map((each) => {
-    const { revision, time, author, cause, template } = each;
+    const { revision, time, author, cause, annotations, template } = each;
     const previous = findPrevious(facts.revisions, each);
     const pods = facts.pods?.filter((pod) => isPodActive(pod) && isPodOfRevision(pod, each));
     return {
@@ -47,9 +49,9 @@ export function explainHistory(facts: HistoryFacts): readonly HistoryEntry[] {
       author,
       changeCause: cause,
       comparedWith: previous?.number,
-      changes: listTemplateChanges(previous?.revision.template, template),
+      changes: listTemplateChanges(previous?.revision.template, template, annotations[changedValuesAnnotation]),
       images: template.spec.containers.map(({ image = "" }) => image),
-      builds: listRunningBuilds(pods ?? []),
+      builds: listBuilds(each, pods ?? []),
       ...decideFate(facts, each, pods),
       pods: pods && { ready: pods.filter(isPodReady).length, total: pods.length },
     };
@@ -71,7 +73,10 @@ export function isPodOfRevision({ metadata }: Pod, { uid, podLabels }: WorkloadR
   return isOwned || podLabels.includes(metadata.labels?.["controller-revision-hash"] ?? "");
 }
 
-function listRunningBuilds(pods: readonly Pod[]): readonly string[] {
+/** Returns the builds that the fleet has noted on a good revision, or else those of the revision's pods. */
+function listBuilds({ annotations }: WorkloadRevision, pods: readonly Pod[]): readonly string[] {
+  const noted = revisionBuilds.read({ metadata: { annotations } }).value;
+  if (noted !== undefined) return noted.map(({ spec }) => `${spec.image.replace(/@.*/, "")}@${spec.digest}`);
   const ids = pods.flatMap(({ status }) => status.containerStatuses ?? []).map(({ imageID }) => imageID);
   return [...new Set(ids.filter((id) => id.includes("@")).map((id) => id.replace(/^[\w-]+:\/\//, "")))].sort();
 }

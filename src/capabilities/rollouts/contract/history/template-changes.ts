@@ -3,6 +3,7 @@ import { isPlainObject } from "../../../../api/meta/schema.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
 import type { RevisionTemplate } from "../../../../api/rules/workload-revisions.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
+import { stampAnnotation } from "../values/kept-copies.ts";
 
 interface Difference {
   /** The names of fields, and of list items that have a name: `spec`, `containers`, `main`, `image`. */
@@ -13,11 +14,23 @@ interface Difference {
 
 const restartedAtKey = "kubectl.kubernetes.io/restartedAt";
 
-/** Returns one short text for each change, images first. Without `before`, it lists the images. */
-export function listTemplateChanges(before: RevisionTemplate | undefined, after: RevisionTemplate): readonly string[] {
+/**
+ * Returns one short text for each change, images first. Without `before`, it lists the images. `changedValues` names
+ * the keys of ConfigMaps and Secrets that have changed.
+ */
+export function listTemplateChanges(
+  before: RevisionTemplate | undefined,
+  after: RevisionTemplate,
+  changedValues: string | undefined,
+): readonly string[] {
   const { containers } = after.spec;
   if (before === undefined) return containers.map(({ image = "" }) => `image ${image}`);
-  const texts = findDifferences([], before, after).map((each) => describeDifference(each, containers.length > 1));
+  const differences = findDifferences([], before, after);
+  const fields = differences.filter(({ path }) => path.at(-1) !== stampAnnotation);
+  // The keys are unknown for a moment, until the leader has noted them on the revision.
+  const values = changedValues ?? (differences.length > 0 && fields.length === 0 ? "changed" : undefined);
+  const texts = fields.map((each) => describeDifference(each, containers.length > 1));
+  if (values !== undefined) texts.unshift(`values ${values}`);
   return texts.toSorted((one, other) => Number(other.startsWith("image ")) - Number(one.startsWith("image ")));
 }
 

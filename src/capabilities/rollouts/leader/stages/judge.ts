@@ -1,6 +1,7 @@
 /** Evaluates one workload's rollout from its last state, its pods and the elapsed time. Does no I/O. */
 
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
+import { changedValuesAnnotation } from "../../contract/annotations.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import { MemberTimes, type Moment } from "../../contract/stages/member-times.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
@@ -27,6 +28,7 @@ export class RolloutJudge {
       const of = view.versionOf(pod) ?? "";
       running.set(of, (running.get(of) ?? 0) + (of !== "" && isPodReady(pod) ? 1 : 0));
     }
+    const revision = view.revisions.find((each) => each.version === version);
     const previousMembers =
       previous && previous.version !== version ? view.membersFor(previous.version, previous.good) : [];
     const begun =
@@ -43,7 +45,8 @@ export class RolloutJudge {
       terms,
       members,
       layout: view.layout,
-      revision: view.revisions.find((revision) => revision.version === version)?.number,
+      revision: revision?.number,
+      changedValues: revision?.object.metadata.annotations?.[changedValuesAnnotation],
       times,
       closedFor: ({ node }) => closedFor(node),
     });

@@ -1,6 +1,6 @@
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
-import { describeFailure } from "../../contract/failure-text.ts";
+import { describeFailure, withChangedValues } from "../../contract/failure-text.ts";
 import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
 import { type Cause, findMemberFailure, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
@@ -86,7 +86,7 @@ function findNewFailures(
   snapshot: RolloutSnapshot,
   returnsTo: (member: string) => string | undefined,
 ): readonly NewFailure[] {
-  const { status, revision } = snapshot;
+  const { status, revision, changedValues } = snapshot;
   const { version, failures = [] } = status;
   const known = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
   return snapshot.members.flatMap((member) => {
@@ -97,7 +97,7 @@ function findNewFailures(
       revision,
       member: member.name,
       node: member.node?.metadata.name,
-      cause: toOneLine(cause.words, causeLengthMax),
+      cause: toOneLine(withChangedValues(cause.words, changedValues), causeLengthMax),
       log: cause.log,
       returnsTo: returnsTo(member.name),
     };

@@ -19,6 +19,8 @@ export interface RolloutSnapshot {
   /** The rollout's status, whose `version` is the workload's current version. */
   readonly status: RolloutStatus;
   readonly revision: number | undefined;
+  /** The keys of ConfigMaps and Secrets that this revision has changed. */
+  readonly changedValues?: string | undefined;
   readonly terms: RolloutSettings;
   readonly members: readonly Member[];
   readonly times: ReadonlyMap<string, Times>;

@@ -21,6 +21,7 @@ import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
 import { inParallel } from "../../../../../lib/in-parallel.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
+import { changedValuesAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
 import { FleetValues } from "../fleet-values.ts";
 import { listValueReferences } from "../value-uses.ts";
@@ -33,6 +34,7 @@ import {
   type ValuesPlan,
 } from "./plan.ts";
 import { createPodValuesReader } from "./pod-values.ts";
+import { RecentlyChangedKeys } from "./recently-changed-keys.ts";
 import { type RestartRules, readRestartAnnotation, restartRules, type Workload } from "./restart-rules.ts";
 
 /** Lets other code delay the restarts of single pods. */
@@ -71,6 +73,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   const setsByController = informers.for(replicaSetResource).cache.indexBy(indexByControllerUid);
   const values = new FleetValues(informers);
   const valuesOf = createPodValuesReader(values);
+  const changedKeys = new RecentlyChangedKeys(context, () => workloadsWithRestartOnChange().length > 0);
   const recorder = new EventRecorder(context, "values-controller");
   const events = new LastingEvents(recorder);
   /** Each pod's digest at binding, by uid. Kept until the pod is annotated, because the values may change meanwhile. */
@@ -118,7 +121,14 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
       nowMs: clock.nowMs(),
     });
     await inParallel(plan.mark, writesMax, ({ pod, digest = null, isRestarting }) => {
-      const annotations = { [digestAnnotation]: digest, [restartingAnnotation]: isRestarting ? "true" : null };
+      const isNew = recordedValuesDigest(pod) === undefined;
+      // The pods of a staged workload may run earlier values, and its revisions name the changed keys.
+      const keys = isNew && !wantsSafeRollouts(workload) ? changedKeys.describe(pod) : undefined;
+      const annotations = {
+        [digestAnnotation]: digest,
+        [restartingAnnotation]: isRestarting ? "true" : null,
+        ...(keys !== undefined && { [changedValuesAnnotation]: keys }),
+      };
       return patchPod(pod, { annotations }, undefined, signal);
     });
     await inParallel(plan.remove, writesMax, (pod) => deletePod(pod, signal));
