@@ -21,7 +21,7 @@ function countLooksInMonth({
   const looksMs: number[] = [];
   for (let atMs = 0; atMs < 720 * hourMs; atMs += stepMs) {
     const sinceElectionMs = atMs % (electionHours * hourMs);
-    const own = looksMs.filter((lookMs) => lookMs >= atMs - sinceElectionMs);
+    const own = looksMs.filter((eachMs) => eachMs >= atMs - sinceElectionMs);
     const delayMs = computeLookDelayMs({
       uid: "5b1f0c1e-7c55-4a5e-9d0e-3f2a6b7c8d90",
       nowMs: isClockWrong ? undefined : Date.UTC(2027, 0) + atMs,

@@ -11,7 +11,7 @@ import { describeNewerImage } from "../contract/newer-image.ts";
 import { readImageTag } from "../contract/workload-images.ts";
 
 /** A registry that is away for a weekend needs nobody's attention. */
-const patienceMs = 3 * 86_400_000;
+const reportAfterMs = 3 * 86_400_000;
 
 export const updatesTelemetry: TelemetryExtension = ({ follow }) => {
   const states = follow(imageUpdateResource, (state) => {
@@ -36,7 +36,7 @@ export const updatesTelemetry: TelemetryExtension = ({ follow }) => {
       const title = `The fleet cannot look for newer images of ${namespace}/${name}`;
       const advice = `${problem}. To try again now, run: ${command}`;
       const trouble = { severity: "warning", title, advice, command, kind, namespace, name, since } as const;
-      found.addFrom(`updates.${namespace}.${resource}.${name}`, trouble, sinceMs + patienceMs);
+      found.addFrom(`updates.${namespace}.${resource}.${name}`, trouble, sinceMs + reportAfterMs);
     },
   };
 };

@@ -34,7 +34,7 @@ interface FinishedLook {
 }
 
 /** Long enough for 1,000 pages of tags. */
-const lookMsMax = 600_000;
+const registryTimeoutMs = 600_000;
 const waitingTagsMax = 5;
 
 export class WorkloadLooks {
@@ -77,7 +77,7 @@ export class WorkloadLooks {
     ended: AbortSignal,
   ): Promise<LookResult> {
     const limit = new AbortController();
-    const cancel = this.#clock.after(lookMsMax, () =>
+    const cancel = this.#clock.after(registryTimeoutMs, () =>
       limit.abort(new Error("the registry has not answered in 10 minutes")),
     );
     const signal = AbortSignal.any([ended, limit.signal]);
