@@ -108,7 +108,7 @@ describe("a source", () => {
   it("leaves an object to the source that has it", async () => {
     await save({ "a.yaml": configMap("a"), ".other/a.yaml": configMap("a", "2") });
     await fleet.addSource({ folder: join(fleet.home, ".other") }, "other");
-    expect(await fleet.round("other")).toContain("a.yaml:1: ConfigMap a: the source default/fleet keeps it");
+    expect(await fleet.round("other")).toContain("a.yaml:1: ConfigMap a: the source default/fleet manages it");
     expect(await fleet.values()).toEqual({ a: "1" });
   });
 
@@ -219,7 +219,7 @@ describe("pruning", () => {
     ["a link to itself", { link: "x.yaml" }, "leads in a circle"],
     ["a link to nothing", { link: "y.yaml" }, "leads nowhere"],
     ["a large file", "#".repeat(1_000_001), "TooLarge: x.yaml is larger than 1 MB"],
-    ["a huge document", two("- a\n".repeat(10_000)), "x.yaml:7: this document has more than 25000 words"],
+    ["a huge document", two("- a\n".repeat(10_000)), "x.yaml:7: this document has more than 25000 tokens"],
     ["deep nesting", two(`a: ${"[".repeat(1_000)}`), "x.yaml:8: nested too deep: the limit is 100 levels"],
     [
       "aliases that make a huge object",
@@ -422,7 +422,7 @@ describe("Compose projects in one source", () => {
       if (name === "wiki") await fleet.create(`${core}/persistentvolumeclaims`, all.find(isClaimObject));
     }
     expect(await save({ ...project("wiki"), ...project("photos") })).toMatch(
-      /^Refused: .* photos.compose.yaml:1: this project and the project wiki both keep their data in the claim folder-data\. To part/,
+      /^Refused: .* photos.compose.yaml:1: this project and the project wiki both keep their data in the claim folder-data\. To separate/,
     );
     expect(await places()).toEqual({ wiki: "folder-data", photos: "folder-data" });
     await save(project("photos", "./pictures:/data"));

@@ -7,7 +7,7 @@ const policy = (spec: object) =>
 const canary = { name: "canary", nodeSelector: { matchLabels: { ring: "canary" } } };
 
 it.each<[object, string]>([
-  [{ hours: { switch: ["03:00-03:00"] } }, "never comes"],
+  [{ hours: { switch: ["03:00-03:00"] } }, "is empty"],
   [{ hours: { fetch: ["nightly"] } }, "must name days"],
   [{ hours: { switch: [""] } }, "such as 02:00-05:00"],
   [{ hours: { switch: ["22:00-25:00"] } }, "from 00:00 to 24:00"],
