@@ -14,9 +14,9 @@ import {
 } from "../engine/feed-engine.ts";
 import { chooseForArchitecture, linuxArchitectures, noBuildError, parseConfig, parseManifest } from "../manifests.ts";
 import { type Blob, type FetchProgress, type ImageRequest, isFetchFailure } from "../ports.ts";
-import { deriveAccessKey } from "../store/access.ts";
 import type { Origin } from "./blob-transfer.ts";
 import { BuildTransfer } from "./build-transfer.ts";
+import { openRegistryOrigin } from "./registry-origin.ts";
 import { requireSpace } from "./require-space.ts";
 
 export class ImagePuller {
@@ -41,12 +41,9 @@ export class ImagePuller {
 
   /** Downloads the image and loads it into the engine. Throws as `FetchImage` does. */
   async pull(request: ImageRequest, signal: AbortSignal): Promise<FetchedImage> {
-    const { reference, build, holders, credentials } = request;
+    const { reference, build, holders } = request;
     if (build?.origin === "loaded") return this.#pullBuild(request, build, { type: "holders", names: holders }, signal);
-    const { registry, version } = splitImageName(reference);
-    const keys = await Promise.all(credentials(reference).map((credential) => deriveAccessKey(credential, registry)));
-    const repository = await this.#board.openRepository(reference, credentials);
-    const origin = { type: "registry", name: registry, repository, keys } as const;
+    const origin = await openRegistryOrigin(this.#board, request);
     if (build !== undefined) {
       try {
         return await this.#pullBuild(request, build, origin, signal);
@@ -55,7 +52,8 @@ export class ImagePuller {
         if (!isFetchFailure(thrown, "missing")) throw thrown;
       }
     }
-    return this.#pullBuild(request, await repository.resolve(version, signal), origin, signal);
+    const root = await origin.repository.resolve(splitImageName(reference).version, signal);
+    return this.#pullBuild(request, root, origin, signal);
   }
 
   async #pullBuild(request: ImageRequest, root: Blob, origin: Origin, signal: AbortSignal): Promise<FetchedImage> {

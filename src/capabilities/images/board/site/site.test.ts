@@ -78,6 +78,24 @@ it("a private image goes only to a board with the same credentials, and a pod wi
   expect([...(await fetch(second, withPassword("right"))).bytesFrom.keys()]).toEqual(["b1"]);
 });
 
+it.each(["a mirror", "a redirect"])("an image stays private if only the host behind %s has a password", async (way) => {
+  using front = await TestRegistry.start();
+  registry.tokens = { password: "right" };
+  if (way === "a mirror") site.settings = { mirrors: new Map([[front.host, [`http://${registry.host}`]]]) };
+  else
+    front.intercept = ({ url }, response) =>
+      Boolean(response.writeHead(307, { location: `http://${registry.host}${url}` }).end());
+  const reference = `${front.host}/shop:1`;
+  const credentials = (name: string) =>
+    name.startsWith(`${registry.host}/`) ? [{ username: "farm", password: "right" }] : [];
+  await pull(first, reference, { build, credentials });
+  for (const digest of image.blobs.keys())
+    expect(await first.service.offer(second.address, { digest, proofs: [] }, false)).toBeUndefined();
+  await expect(pull(second, reference, { build })).rejects.toThrow("answers with status");
+  const { bytesFrom } = await pull(second, reference, { build, credentials });
+  expect(bytesFrom.get("b1")).toBeGreaterThanOrEqual(wholeBytes - image.root.size);
+});
+
 it("an address that is no board's gets nothing", async () => {
   await fetch(first);
   const question = { digest: image.root.digest, proofs: [] };

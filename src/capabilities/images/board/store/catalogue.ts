@@ -60,6 +60,13 @@ export class Catalogue {
     this.#setEntry(digest, { ...known, ...more, keys: allKeys, builds: joined(known?.builds, builds) });
   }
 
+  /** Gives keys to a blob that has none, because its download has needed credentials. A stored copy stays public. */
+  makePrivate(digest: string, keys: readonly string[]): void {
+    const known = this.#entries.get(digest);
+    if (keys.length > 0 && known?.keys.length === 0 && known.isCopy !== true)
+      this.#setEntry(digest, { ...known, keys: keys.slice(-listedMax) });
+  }
+
   markFetchedOverUplink(digest: string): void {
     const known = this.#entries.get(digest);
     if (known !== undefined) this.#setEntry(digest, { ...known, hasCrossed: true });
