@@ -45,8 +45,13 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
       const download = downloads.begin(pull.pod, pull.containerName, pull.use.image);
       const requestFor = imageRequestFactory(pull, download, context);
       return {
-        chooseBuild: (named) => chooseBuild(pull, named, questions, context),
-        fetch: fetch && ((build) => fetch(requestFor(build), pull.signal)),
+        chooseBuild: (named) => download.awaitRegistry(chooseBuild(pull, named, questions, context)),
+        fetch:
+          fetch &&
+          ((build) => {
+            const fetching = fetch(requestFor(build), pull.signal);
+            return build?.origin === "loaded" ? fetching : download.awaitRegistry(fetching);
+          }),
         [Symbol.dispose]: download[Symbol.dispose],
       };
     },

@@ -9,17 +9,21 @@ import type { FetchProgress } from "./ports.ts";
 
 export interface DownloadsOptions {
   readonly clock: Clock;
-  readonly events: EventRecorder;
+  readonly events: Pick<EventRecorder, "record">;
   /** Receives all current downloads, at most once per `everyMs`. */
   readonly telemetry?: { readonly everyMs: number; send(downloads: PodDownload[]): void } | undefined;
 }
 
 export interface Download extends Disposable {
   progress(progress: FetchProgress): void;
+  /** Returns the result of a step that depends on the registry. An event explains a long wait for the first data. */
+  awaitRegistry<T>(step: Promise<T>): Promise<T>;
 }
 
 /** Minimum time between events. An event is due at each quarter of a download. */
 const eventMsMin = 10_000;
+/** A registry that is out of reach fails sooner, so a longer wait means that it holds its answer. */
+const explainAfterMs = 15_000;
 
 export class Downloads {
   readonly #options: DownloadsOptions;
@@ -44,9 +48,17 @@ export class Downloads {
       events.record(pod, type, reason, message, container);
     let last: { readonly quarter: number; readonly atMs: number } | undefined;
     let wasInterrupted = false;
+    let firstBytes: number | undefined;
+    let hasData = false;
     const download: Download = {
+      awaitRegistry(step) {
+        const message = `Waiting for the registry or mirror of "${image}": a cache that first copies the image may take 10 minutes`;
+        return step.finally(clock.after(explainAfterMs, () => hasData || record("Normal", "Pulling", message)));
+      },
       progress: (progress) => {
         const { bytes, totalBytes, source, problem } = progress;
+        firstBytes ??= bytes;
+        hasData = bytes > firstBytes || bytes === totalBytes;
         const now = { quarter: Math.floor((4 * bytes) / totalBytes), atMs: clock.monotonicMs() };
         const amounts = () => `${byteText(bytes)} of ${byteText(totalBytes)}`;
         if (last === undefined) record("Normal", "Pulling", `Pulling image "${image}"`);
