@@ -3,7 +3,7 @@ import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { readLimitedBody } from "../../../platform/http/http-exchange.ts";
-import type { RegistryEndpoint } from "./registry-endpoint.ts";
+import type { RegistryEndpoint, RegistryRequest } from "./registry-endpoint.ts";
 
 const pagesMax = 1_000;
 const tagsMax = 100_000;
@@ -20,14 +20,17 @@ export async function listTags(endpoint: RegistryEndpoint, signal: AbortSignal):
   let bytes = 0;
   let query: string | undefined = "?n=1000";
   while (query !== undefined) {
-    const response = await endpoint.request({ method: "GET", path: `tags/list${query}`, headers: {}, signal });
-    const body = await readLimitedBody(response, options, bytesMax);
+    const request: RegistryRequest = { method: "GET", path: `tags/list${query}`, headers: {}, signal };
+    const { body, link } = await endpoint.requestAndRead(request, async (response) => ({
+      body: await readLimitedBody(response, options, bytesMax),
+      link: String(response.headers["link"] ?? ""),
+    }));
     const page = jsonAs(pageSchema, body.toString());
     if (page === undefined) throw new FetchError("unsupported", `${options.who} sends an unreadable list of tags`);
     pages.push(page.tags ?? []);
     count += page.tags?.length ?? 0;
     bytes += body.length;
-    query = findNextQuery(String(response.headers["link"] ?? ""));
+    query = findNextQuery(link);
     if (count > tagsMax || bytes > bytesMax || (pages.length === pagesMax && query !== undefined))
       throw new FetchError("final", `${options.who} lists more than ${tagsMax} tags, ${pagesMax} pages or 16 MiB`);
   }

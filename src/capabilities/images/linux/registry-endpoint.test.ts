@@ -3,7 +3,8 @@ import type { ServerResponse } from "node:http";
 import { describe, expect, it } from "vitest";
 import { file, makeImage } from "../board/testing/made-image.ts";
 import { TestRegistry } from "../board/testing/test-registry.ts";
-import { pull, TestSite } from "../board/testing/test-site.ts";
+import { plainNetwork, pull, TestSite } from "../board/testing/test-site.ts";
+import { registryRepository } from "./registry-repository.ts";
 
 const image = await makeImage([[file("version", "1")]]);
 const pulled = { digest: image.root.digest };
@@ -151,5 +152,33 @@ describe("a challenge after a redirect", patiently, () => {
       pulled,
     );
     expect([gateway, target].map(listPasswords)).toEqual([new Set(["farm:first"]), new Set(["farm:second"])]);
+  });
+});
+
+describe("a list of tags", patiently, () => {
+  function listTags({ host }: TestRegistry, mirror: TestRegistry): Promise<readonly string[]> {
+    const mirrors = new Map([[host, [`http://${mirror.host}/hub`]]]);
+    const repository = registryRepository(`${host}/shop:1`, () => [], { mirrors }, plainNetwork);
+    return repository.listTags(new AbortController().signal);
+  }
+
+  it("comes from the mirror, page by page, also if a page breaks off", async () => {
+    using registry = await startRegistry();
+    using mirror = await startRegistry();
+    mirror.intercept = ({ url = "" }, response) => {
+      if (!url.includes("last=")) response.writeHead(200, { link: '<?last=1>; rel="next"' }).end('{"tags":["1"]}');
+      else if (mirror.asked.length > 2) response.end('{"tags":["2"]}');
+      else response.writeHead(200, { "content-length": 14 }).write("{", () => response.socket?.end());
+      return true;
+    };
+    expect([await listTags(registry, mirror), registry.asked]).toEqual([["1", "2"], []]);
+    expect(mirror.asked[2]?.url).toBe(`/v2/hub/shop/tags/list?last=1&ns=${encodeURIComponent(registry.host)}`);
+  });
+
+  it("comes from the registry if the mirror has none", async () => {
+    using registry = await startRegistry();
+    using mirror = await startRegistry();
+    registry.intercept = (_, response) => Boolean(response.end('{"tags":["1"]}'));
+    expect([await listTags(registry, mirror), mirror.asked.length]).toEqual([["1"], 1]);
   });
 });
