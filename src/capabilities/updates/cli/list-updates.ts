@@ -9,6 +9,7 @@ import {
   type ImageUpdate,
   imageUpdateResource,
   isLookPending,
+  isSwitchedOff,
 } from "../contract/image-update.ts";
 import { canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
 import { updatesAnnotation } from "../contract/update-settings.ts";
@@ -24,7 +25,10 @@ const pollsMax = 600;
 export async function listUpdates(session: ObjectSession, { check, output }: ListFlags): Promise<void> {
   const { io, namespace } = session;
   const client = new ApiClient(session.api);
-  const list = async () => (await client.list(imageUpdateResource, namespace === undefined ? {} : { namespace })).items;
+  const list = async () => {
+    const { items } = await client.list(imageUpdateResource, namespace === undefined ? {} : { namespace });
+    return items.filter((state) => !isSwitchedOff(state));
+  };
   let states = await list();
   if (check) {
     for (const { metadata, spec } of states)

@@ -5,7 +5,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { isConflict } from "../../../client/refusal.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { rolloutStateName } from "../../rollouts/contract/rollout-state.ts";
-import { type ContainerUpdates, imageUpdateResource } from "../contract/image-update.ts";
+import { type ContainerUpdates, imageUpdateResource, isSwitchedOff } from "../contract/image-update.ts";
 import { canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
 import { updatesAnnotation } from "../contract/update-settings.ts";
 import { buildOwnersPatch, withUpdates, workloadResources } from "../contract/workload-images.ts";
@@ -28,7 +28,7 @@ export async function takeUpdate(session: ObjectSession, words: readonly string[
   const place = { namespace: session.namespace, name };
   let workload = await client.get(resource, place);
   const state = await client.find(imageUpdateResource, { ...place, name: rolloutStateName(resource.kind, name) });
-  if (state === undefined)
+  if (state === undefined || isSwitchedOff(state))
     throw new UsageError(`${shown} does not ask for updates: annotate it with ${updatesAnnotation}=notify`);
   const updates = chooseUpdates(state.status.containers ?? [], flags, shown);
   for (let attempt = 1; ; attempt += 1) {

@@ -65,7 +65,7 @@ const statusSchema = define(
   "The result of the last look. It has no time, so that a look without news writes nothing.",
   { mode: text, problem: text, inputs: text, lookRequest: count, containers: z.array(containerSchema).optional() },
   {
-    mode: "`notify`, `digest`, `patch` or `minor`.",
+    mode: "`notify`, `digest`, `patch` or `minor`. With `off`, the object only keeps `tried`.",
     problem: "An invalid setting.",
     inputs: "A hash of the images and settings of the last look. The leader looks again when they change.",
     lookRequest: "The `spec.lookRequest` that the last look has answered.",
@@ -120,4 +120,9 @@ export function imageUpdateKey({ kind, metadata: { namespace, name } }: Pick<Api
 /** Whether a user has asked for a look, or the images or settings have changed since the last one. */
 export function isLookPending({ spec, status }: ImageUpdate): boolean {
   return status.inputs === undefined || spec.lookRequest !== status.lookRequest;
+}
+
+/** Whether the workload no longer asks for updates, and the object only records the builds that it has had. */
+export function isSwitchedOff({ status }: ImageUpdate): boolean {
+  return status.mode === "off";
 }

@@ -3,8 +3,9 @@ import { describe, expect, it } from "vitest";
 import { cronJobResource } from "../../../api/kinds/batch/cron-job.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import { namespacePinName } from "../../../api/rules/images/pod-images.ts";
+import { loadedImageName, namespacePinName } from "../../../api/rules/images/pod-images.ts";
 import { imagePinResource } from "../../images/contract/image-pin.ts";
+import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { listImages } from "../contract/workload-images.ts";
 import { UpdateFleet } from "./testing/update-fleet.ts";
 
@@ -21,6 +22,9 @@ async function startWith(tag: string, annotations: Readonly<Record<string, strin
 
 const waitForImage = (fleet: UpdateFleet, image: string) =>
   fleet.waitUntil(async () => (await fleet.rollouts.images()).filter((each) => each === image).length === 4);
+
+const setMode = (fleet: UpdateFleet, mode: string) =>
+  fleet.rollouts.patch({ metadata: { annotations: { "bramble.io/updates": mode } } });
 
 /** Applies the workload's manifest on the server's side, as `bramble apply` does. */
 function applyManifest({ client }: UpdateFleet, image: string, fieldManager = "bramble") {
@@ -53,6 +57,55 @@ describe("image updates", { timeout: 180_000 }, () => {
     expect(await fleet.listNewer()).toEqual(["2.0.0 Available", "1.10.0 Available", "1.9.12 Undone", "1.9.11 NoBuild"]);
     expect(await fleet.readImage()).toBe(good);
     expect(await fleet.rollouts.events("RolledBack")).toHaveLength(1);
+
+    await setMode(fleet, "off");
+    await fleet.waitUntil(async () => (await fleet.readContainer())?.newer === undefined);
+    await fleet.changeLeader();
+    await setMode(fleet, "patch");
+    await fleet.lookNow();
+    expect(await fleet.listNewer()).toContain("1.9.12 Undone");
+    expect(await fleet.readImage()).toBe(good);
+  });
+
+  it("stop at a policy's canary and are undone, also while the first version is on trial", async () => {
+    await using fleet = await UpdateFleet.start();
+    const canary = { name: "canary", nodeSelector: { matchLabels: { ring: "canary" } }, waitSeconds: 3_600 };
+    await fleet.rollouts.setPolicy({ stages: [canary, { name: "rest" }], deadlineSeconds: 3_600 });
+    await fleet.push("1.0.0");
+    const first = fleet.nameImage("1.0.0");
+    await fleet.rollouts.create({ "bramble.io/updates": "patch", "bramble.io/rollout-policy": "careful" }, first);
+    await fleet.lookNow();
+    expect(await fleet.rollouts.status()).toSatisfy(({ phase, good }) => phase === "Progressing" && !good);
+    fleet.broken.add(await fleet.push("1.0.1"));
+    await fleet.lookNow();
+    await fleet.waitUntil(async () => (await fleet.rollouts.status())?.phase === "Undone");
+    await waitForImage(fleet, first);
+    expect((await fleet.rollouts.status())?.failures).toMatchObject([{ member: "b3" }]);
+    expect(await fleet.readImage()).toBe(first);
+  });
+
+  it("ask no registry about a loaded image, whether its tag or its digest names it", async () => {
+    await using fleet = await startWith("1.0.0", {});
+    const image = fleet.nameImage("1.0.0");
+    const digest = `sha256:${"a".repeat(64)}`;
+    const spec = { image, digest, size: 1, receivedBy: "b1", platforms: [{ architecture: "amd64" }] };
+    const loaded = {
+      apiVersion: "bramble.io/v1",
+      kind: "LoadedImage",
+      metadata: { name: loadedImageName(image) },
+      spec,
+    };
+    await fleet.client.create(loadedImageResource, loadedImageResource.schema.parse(loaded));
+    await setMode(fleet, "notify");
+    for (const name of [image, `${image}@${digest}`]) {
+      await fleet.rollouts.setImage(name);
+      await fleet.lookNow();
+      expect(await fleet.readContainer()).toMatchObject({ image: name, note: expect.stringContaining("is loaded") });
+    }
+    expect(fleet.looks).toEqual([]);
+    await setMode(fleet, "off");
+    await fleet.client.delete(fleet.rollouts.resource, { namespace: "default", name: "web" }, {});
+    await fleet.waitUntil(async () => (await fleet.findState()) === undefined);
   });
 
   it("survive the old manifest, and give way to a changed one without a conflict", async () => {
@@ -65,11 +118,16 @@ describe("image updates", { timeout: 180_000 }, () => {
     await waitForImage(fleet, updated);
     expect((await applyManifest(fleet, fleet.nameImage("1.0.0"))).warnings?.[0]).toMatch(/^main keeps \S+:1\.0\.1, /);
     expect(await fleet.readImage()).toBe(updated);
+    await fleet.client.transport.request({
+      method: "PATCH",
+      path: "/apis/apps/v1/namespaces/default/daemonsets/web",
+      contentType: "application/strategic-merge-patch+json",
+      query: { fieldManager: "kubectl-client-side-apply" },
+      body: { spec: { template: { spec: { containers: [{ name: "main", image: fleet.nameImage("1.0.0") }] } } } },
+    });
+    expect(await fleet.readImage()).toBe(updated);
     expect((await applyManifest(fleet, fleet.nameImage("0.9.0"))).status).toBe(200);
     expect(await fleet.readImage()).toBe(fleet.nameImage("0.9.0"));
-
-    await fleet.rollouts.patch({ metadata: { annotations: { "bramble.io/updates": "off" } } });
-    await fleet.waitUntil(async () => (await fleet.findState()) === undefined);
   });
 
   it("follow a moved tag, but not a rebuild for other boards", async () => {

@@ -3,6 +3,7 @@ import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
 import { done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
@@ -10,7 +11,7 @@ import type { ControllerExtension, LeaderContext } from "../../../controllers/co
 import { imagePinResource } from "../../images/contract/image-pin.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
-import { imageUpdateKey, imageUpdateResource } from "../contract/image-update.ts";
+import { type ImageUpdate, imageUpdateKey, imageUpdateResource, isSwitchedOff } from "../contract/image-update.ts";
 import { readUpdateSettings } from "../contract/update-settings.ts";
 import { getTemplate, type Workload, workloadResources } from "../contract/workload-images.ts";
 import type { ImageUpdater } from "./reconcile.ts";
@@ -41,8 +42,10 @@ export function updatesLeader(
       : [];
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    let owner: Workload | undefined;
     for (const { resource, informer } of kinds) {
       const workload = informer.cache.list().find((each) => imageUpdateKey(each) === key);
+      owner ??= workload;
       const settings = workload && workload.metadata.deletionTimestamp === undefined && findSettings(workload);
       if (!workload || !settings) continue;
       const wake = (woken: string) => controller.enqueueAfter(woken, 0);
@@ -53,8 +56,18 @@ export function updatesLeader(
     }
     (await updater)?.forget(key);
     const state = states.cache.get(key);
-    if (state !== undefined) await client.remove(imageUpdateResource, state, {}, signal);
+    if (state !== undefined) await switchOff(state, owner, signal);
     return done;
+  }
+
+  /** Keeps the list of tried builds while the workload exists, so that an undone build stays out if updates return. */
+  async function switchOff(state: ImageUpdate, owner: Workload | undefined, signal: AbortSignal): Promise<void> {
+    const containers = (state.status.containers ?? []).map(({ name, tried }) => ({ name, tried }));
+    const isOwned = owner?.metadata.deletionTimestamp === undefined && owner?.metadata.uid === controllerOf(state)?.uid;
+    const hasHistory = containers.some(({ tried = [] }) => tried.length > 1);
+    const status = { mode: "off", lookRequest: state.status.lookRequest, containers };
+    if (!isOwned || !hasHistory) await client.remove(imageUpdateResource, state, {}, signal);
+    else if (!isSwitchedOff(state)) await client.updateStatus(imageUpdateResource, { ...state, status }, signal);
   }
 
   const controller = defineController(context, {

@@ -6,7 +6,7 @@ import type { ContainerUpdateTelemetry } from "../../../protocol/telemetry/workl
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
 import { rolloutStateName } from "../../rollouts/contract/rollout-state.ts";
-import { type ContainerUpdates, imageUpdateKey, imageUpdateResource } from "../contract/image-update.ts";
+import { type ContainerUpdates, imageUpdateKey, imageUpdateResource, isSwitchedOff } from "../contract/image-update.ts";
 import { describeNewerImage } from "../contract/newer-image.ts";
 import { readImageTag } from "../contract/workload-images.ts";
 
@@ -20,8 +20,10 @@ export const updatesTelemetry: TelemetryExtension = ({ follow }) => {
     if (rolloutStateName(kind, name) !== state.metadata.name) return [];
     return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...namespacedName({ ...state.metadata, name }) }];
   });
-  const findStatus = (workload: Pick<ApiObject, "kind" | "metadata">) =>
-    states.size === 0 ? undefined : states.get(imageUpdateKey(workload))?.status;
+  const findStatus = (workload: Pick<ApiObject, "kind" | "metadata">) => {
+    const state = states.size === 0 ? undefined : states.get(imageUpdateKey(workload));
+    return state === undefined || isSwitchedOff(state) ? undefined : state.status;
+  };
   return {
     updates(workload) {
       const status = findStatus(workload);

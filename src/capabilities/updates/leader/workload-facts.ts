@@ -12,6 +12,7 @@ import type { SharedInformers } from "../../../client/shared-informers.ts";
 import { acceptsAnyArchitecture } from "../../images/contract/architectures.ts";
 import { imagePinResource } from "../../images/contract/image-pin.ts";
 import { pinKeysOf } from "../../images/contract/image-pins.ts";
+import { listDigestNames } from "../../images/contract/loaded-digests.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { needsRolloutState, pausedAnnotation, readBooleanAnnotation } from "../../rollouts/contract/annotations.ts";
 import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
@@ -48,12 +49,18 @@ export function readWorkloadFacts(informers: SharedInformers, workload: Workload
     images: listImages(workload).map((each) => ({
       ...each,
       running: each.digest ?? findRunningDigest(informers, workload, each, pods),
-      isLoaded: informers.for(loadedImageResource).cache.get(loadedImageName(each.image)) !== undefined,
+      isLoaded: isLoadedImage(informers, each.image),
     })),
     architectures: isEmulated ? [] : [...new Set(architectures)].sort(),
     board: pods.find(({ spec }) => spec.nodeName !== undefined)?.spec.nodeName,
     obstacle: findObstacle(informers, workload, pods),
   };
+}
+
+function isLoadedImage(informers: SharedInformers, image: string): boolean {
+  const { cache } = informers.for(loadedImageResource);
+  if (!image.includes("@")) return cache.get(loadedImageName(image)) !== undefined;
+  return cache.list().some((loaded) => listDigestNames(loaded).includes(fullImageName(image)));
 }
 
 /** Returns the digest of the image's ImagePin or, if a board has resolved the tag itself, the one that its pod reports. */
