@@ -13,7 +13,8 @@ import type { ClaimDriver } from "./volumes/claim-driver.ts";
  * The agent publishes all Services and policies once, soon after it starts, and then only changes. A subscriber must
  * therefore start first, by listing this service in `startsBefore`.
  */
-export const podsService = defineService<Pick<Agent, "shutDownPods">>("pods");
+export const podsService = defineService<BoardPods>("pods");
+export type BoardPods = Pick<Agent, "shutDownPods" | "isPodReady">;
 
 export const claimDriverService = defineService<ClaimDriver>("claim driver");
 

@@ -2,7 +2,7 @@
 
 import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
-import { isPodFinished } from "../api/kinds/pod-state.ts";
+import { isPodFinished, isPodReady } from "../api/kinds/pod-state.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
@@ -63,6 +63,7 @@ export class BoardAgent {
   readonly #options: BoardAgentOptions;
   readonly #admission: PodAdmission;
   readonly #workers = new Map<string, PodWorker>();
+  readonly #readyUids = new Set<string>();
   readonly #engineStop: EngineStop;
   readonly #extensions: AgentExtension[] = [];
   readonly #voterWait: VoterWait;
@@ -131,6 +132,10 @@ export class BoardAgent {
   /** Keyed by pod uid. */
   get workers(): ReadonlyMap<string, PodWorker> {
     return this.#workers;
+  }
+
+  get readyUids(): ReadonlySet<string> {
+    return this.#readyUids;
   }
 
   #readSlice(): SliceView {
@@ -290,6 +295,8 @@ export class BoardAgent {
   }
 
   #onPodSeen(uid: string, status: PodStatus | undefined): void {
+    if (status !== undefined && isPodReady({ status })) this.#readyUids.add(uid);
+    else this.#readyUids.delete(uid);
     this.#options.services.podSeen(uid, status);
     const pod = this.#view.pods.get(uid);
     if (pod !== undefined) for (const extension of this.#extensions) extension.podSeen?.(pod, status);
@@ -308,6 +315,7 @@ export class BoardAgent {
   }
 
   #onPodGone(uid: string): void {
+    this.#readyUids.delete(uid);
     this.#options.services.podGone(uid);
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);

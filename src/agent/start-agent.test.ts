@@ -183,6 +183,22 @@ describe("a board's agent", () => {
     expect(Date.parse(ready?.lastTransitionTime ?? "")).toBeGreaterThan(clock.nowMs() - 3_000);
   });
 
+  it("tells other parts whether a pod is Ready now, whatever its status in the slice", async () => {
+    const readinessProbe = { exec: { command: ["true"] }, periodSeconds: 1, failureThreshold: 1 };
+    board.voter.put(nodeObject, podObject("web", { containers: [{ name: "main", image, readinessProbe }] }));
+    await board.startAgent();
+    expect(board.agent.isPodReady("uid-web")).toBe(false);
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    for (const isWell of [true, false]) {
+      bench.commands.isWell = isWell;
+      await eventually(`its readiness is ${isWell}`, () => {
+        clock.advance(1_000);
+        return board.agent.isPodReady("uid-web") === isWell;
+      });
+    }
+  });
+
   it("is Ready only with the conditions that its readiness gates name", async () => {
     const ready = () => {
       const conditions: readonly PodCondition[] = Object(board.voter.status("web"))?.conditions ?? [];

@@ -85,6 +85,8 @@ export interface Agent extends AsyncDisposable {
   shutDownPods(onBegin: (graceMsMax: number) => Promise<void>): Promise<void>;
   /** Terminates all pods gracefully before the container engine stops. */
   endPodsBeforeEngine(): Promise<void>;
+  /** Whether the pod is Ready now. Its status in the slice may be old, because a board's own reports are not sent back to it. */
+  isPodReady(uid: string): boolean;
 }
 
 /** Starts the agent. It runs the slice's pods as soon as the engine answers, with or without a voter. */
@@ -107,6 +109,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       await agent.shutDown();
     },
     endPodsBeforeEngine: () => agent.stopPodsBeforeEngine(),
+    isPodReady: (uid) => agent.readyUids.has(uid),
     async [Symbol.asyncDispose]() {
       stopping.abort(new Error("the agent is stopping"));
       engine.stop();

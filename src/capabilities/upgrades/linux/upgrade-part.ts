@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { makeSpaceService } from "../../../agent/agent-services.ts";
+import { makeSpaceService, podsService } from "../../../agent/agent-services.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { optional } from "../../../lib/parts/part-service.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
@@ -13,7 +13,7 @@ const orderKinds = ["Upgrade", "ReleaseTrust", "Reboot"];
 
 export const upgradePart = definePart({
   name: "upgrade",
-  needs: { findBlob: optional(findBlobService), makeSpace: optional(makeSpaceService) },
+  needs: { findBlob: optional(findBlobService), makeSpace: optional(makeSpaceService), pods: podsService },
   start(context) {
     const hasKeys = existsSync(join(context.board.directory.path, keptKeysFile));
     const work = new Lazy(async () => (await import("./upgrade-work.ts")).startUpgradeWork(context));

@@ -4,8 +4,8 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { MakeSpace } from "../../../agent/agent-services.ts";
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
+import type { BoardPods, MakeSpace } from "../../../agent/agent-services.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
@@ -27,7 +27,11 @@ const failure: Fault = {
   condition: "Degraded",
 };
 
-type Context = BoardPartContext<{ readonly findBlob: FindBlob | undefined; readonly makeSpace: MakeSpace | undefined }>;
+type Context = BoardPartContext<{
+  readonly findBlob: FindBlob | undefined;
+  readonly makeSpace: MakeSpace | undefined;
+  readonly pods: BoardPods;
+}>;
 
 export async function startUpgradeWork(context: Context): Promise<RunningPart> {
   const { board, desired, reporter, services, facts } = context;
@@ -68,7 +72,7 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
   return loop;
 }
 
-function readBoardCondition({ desired, lacksLeader, health, reporter }: BoardPartContext): BoardCondition {
+function readBoardCondition({ desired, lacksLeader, health, reporter, services }: Context): BoardCondition {
   const { rows } = health;
   return {
     reachesFleet: desired.isInStep.value && !lacksLeader(),
@@ -77,7 +81,8 @@ function readBoardCondition({ desired, lacksLeader, health, reporter }: BoardPar
     pods: Array.from(desired.slice.value.view.pods, ([uid, pod]) => ({
       uid,
       name: `${pod.metadata.namespace}/${pod.metadata.name}`,
-      isReady: isPodReady(pod) || pod.status.phase === "Succeeded",
+      // The reboot ends a pod that is never restarted, whatever the new system is like.
+      isReady: services.pods.isPodReady(uid) || isPodFinished(pod),
     })),
     uptimeMs: process.uptime() * 1_000,
   };
