@@ -17,7 +17,7 @@ const program = new Command("build-image")
   .argument("<board>", knownBoards().join(", "))
   .option("--out <dir>", "where the image goes", "dist/images")
   .option("--bramble <file>", "bramble's package for arm64 (default: the one that scripts/release made)")
-  .option("--work <dir>", "keep Debian's packages installed in this directory, and use those that are there")
+  .option("--work <dir>", "keep Debian's packages installed in this directory, for later builds of any board")
   .option("--raw", "leave the image uncompressed", false)
   .action(async (board: string, { out, bramble, work, raw }: Options) => {
     const deb = bramble ?? debForArm64();

@@ -17,7 +17,7 @@ export interface BuildRequest {
   readonly out: string;
   /** bramble's own package, for arm64. */
   readonly deb: string;
-  /** Keeps the root file system, and finds one there again; a directory of its own, removed in the end, without. */
+  /** Keeps Debian's installed packages for later builds. The default is a temporary directory. */
   readonly work?: string;
   /** Whether to leave the image uncompressed and to compress the bundle lightly, for use on this machine. */
   readonly raw: boolean;

@@ -32,6 +32,12 @@ describe("a layout", () => {
     );
   });
 
+  it.each(["pi-3", "pi-4", "pi-zero-2-w"])("of %s has the slots and counters that released cards have", (board) => {
+    const places = layoutOf(readRecipe(board)).partitions.map(({ offsetBytes }) => offsetBytes / mibBytes);
+    expect(places).toEqual([12, 268, 2_316, 4_364]);
+    expect(counterOffsetsBytes).toEqual([4 * mibBytes, 8 * mibBytes]);
+  });
+
   it("is told to sfdisk in sectors, with types that firmware looks for", () => {
     const pi = readRecipe("pi-4");
     expect(partitionTable(pi, layoutOf(pi)).split("\n").slice(0, 4)).toEqual([

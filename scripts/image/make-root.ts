@@ -1,4 +1,5 @@
 /** Makes a board's root file system in a directory: Debian's packages, bramble's, and the files of `firmware-images/system`. */
+import { createHash } from "node:crypto";
 import {
   chmodSync,
   copyFileSync,
@@ -6,7 +7,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
-  readFileSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -15,7 +16,7 @@ import { join } from "node:path";
 import { imageLimitsPath } from "../../src/doctor/image-limits.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";
-import { rootCommand } from "./root-packages.ts";
+import { listPackageLayers, rootCommand } from "./root-packages.ts";
 import { runProgram } from "./run-program.ts";
 
 const units = "etc/systemd/system";
@@ -39,26 +40,46 @@ const masked = [
   "unbound-resolvconf.service",
 ];
 
+/** mmdebstrap creates these at each run, and fails or keeps old settings if it finds them. */
+const madeByMmdebstrap = [
+  "dev",
+  "etc/resolv.conf",
+  "etc/apt/sources.list",
+  "etc/apt/sources.list.d",
+  "etc/apt/apt.conf.d/99mmdebstrap",
+];
+
 /** Debian's arm64 programs sign their return addresses on newer processors, which is very slow to emulate. */
 const emulation = { QEMU_CPU: "cortex-a72" };
 
 /**
- * Installs Debian's packages in `work`, unless an earlier run has installed the same ones there, and returns the root's
- * directory. Runs programs of the board's architecture, by emulation where that is another. Throws `UsageError`.
+ * Returns the directory of a new root in `work` that has the recipe's Debian packages. Their installation is slow, because it runs
+ * arm64 programs, usually in emulation. So each layer of packages stays in `work` for later builds, also of other recipes.
+ * Throws `UsageError`.
  */
 export async function makeDebianRoot(recipe: Recipe, work: string, log: string): Promise<string> {
   const root = join(work, "root");
-  const stamp = join(work, "root.complete");
-  const madeFrom = JSON.stringify(rootCommand(recipe, "root"));
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === madeFrom) return root;
-  mkdirSync(work, { recursive: true });
-  await runProgram(["rm", "-rf", "--one-file-system", stamp, root], { log });
-  // The kernel's own scripts would make an initrd, in emulation, for a quarter of an hour.
-  await runProgram([...rootCommand(recipe, root), ...(await mirrorOptions())], {
-    log,
-    env: { ...emulation, INITRD: "No" },
-  });
-  writeFileSync(stamp, madeFrom);
+  const remove = (...paths: string[]) => runProgram(["rm", "-rf", "--one-file-system", ...paths], { log });
+  const startFrom = async (layer: string | undefined) => {
+    await remove(root);
+    if (layer !== undefined) await runProgram(["cp", "--archive", "--reflink=auto", layer, root], { log });
+  };
+  const commands = createHash("sha256");
+  let below: string | undefined;
+  for (const packages of listPackageLayers(recipe)) {
+    commands.update(JSON.stringify(rootCommand(recipe, packages, "root")));
+    const layer = join(work, `${recipe.debian.suite}-${commands.copy().digest("hex").slice(0, 12)}`);
+    if (!existsSync(layer)) {
+      await startFrom(below);
+      await remove(...madeByMmdebstrap.map((path) => join(root, path)));
+      // The kernel's own scripts would make an initrd, in emulation, for a quarter of an hour.
+      const env = { ...emulation, INITRD: "No" };
+      await runProgram([...rootCommand(recipe, packages, root), ...(await mirrorOptions())], { log, env });
+      renameSync(root, layer);
+    }
+    below = layer;
+  }
+  await startFrom(below);
   return root;
 }
 
@@ -68,7 +89,7 @@ export async function mirrorOptions(): Promise<string[]> {
   return settings.split("\n").flatMap((line) => (line === "" ? [] : [`--aptopt=${line}`]));
 }
 
-/** Installs bramble's package over the one that the root may have, and returns its version. */
+/** Installs bramble's package, and returns its version. */
 export async function installBramble(root: string, deb: string, log: string): Promise<string> {
   const inRoot = "/tmp/bramble.deb";
   copyFileSync(deb, join(root, inRoot));
@@ -77,7 +98,7 @@ export async function installBramble(root: string, deb: string, log: string): Pr
   return (await runCommand(["dpkg-deb", "--field", deb, "Version"])).trim();
 }
 
-/** All that is not packages; repeating it changes nothing. */
+/** Adds all that does not come from packages. */
 export function dressRoot(recipe: Recipe, root: string): void {
   cpSync(join(recipesDirectory, "system"), root, { recursive: true });
   for (const directory of ["boot/firmware", "data", "system"]) mkdirSync(join(root, directory), { recursive: true });

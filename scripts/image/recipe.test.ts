@@ -7,7 +7,7 @@ import { imageLimitNames, imageLimits } from "../../src/doctor/image-limits.ts";
 import { bootTexts, commandLine, initrdName, kernelName, slotArguments, slotBootDirectory } from "./boot-texts.ts";
 import { layoutOf, mibBytes } from "./layout.ts";
 import { hasSlots, knownBoards, parseRecipe, readRecipe, recipesDirectory } from "./recipe.ts";
-import { packagesOf, rootCommand, sourcesOf } from "./root-packages.ts";
+import { listPackageLayers, rootCommand, sourcesOf } from "./root-packages.ts";
 
 const recipe = {
   board: "b",
@@ -119,14 +119,20 @@ describe("a recipe", () => {
   });
 
   it("has the docker command, which is a package of its own from Debian 13 on", () => {
-    expect(packagesOf(readRecipe("pi-5"))).toContain("docker-cli");
-    expect(packagesOf(readRecipe("pi-4"))).not.toContain("docker-cli");
+    expect(listPackageLayers(readRecipe("pi-5")).flat()).toContain("docker-cli");
+    expect(listPackageLayers(readRecipe("pi-4")).flat()).not.toContain("docker-cli");
+  });
+
+  it("shares its first layer of packages with the others of its suite, and the older Pis share all", () => {
+    const layers = (board: string) => listPackageLayers(readRecipe(board));
+    for (const board of ["generic-arm64", "virt"]) expect(layers(board)[0]).toEqual(layers("pi-4")[0]);
+    for (const board of ["pi-3", "pi-zero-2-w"]) expect(layers(board)).toEqual(layers("pi-4"));
   });
 
   it("takes its kernel from where it says, and the security updates of its release", () => {
     const read = readRecipe("pi-5");
-    expect(packagesOf(read)).toContain("linux-image-arm64/trixie-backports");
+    expect(listPackageLayers(read).flat()).toContain("linux-image-arm64/trixie-backports");
     expect(sourcesOf(read)).toContainEqual(expect.stringContaining("debian-security trixie-security"));
-    expect(rootCommand(read, "/r").slice(-7, -4)).toEqual([expect.any(String), "trixie", "/r"]);
+    expect(rootCommand(read, ["less"], "/r").slice(-7, -4)).toEqual([expect.any(String), "trixie", "/r"]);
   });
 });

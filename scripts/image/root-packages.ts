@@ -45,18 +45,14 @@ const leftOut = [
 
 const archive = "/debian";
 
-export function packagesOf({ debian, boot, kernel, firmwarePackages, packages }: Recipe): string[] {
+/** The packages in the order of their installation: first those of all recipes with this suite and kernel, then the recipe's own. */
+export function listPackageLayers({ debian, boot, kernel, firmwarePackages, packages }: Recipe): string[][] {
   // Debian 12 has the engine's client in docker.io itself.
   const client = debian.suite === "bookworm" ? [] : ["docker-cli"];
+  const slots = hasSlots({ boot }) ? ["rauc", "rauc-service", "openssl"] : [];
   return [
-    ...basePackages,
-    ...client,
-    initrdProgram,
-    ...bootPackages(boot),
-    ...(hasSlots({ boot }) ? ["rauc", "rauc-service", "openssl"] : []),
-    kernelPackageOf({ kernel }),
-    ...firmwarePackages,
-    ...packages,
+    [...basePackages, ...client, initrdProgram, kernelPackageOf({ kernel })],
+    [...bootPackages(boot), ...slots, ...firmwarePackages, ...packages],
   ];
 }
 
@@ -85,17 +81,18 @@ export function sourcesOf({ debian: { suite, mirror }, kernel }: Recipe): string
   ];
 }
 
-/** `directory` must not exist. `INITRD=No` must be in the environment. */
-export function rootCommand(recipe: Recipe, directory: string): [string, ...string[]] {
+/** Makes a root with these packages in `directory`, or adds them to the root that is there. It needs `INITRD=No` in its environment. */
+export function rootCommand(recipe: Recipe, packages: readonly string[], directory: string): [string, ...string[]] {
   return [
     "mmdebstrap",
     "--arch=arm64",
     "--variant=minbase",
     "--mode=root",
     "--format=directory",
+    "--skip=check/empty",
     '--aptopt=Acquire::Languages "none"',
     ...leftOut.map((path) => `--dpkgopt=path-exclude=${path}`),
-    `--include=${packagesOf(recipe).join(",")}`,
+    `--include=${packages.join(",")}`,
     recipe.debian.suite,
     directory,
     ...sourcesOf(recipe),

@@ -10,7 +10,6 @@ import { initrdName, kernelName, slotArguments, slotBootDirectory } from "./boot
 import { kernelOf } from "./kernel-files.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";
 
-/** Repeating it changes nothing. */
 export function fitForSlot(recipe: Recipe, version: string, root: string, initrd: string): void {
   const write = (path: string, text: string) => {
     mkdirSync(dirname(join(root, path)), { recursive: true });

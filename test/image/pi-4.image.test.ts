@@ -11,7 +11,7 @@ import { debForArm64 } from "../../scripts/image/release-package.ts";
 import { runProgram } from "../../scripts/image/run-program.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
-import { imagesDirectory as out } from "./image-work.ts";
+import { imagesDirectory as out, workDirectory as work } from "./image-work.ts";
 
 const recipe = readRecipe("pi-4");
 const layout = layoutOf(recipe);
@@ -21,16 +21,7 @@ const log = join(scratch, "programs.log");
 let built: BuiltImage;
 
 beforeAll(async () => {
-  const work = process.env["BRAMBLE_IMAGE_WORK_PI_4"];
-  const deb = debForArm64();
-  built = await buildImage({
-    board: "pi-4",
-    out,
-    deb,
-    raw: false,
-    ...(work !== undefined && { work }),
-    say: console.log,
-  });
+  built = await buildImage({ board: "pi-4", out, deb: debForArm64(), work, raw: false, say: console.log });
   await fillCard();
 }, 3_600_000);
 

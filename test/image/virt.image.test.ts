@@ -25,7 +25,7 @@ import { brambleProgram } from "../lab/lab-board.ts";
 import { removeLab } from "../lab/remove-lab.ts";
 import { waitUntil } from "../lab/wait-until.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
-import { imagesDirectory as out, virtWork } from "./image-work.ts";
+import { imagesDirectory as out, workDirectory } from "./image-work.ts";
 import { makeSystemRelease } from "./system-release.ts";
 import {
   bootsIn,
@@ -42,6 +42,8 @@ const timesLog = join(out, "virt.times.log");
 /** Emulated, on a machine that has other things to do. */
 const bootMs = 900_000;
 const podMs = 300_000;
+/** Each question starts kubectl, which takes the processor from the emulator. */
+const askEveryMs = 4_000;
 /** Larger than the image, as a card is. */
 const cardBytes = 8_000_000_000;
 
@@ -79,7 +81,7 @@ describe("the image for QEMU's virt", () => {
       board: "virt",
       out,
       deb: debForArm64(),
-      work: virtWork,
+      work: workDirectory,
       raw: true,
       say: note,
     });
@@ -96,7 +98,7 @@ describe("the image for QEMU's virt", () => {
       await bootPartitionOf(card, recipe).write("bramble.yaml", bootFile());
       board = startVirtualBoard(labName, card, consoleLog);
       note("power");
-      await waitUntil(`the board is Ready (see ${consoleLog})`, bootMs, isReady, 1_000);
+      await waitUntil(`the board is Ready (see ${consoleLog})`, bootMs, isReady, askEveryMs);
       note("joined and Ready");
       const labels = JSON.parse(await lab.kubectl(["get", "node", "attic-1", "-o", "jsonpath={.metadata.labels}"]));
       expect(labels).toMatchObject({ zone: "attic", "kubernetes.io/arch": "arm64" });
@@ -147,7 +149,7 @@ describe("the image for QEMU's virt", () => {
       await onBoard("base64 -d | docker load", readFileSync(archive).toString("base64"));
       await lab.kubectl(["apply", "-f", "-"], podManifest);
       note("pod applied");
-      await waitUntil("the pod is Ready", podMs, isPodReady, 500);
+      await waitUntil("the pod is Ready", podMs, isPodReady, askEveryMs);
       note("pod Ready");
       expect(await lab.kubectl(["exec", "hello", "--", "busybox", "uname", "-m"])).toBe("aarch64\n");
       expect(await lab.kubectl(["logs", "hello"])).toContain("a pod on an arm64 board");
@@ -167,22 +169,22 @@ describe("the image for QEMU's virt", () => {
       note("power cut");
       expect(await rootDigest()).toBe(flashedRoot);
       expect(await bootPartitionOf(card, recipe).read("bramble.yaml")).not.toContain(token);
-      await waitUntil("the fleet notices", 60_000, async () => !(await isReady()), 500);
+      await waitUntil("the fleet notices", podMs, async () => !(await isReady()), askEveryMs);
       board = startVirtualBoard(labName, card, consoleLog);
       note("power again");
-      await waitUntil(`the board is Ready again (see ${consoleLog})`, bootMs, isReady, 1_000);
+      await waitUntil(`the board is Ready again (see ${consoleLog})`, bootMs, isReady, askEveryMs);
       note("Ready again");
       const returned = () =>
         lab.kubectl(["exec", "hello", "--", "hostname"]).then(
           (name) => name === "hello\n",
           () => false,
         );
-      await waitUntil("the pod is back", podMs, returned, 1_000);
+      await waitUntil("the pod is back", podMs, returned, askEveryMs);
       note("pod back");
       const uid = await lab.kubectl(["get", "pod", "hello", "-o", "jsonpath={.metadata.uid}"]);
       expect(uid).not.toBe("");
     },
-    bootMs + podMs + 120_000,
+    bootMs + 2 * podMs + 120_000,
   );
 });
 

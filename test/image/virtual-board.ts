@@ -10,6 +10,11 @@ const port = "virt-lan";
 export const uBoot = "/usr/lib/u-boot/qemu_arm64/u-boot.bin";
 /** QEMU's options for the board itself. */
 export const machine = "-machine virt -cpu cortex-a72 -smp 1 -m 1024 -nographic -monitor none -serial stdio".split(" ");
+/**
+ * A whole system boots faster with the processor of a Pi 3 and without a random seed in the device tree. With a seed,
+ * Linux switches page tables at each system call, which is slow to emulate.
+ */
+const quickEmulation = ["-cpu", "cortex-a53", "-machine", "dtb-randomness=off"];
 /** Emulation on a busy machine turns seconds into minutes. */
 const commandMsMax = 180_000;
 const outputBytesMax = 64 * 1024 * 1024;
@@ -41,6 +46,7 @@ export function startVirtualBoard(lab: string, disk: string, console: string): V
       `--net=${namespacePath(lanNamespace(lab))}`,
       "qemu-system-aarch64",
       ...machine,
+      ...quickEmulation,
       "-bios",
       uBoot,
       "-drive",
