@@ -8,7 +8,8 @@ import { rolloutStateName } from "../../rollouts/contract/rollout-state.ts";
 import { type ContainerUpdates, imageUpdateResource, isSwitchedOff } from "../contract/image-update.ts";
 import { canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
 import { updatesAnnotation } from "../contract/update-settings.ts";
-import { buildOwnersPatch, withUpdates, workloadResources } from "../contract/workload-images.ts";
+import { buildOwnersPatch, withUpdates } from "../contract/workload-images.ts";
+import { workloadResources } from "../contract/workload-kinds.ts";
 
 export interface TakeFlags {
   readonly to?: string;

@@ -1,23 +1,14 @@
 /** The images of a workload's pod template, and the change of the template that takes an update. */
 import { z } from "zod";
-import { type DaemonSet, daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { type Deployment, deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { type StatefulSet, statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
-import { type CronJob, cronJobResource } from "../../../api/kinds/batch/cron-job.ts";
+import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "../../../api/kinds/apps/stateful-set.ts";
+import type { CronJob } from "../../../api/kinds/batch/cron-job.ts";
 import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
 import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { UsageError } from "../../../lib/errors.ts";
 
 export type Workload = DaemonSet | Deployment | StatefulSet | CronJob;
-
-export const workloadResources = [
-  daemonSetResource,
-  deploymentResource,
-  statefulSetResource,
-  cronJobResource,
-] as readonly Resource<Workload>[];
 
 export function getTemplate({ spec }: Workload): PodTemplateSpec {
   return "jobTemplate" in spec ? spec.jobTemplate.spec.template : spec.template;
@@ -30,11 +21,6 @@ export function withTemplate(workload: Workload, template: PodTemplateSpec): Wor
       ? { jobTemplate: { ...spec.jobTemplate, spec: { ...spec.jobTemplate.spec, template } } }
       : { template };
   return { ...workload, spec: { ...spec, ...changed } } as Workload;
-}
-
-/** Whether a ManifestSource applies the workload. It would put its own image back within a minute. */
-export function isFromSource({ metadata }: Workload): boolean {
-  return metadata.annotations?.[sourceAnnotation] !== undefined;
 }
 
 const takenSchema = z.object({ container: z.string(), written: z.string(), image: z.string(), build: z.string() });

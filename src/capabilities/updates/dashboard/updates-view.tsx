@@ -10,6 +10,7 @@ import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import { workloads } from "../../../dashboard/store.ts";
 import type { ContainerUpdateTelemetry } from "../../../protocol/telemetry/workload-telemetry.ts";
 import { canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
+import { takeUpdate } from "./take-update.ts";
 
 export const updatesDashboard: DashboardExtension = {
   pages: [{ name: "updates", words: "Image updates", View: UpdatesView }],
@@ -85,9 +86,7 @@ function ContainerUpdates(props: { readonly workload: WorkloadState; readonly up
               key={offer.tag}
               label={`Update to ${describeNewerImage(offer)}`}
               action={{ verb: "patch", group: groupOf(resource), resource, namespace, name }}
-              run={async () =>
-                (await import("./take-update.ts")).takeUpdate(workload, container, offer.digest, offer.tag)
-              }
+              run={() => takeUpdate(workload, container, offer.digest, offer.tag)}
               done={`${name} gets ${offer.tag}.`}
               {...(offer.level === "major" && {
                 confirm: { title: `Update ${name} to ${offer.tag}?`, text: majorWarning },

@@ -6,15 +6,8 @@ import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { readUpdateSettings } from "../contract/update-settings.ts";
-import {
-  getTemplate,
-  isFromSource,
-  listImages,
-  type Workload,
-  withImages,
-  withTemplate,
-  workloadResources,
-} from "../contract/workload-images.ts";
+import { getTemplate, listImages, type Workload, withImages, withTemplate } from "../contract/workload-images.ts";
+import { isFromSource, workloadResources } from "../contract/workload-kinds.ts";
 
 function isWorkload(object: ApiObject): object is Workload {
   return /^(apps|batch)\/v1$/.test(object.apiVersion) && workloadResources.some(({ kind }) => kind === object.kind);

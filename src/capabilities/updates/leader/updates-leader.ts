@@ -13,7 +13,8 @@ import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
 import { type ImageUpdate, imageUpdateKey, imageUpdateResource, isSwitchedOff } from "../contract/image-update.ts";
 import { readUpdateSettings } from "../contract/update-settings.ts";
-import { getTemplate, type Workload, workloadResources } from "../contract/workload-images.ts";
+import { getTemplate, type Workload } from "../contract/workload-images.ts";
+import { workloadResources } from "../contract/workload-kinds.ts";
 import type { ImageUpdater } from "./reconcile.ts";
 import type { OpenRegistry } from "./workload-looks.ts";
 
