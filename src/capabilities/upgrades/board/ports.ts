@@ -36,7 +36,8 @@ export interface Slots {
   abortTrial(cause: string): Promise<void>;
   /**
    * Begins to count the restarts of the running, confirmed version. At the third, `previous` runs again, without any
-   * help from the running version, and `returned` has `note` or that of the trial.
+   * help from the running version, and `returned` has `note` or that of the trial. A program's count begins again
+   * with each boot. A system's does not, because its kernel may cause the reboots.
    */
   beginWatch(note: string): Promise<void>;
   endWatch(): Promise<void>;

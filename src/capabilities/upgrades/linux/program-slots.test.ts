@@ -33,6 +33,12 @@ async function beginTrial(onRun?: string): Promise<void> {
   await board.slots.start("0.10.0", "a note\n");
 }
 
+/** Makes the recorded starts look like those of earlier boots. */
+function simulateReboot(directory: "trial" | "watched"): void {
+  const starts = join(board.directory, directory, "starts");
+  writeFileSync(starts, readFileSync(starts, "utf8").replace(/^(?=.)/gm, "earlier-"));
+}
+
 async function expectReturn(cause: RegExp): Promise<void> {
   expect(await board.run()).toBe("0.9.0");
   const returned = { from: "0.10.0", cause: expect.stringMatching(cause), note: "a note\n" };
@@ -122,15 +128,9 @@ describe("the old version runs again", () => {
 
   it("when the board has restarted three times during the trial", async () => {
     await beginTrial();
-    const starts = join(board.directory, "trial/starts");
     for (let boot = 0; boot < 3; boot += 1) {
       expect(await board.run()).toBe("0.10.0");
-      writeFileSync(
-        starts,
-        readFileSync(starts, "utf8")
-          .replace(/^/gm, "earlier-")
-          .replace(/earlier-$/, ""),
-      );
+      simulateReboot("trial");
     }
     await expectReturn(/restarted 3 times/);
   });
@@ -155,9 +155,18 @@ describe("a confirmed version that is watched", () => {
     await restart(2);
     await board.slots.beginWatch("the count goes on");
     expect(await board.typed()).toBe("0.10.0");
-    await expectReturn(/^after its trial, the program or the board restarted 3 times$/);
+    await expectReturn(/^after its trial, the program started 3 times in one boot/);
     await board.upgrade("0.10.0");
     await restart(3);
+  });
+
+  it("stays through power cuts, and still gives way when it crashes afterwards", async () => {
+    for (let cuts = 0; cuts < 4; cuts += 1) {
+      await restart(1);
+      simulateReboot("watched");
+    }
+    await restart(2);
+    await expectReturn(/started 3 times in one boot/);
   });
 
   it("stays once the watch has ended", async () => {
@@ -173,7 +182,7 @@ describe("a confirmed version that is watched", () => {
 
   it("is reported as returned after a power cut between the starter's two renames", async () => {
     renameSync(join(board.directory, "previous"), join(board.directory, "current"));
-    await expectReturn(/restarted 3 times/);
+    await expectReturn(/started 3 times/);
   });
 
   it("leaves a newer package alone", async () => {
