@@ -77,7 +77,7 @@ it.each(["DaemonSet", "Deployment"] as const)("keeps the authors and fates of a 
   await fleet.is("Undone");
   await fleet.patch({ metadata: { annotations: { "bramble.io/changed-by": "mallory" } } });
   expect(await readHistory()).toMatchObject([
-    { revision: 2, author: "commit 0123456789", fate: "abandoned" },
+    { revision: 2, author: `commit 0123456789 via ${administrator.user}`, fate: "abandoned" },
     { revision: 3, author: administrator.user, fate: "undone", failure: expect.stringContaining("exit code 3") },
     { revision: 4, fate: "running" },
   ]);

@@ -23,10 +23,13 @@ export const recordTemplateAuthor: MutatingStep = (_, request) => {
   return { ...object, metadata: { ...object.metadata, annotations } };
 };
 
-/** Returns the user's name. A client that acts for something else, such as a commit, names it in the query. */
+/**
+ * Returns the user's name. A client that acts for something else, such as a commit, names that in the query.
+ * Any client can do so, and so the text never replaces the user's name.
+ */
 function nameAuthor({ identity: { user }, query: { changedBy } }: ObjectAdmissionRequest): string {
-  if (changedBy) return toOneLine(changedBy, 80);
-  return user === "system:bramble-controller" ? "the fleet" : user.replace(/^system:serviceaccount:/, "");
+  const name = user === "system:bramble-controller" ? "the fleet" : user.replace(/^system:serviceaccount:/, "");
+  return changedBy ? `${toOneLine(changedBy, 40)} via ${name}` : name;
 }
 
 function readTemplate(workload: ApiObject | undefined): unknown {

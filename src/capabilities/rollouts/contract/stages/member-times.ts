@@ -2,14 +2,17 @@
  * Tracks how long each board or pod of a rollout has been in its state. A new leader restarts the timers, unless a
  * pod's timestamps are plausible: otherwise nightly power cuts would keep a day-long stage from ever ending.
  */
+import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { parseTime } from "../../../../api/meta/time.ts";
 import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
 
 export interface Times {
-  /** How long the pod has been Ready without a restart, and its board connected. It rests while the board is away. */
+  /** How long the pod has been Ready without a restart, and its board connected. It begins again when the board returns. */
   readonly steadyMs: number;
+  /** Like `steadyMs`, but it only rests while the board is away. */
+  readonly totalSteadyMs: number;
   /** Total time that the pod has been unready since it was last healthy, not counting downloads and waits. */
   readonly lateMs: number;
   /** Time since the member's board last disconnected or reconnected. */
@@ -27,6 +30,8 @@ export interface Moment {
 interface Seen extends Times {
   /** Identifies the pod and the current run of its containers, while it is Ready and its board is connected. */
   readonly run: string | undefined;
+  /** Like `run`, but also set while the board is away, if the containers were ready. */
+  readonly containersRun: string | undefined;
   readonly isLate: boolean;
   readonly isAway: boolean;
 }
@@ -47,8 +52,9 @@ export class MemberTimes {
     const isSame = this.#version === version;
     const next = members.map((member): [string, Seen] => {
       const before = this.#seen.get(member.name);
-      const run = identifyRun(member);
-      const { isAway } = member;
+      const { pod, isAway } = member;
+      const containersRun = pod && identifyContainersRun(pod);
+      const run = pod !== undefined && !isAway && isPodReady(pod) ? containersRun : undefined;
       const isLate = findNotReadyCause(member, version) !== undefined;
       const lateMs =
         before === undefined || !isSame || run !== undefined ? 0 : before.lateMs + (before.isLate ? passedMs : 0);
@@ -62,7 +68,8 @@ export class MemberTimes {
         seen.steadyMs = readSteadyMs(member, nowMs);
         if (seen.steadyMs > 0) seen.unconfirmedMs = newLeaderMs;
       }
-      return [member.name, seen];
+      const totalSteadyMs = Math.max(seen.steadyMs, continueSteadyMs(before, containersRun, passedMs));
+      return [member.name, { ...seen, containersRun, totalSteadyMs }];
     });
     this.#version = version;
     this.#atMs = monotonicMs;
@@ -71,8 +78,15 @@ export class MemberTimes {
   }
 }
 
-function identifyRun({ pod, isAway }: Member): string | undefined {
-  return pod !== undefined && !isAway && isPodReady(pod) ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
+function identifyContainersRun(pod: Pod): string | undefined {
+  const isReady = isPodReady(pod) || findCondition(pod.status.conditions, "ContainersReady")?.status === "True";
+  return isReady ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
+}
+
+/** Returns the new `totalSteadyMs`; 0 if the containers have restarted or are not ready. */
+function continueSteadyMs(before: Seen | undefined, containersRun: string | undefined, passedMs: number): number {
+  if (containersRun === undefined || before?.containersRun !== containersRun) return 0;
+  return before.totalSteadyMs + (before.run === undefined ? 0 : passedMs);
 }
 
 /** Reads from their timestamps how long both the pod and its board have been Ready; 0 if that is not plausible. */

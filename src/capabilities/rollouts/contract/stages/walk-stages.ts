@@ -16,6 +16,8 @@ export interface StageMember {
   readonly state: "pending" | "ready" | "lost" | "absent" | "failed";
   /** How long a `ready` member has been Ready and connected without a break. */
   readonly readyMs?: number;
+  /** Like `readyMs`, but including the time before a lost link. It is enough once another member has given the proof. */
+  readonly totalReadyMs?: number;
   /** How much longer the stage waits for a `ready` or `lost` member in any case. */
   readonly holdMs?: number;
 }
@@ -62,8 +64,9 @@ function findObstacle(stage: Stage, next: Stage | undefined): Obstacle | undefin
   const failed = listNames(members, "failed");
   if (!toleratesFailures(stage, failed.length)) return { reason: "failed", members: failed };
   if (stage.hasPassed && isProofKept(stage, next)) return undefined;
-  const remainingMs = ({ state, readyMs = 0, holdMs = 0 }: StageMember) =>
-    state === "ready" ? Math.max(holdMs, waitMs - readyMs) : holdMs;
+  const isProved = members.some(({ state, readyMs = 0 }) => state === "ready" && readyMs >= waitMs);
+  const remainingMs = ({ state, readyMs = 0, totalReadyMs = readyMs, holdMs = 0 }: StageMember) =>
+    state === "ready" ? Math.max(holdMs, waitMs - (isProved ? totalReadyMs : readyMs)) : holdMs;
   const awaited = members.filter((member) => remainingMs(member) > 0);
   const recheckMs = awaited.length === 0 ? undefined : Math.min(...awaited.map(remainingMs));
   const obstacles: Obstacle[] = [
@@ -72,7 +75,7 @@ function findObstacle(stage: Stage, next: Stage | undefined): Obstacle | undefin
     { reason: "watched", members: listNames(awaited, "ready"), recheckMs },
   ];
   const obstacle = obstacles.find((each) => each.members.length > 0);
-  if (obstacle !== undefined || !needsProof || members.some(({ state }) => state === "ready")) return obstacle;
+  if (obstacle !== undefined || !needsProof || isProved) return obstacle;
   return { reason: "unproved", members: [...listNames(members, "lost"), ...listNames(members, "absent")] };
 }
 

@@ -219,6 +219,19 @@ describe("the boards of a DaemonSet", () => {
     await fleet.runs(all("v2"));
   });
 
+  it("pass their stage although one of them keeps losing its link", async () => {
+    await start({ deadlineSeconds: 60 });
+    await fleet.is("Complete");
+    await fleet.setImage("v2");
+    await fleet.runs(all("v2"));
+    for (let losses = 0; losses < 4; losses += 1) {
+      await unplug("b3");
+      plug("b3");
+      await fleet.small.pass(20_000);
+    }
+    expect((await fleet.status())?.phase).toBe("Complete");
+  });
+
   it.each([
     ["in its wait", "the stage canary waits until"],
     ["before the next stage is approved", "waits for `bramble rollout approve`"],

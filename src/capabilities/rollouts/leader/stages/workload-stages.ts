@@ -127,12 +127,17 @@ function findHold({ name, approval }: RolloutStage, { status, terms }: RolloutSn
 
 function toStageMember(member: Member, waitMs: number, { times, terms }: RolloutSnapshot): StageMember {
   const { name, pod, old, isAway, isLeft } = member;
-  const { steadyMs = 0, presenceMs = 0, unconfirmedMs = 0 } = times.get(name) ?? {};
+  const {
+    steadyMs: readyMs = 0,
+    totalSteadyMs: totalReadyMs = 0,
+    presenceMs = 0,
+    unconfirmedMs: holdMs = 0,
+  } = times.get(name) ?? {};
   if (!isAway) {
-    if (pod !== undefined && isPodReady(pod)) return { name, state: "ready", readyMs: steadyMs, holdMs: unconfirmedMs };
+    if (pod !== undefined && isPodReady(pod)) return { name, state: "ready", readyMs, totalReadyMs, holdMs };
     return { name, state: isLeft && old === undefined ? "absent" : "pending" };
   }
   if (pod === undefined && (old === undefined || !isTerminating(old))) return { name, state: "absent" };
-  const hadLasted = steadyMs > 0 && steadyMs >= waitMs;
+  const hadLasted = totalReadyMs > 0 && totalReadyMs >= waitMs;
   return { name, state: "lost", holdMs: hadLasted ? 0 : terms.deadlineSeconds * 1000 - presenceMs };
 }
