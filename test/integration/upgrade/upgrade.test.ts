@@ -139,6 +139,25 @@ describe("a good release", () => {
     await fleet.untilPhase("Complete");
     expect([fleet.versions, fleet.board("p2").boots]).toEqual(["1.0.0 1.0.0 1.1.0", 2]);
   });
+
+  it("passes a later stage in which no board has slots for a system", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.board("p1").target = "system";
+    fleet.setPolicy({ stages: [{ name: "canary", count: 1 }, { name: "rest" }] });
+    fleet.upgrade({ target: "system" });
+    await fleet.untilPhase("Complete");
+    expect(fleet.versions).toBe("1.0.0 1.1.0 1.0.0");
+  });
+
+  it("ends with a policy while one board of the last stage is off", async () => {
+    const fleet = new SimulatedFleet(1, 3);
+    fleet.board("p3").hasLink = false;
+    await fleet.run(60);
+    fleet.setPolicy({ stages: [{ name: "canary", count: 1 }, { name: "rest" }] });
+    fleet.upgrade({});
+    await fleet.untilPhase("Complete");
+    expect(fleet.versions).toBe("1.1.0 1.1.0 1.1.0 1.0.0");
+  });
 });
 
 describe("a broken release", () => {

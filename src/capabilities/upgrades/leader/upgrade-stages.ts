@@ -29,17 +29,19 @@ export interface OpenStages {
 export function findOpenStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const { upgrade, boards, rules } = facts;
   const { approved = [], skip = [] } = upgrade.spec;
-  const all = (upgrade.status.stages ?? []).flatMap(({ name, passed = false }) => {
+  const all = (upgrade.status.stages ?? []).flatMap(({ name, passed = false }, index) => {
     const own = boards.filter(({ stage }) => stage === name);
     // With `resume`, a person gives up the stages whose boards have left the fleet.
     if (own.length === 0 && isNewRound(upgrade)) return [];
     const testers = own.filter((board) => !skip.includes(board.name) && !findVoter(fleet, board.name));
+    // A board is also skipped if the release is not for it. Only the first stage needs proof even then.
+    const hasTester = testers.some(({ state }) => index === 0 || state !== "Skipped");
     const rule = rules.find((each) => each.name === name) ?? { name };
     return {
       name,
       members: testers.map((board) => toStageMember(board, facts, fleet)),
       waitMs: rules.length === 0 ? 0 : stageWaitSeconds(rule) * 1_000,
-      needsProof: rules.length > 0 && (testers.length > 0 || own.length === 0),
+      needsProof: rules.length > 0 && (hasTester || own.length === 0),
       isHeld: rule.approval === true && !passed && !approved.includes(name),
       hasBegun: passed || own.some(({ state }) => ["Staging", "Switching", "Done"].includes(state)),
       hasPassed: passed,
