@@ -1,4 +1,5 @@
 /** The ConfigMap of the simulated DaemonSet and its kept copies. The real code chooses, builds and removes the copies. */
+
 import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../../src/api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../src/api/kinds/pod-template.ts";
@@ -14,7 +15,8 @@ import type { Values } from "../../../src/capabilities/rollouts/contract/values/
 import type { WorkloadView } from "../../../src/capabilities/rollouts/leader/stages/workload.ts";
 import { chooseValues } from "../../../src/capabilities/rollouts/leader/values/kept/choose-values.ts";
 import { findUnusedCopies } from "../../../src/capabilities/rollouts/leader/values/kept/unused-copies.ts";
-import { isBad } from "./model-board.ts";
+import { memoizeByText } from "../../../src/lib/memoize-by-text.ts";
+import { imageOf, isBad } from "./model-board.ts";
 
 export const settings = { kind: "ConfigMap", name: "settings" } as const;
 
@@ -23,11 +25,21 @@ export function describeRun(image: string, value: string): string {
   return isBad(image) || !isBad(value) ? `${image}+${value}` : `${value}+${image}`;
 }
 
+const findCopyName = memoizeByText(
+  (stamp) => {
+    const id = findCopyId(stamp, settings);
+    return id && buildCopyName(settings.name, id);
+  },
+  { keptMax: 100 },
+);
+
 export class ModelValues {
   /** The value in the ConfigMap. It is named like an image. */
   current = "good";
   readonly #copies = new Map<string, Values>();
   #record: ValuesRecord | undefined;
+  /** The last result of `resolve` for each pod. */
+  readonly #resolved = new WeakMap<Pod, Pod>();
 
   /** Returns the DaemonSet with its new stamp; undefined if its template stays. `dies` is asked between two writes. */
   sync(set: DaemonSet, view: WorkloadView, status: RolloutStatus, dies: () => boolean): DaemonSet | undefined {
@@ -64,12 +76,19 @@ export class ModelValues {
   /** Returns the pod for its board, with `describeRun` as its image. */
   resolve(pod: Pod): Pod {
     const image = this.#describe(pod, pod.metadata.annotations?.[keptValuesAnnotation]);
-    return { ...pod, spec: { ...pod.spec, containers: pod.spec.containers.map((each) => ({ ...each, image })) } };
+    const known = this.#resolved.get(pod);
+    if (known !== undefined && imageOf(known) === image) return known;
+    const resolved = {
+      ...pod,
+      spec: { ...pod.spec, containers: pod.spec.containers.map((each) => ({ ...each, image })) },
+    };
+    this.#resolved.set(pod, resolved);
+    return resolved;
   }
 
   #describe({ spec }: Pick<PodTemplateSpec, "spec">, stamp: string | undefined): string {
-    const id = stamp && findCopyId(stamp, settings);
-    const value = id ? this.#copies.get(buildCopyName(settings.name, id))?.data?.["MODE"] : this.current;
+    const name = stamp && findCopyName(stamp);
+    const value = name ? this.#copies.get(name)?.data?.["MODE"] : this.current;
     return describeRun(spec.containers[0]?.image ?? "", value ?? "lost-copy");
   }
 }

@@ -161,7 +161,7 @@ class ModelFleet {
       if (!isLinked || pod === undefined) continue;
       const reported = board.act(this.#stored.values.resolve(pod), this.#nowMs);
       if (reported === undefined) pods.delete(name);
-      else pods.set(name, reported.status === pod.status ? pod : { ...pod, status: reported.status });
+      else if (reported.status !== pod.status) pods.set(name, { ...pod, status: reported.status });
     }
     let isDead = false;
     this.#leader.tick(this.#nowMs, () => (isDead ||= !this.#isCalm && this.#random.next() < 0.02));

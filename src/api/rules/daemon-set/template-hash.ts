@@ -1,5 +1,6 @@
 import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { withPodDefaults } from "../../kinds/pod-defaults.ts";
 import type { PodTemplateSpec } from "../../kinds/pod-template.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
@@ -19,5 +20,9 @@ export function templateHash({
 }: {
   readonly spec: { readonly template: PodTemplateSpec };
 }): string {
-  return hashName(canonicalJson({ ...template, spec: withPodDefaults(template.spec) }));
+  return hashTemplate(template);
 }
+
+const hashTemplate = memoize((template: PodTemplateSpec) =>
+  hashName(canonicalJson({ ...template, spec: withPodDefaults(template.spec) })),
+);

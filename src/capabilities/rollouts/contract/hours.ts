@@ -1,6 +1,7 @@
 /** Weekly time windows in which a rollout may download images or replace pods, such as `Mon-Fri 22:00-05:00`. */
 
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { memoizeByText } from "../../../lib/memoize-by-text.ts";
 
 export interface RolloutHours {
@@ -76,12 +77,12 @@ export function msUntilWindowChange(windows: readonly string[] | undefined, zone
 
 const parseWindowCached = memoizeByText(parseWindow, { keptMax: 200 });
 
-function weeklyIntervals(windows: readonly string[]) {
-  return windows.map(parseWindowCached).flatMap((window) => {
+const weeklyIntervals = memoize((windows: readonly string[]) =>
+  windows.map(parseWindowCached).flatMap((window) => {
     if (typeof window === "string") return [];
     return Array.from(window.days, (day) => ({ start: day * dayMinutes + window.fromMinute, minutes: window.minutes }));
-  });
-}
+  }),
+);
 
 function minuteOfWeek(zone: TimeZone, atMs: number): number {
   // 1 January 1970 was a Thursday.

@@ -12,6 +12,8 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { memoize } from "../../../lib/memoize.ts";
+import { memoizeByText } from "../../../lib/memoize-by-text.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { isWithinHours, type RolloutHours } from "./hours.ts";
 
 /** A pod's condition: the board's answer to the announcement of a next version. */
@@ -33,8 +35,12 @@ export type NextVersion = z.infer<typeof nextVersionSchema>;
 
 export const nextVersionOrder = defineJsonAnnotation(nextVersionAnnotation, nextVersionSchema);
 
-export function announcedVersion(pod: Pod): NextVersion | undefined {
-  return nextVersionOrder.read(pod).value;
+/** All pods of a rollout have the same text. */
+const parseNextVersion = memoizeByText((text) => jsonAs(nextVersionSchema, text), { keptMax: 10, lengthMax: 4_096 });
+
+export function announcedVersion({ metadata }: Pod): NextVersion | undefined {
+  const text = metadata.annotations?.[nextVersionAnnotation];
+  return text === undefined ? undefined : parseNextVersion(text);
 }
 
 /**

@@ -75,11 +75,12 @@ function planBoardAnnotations(board: BoardView, gate: TimedGate | undefined): re
           ? present[nextVersionAnnotation]
           : undefined;
     const trial = isTerminating(pod) ? present[trialAnnotation] : trialAnnotationValue(gate, versionOfPod(pod));
+    if (present[nextVersionAnnotation] === next && present[trialAnnotation] === trial) return [];
     const changed = Object.entries({ [nextVersionAnnotation]: next, [trialAnnotation]: trial })
       .filter(([key, value]) => present[key] !== value)
       .map(([key, value]) => [key, value ?? null] as const);
     const isNews = pod === announced && present[nextVersionAnnotation] === undefined;
-    return changed.length === 0 || (board.away && isNews) ? [] : { pod, annotations: Object.fromEntries(changed) };
+    return board.away && isNews ? [] : { pod, annotations: Object.fromEntries(changed) };
   });
 }
 

@@ -5,6 +5,7 @@ import {
   keptFrom,
   resolveStamp,
   type ValuesRecord,
+  type ValuesRef,
 } from "../../../contract/values/kept-copies.ts";
 import type { Values } from "../../../contract/values/variant.ts";
 import type { Workload, WorkloadView } from "../../stages/workload.ts";
@@ -17,13 +18,13 @@ export function findUnusedCopies<T extends Values>(
   copies: readonly T[],
 ): readonly T[] {
   const users = [workload.spec.template, ...revisions.map((revision) => revision.template()), ...pods];
-  const needed = new Set(
-    users.flatMap((user) =>
-      listValueReferences(user).map((use) =>
-        buildCopyName(use.name, findCopyId(resolveStamp(user, record), use) ?? ""),
-      ),
-    ),
-  );
+  const needed = new Set<string>();
+  for (const [stamp, group] of Map.groupBy(users, (user) => resolveStamp(user, record))) {
+    // The pods of one revision read the same objects, so each object is looked up only once.
+    const refs = new Map<string, ValuesRef>();
+    for (const user of group) for (const use of listValueReferences(user)) refs.set(`${use.kind}/${use.name}`, use);
+    for (const ref of refs.values()) needed.add(buildCopyName(ref.name, findCopyId(stamp, ref) ?? ""));
+  }
   for (const copy of copies.filter(({ metadata }) => needed.has(metadata.name)))
     for (const variant of keptFrom.read(copy).value?.variants ?? []) needed.add(variant);
   return copies.filter(({ metadata }) => !needed.has(metadata.name));
