@@ -130,6 +130,29 @@ describe("image updates", { timeout: 180_000 }, () => {
     expect(await fleet.readImage()).toBe(fleet.nameImage("0.9.0"));
   });
 
+  it("wait while the pods do not run the current values, which a new template would take", async () => {
+    await using fleet = await UpdateFleet.start();
+    const { rollouts } = fleet;
+    const configMaps = "/api/v1/namespaces/default/configmaps";
+    await rollouts.small.test.send("POST", configMaps, { metadata: { name: "sensor" }, data: { MODE: "one" } });
+    await fleet.push("1.0.0");
+    const image = fleet.nameImage("1.0.0");
+    const containers = [{ name: "main", image, envFrom: [{ configMapRef: { name: "sensor" } }] }];
+    const template = { metadata: { labels: { app: "web" } }, spec: { containers } };
+    await rollouts.create({ "bramble.io/auto-rollback": "true", "bramble.io/restart-on-change": "true" }, image, {
+      template,
+    });
+    await rollouts.small.test.send("DELETE", `${configMaps}/sensor`);
+    await rollouts.small.pass(500);
+    await fleet.push("1.0.1");
+    await rollouts.patch({ metadata: { annotations: { "bramble.io/updates": "patch" } } });
+    await fleet.lookNow();
+    expect((await fleet.readContainer())?.newer).toMatchObject([
+      { state: "Waiting", message: expect.stringContaining("ConfigMap sensor does not exist") },
+    ]);
+    expect(await fleet.readImage()).toBe(image);
+  });
+
   it("follow a moved tag, but not a rebuild for other boards", async () => {
     await using fleet = await startWith("stable", { "bramble.io/updates": "digest" });
     await fleet.push("stable", "stable", ["amd64", "arm64", "s390x"]);

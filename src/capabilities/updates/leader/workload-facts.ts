@@ -14,7 +14,12 @@ import { imagePinResource } from "../../images/contract/image-pin.ts";
 import { pinKeysOf } from "../../images/contract/image-pins.ts";
 import { listDigestNames } from "../../images/contract/loaded-digests.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
-import { needsRolloutState, pausedAnnotation, readBooleanAnnotation } from "../../rollouts/contract/annotations.ts";
+import {
+  needsRolloutState,
+  pausedAnnotation,
+  readBooleanAnnotation,
+  valuesWarnings,
+} from "../../rollouts/contract/annotations.ts";
 import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
 import { imageUpdateKey } from "../contract/image-update.ts";
 import { type ContainerImage, getTemplate, listImages, type Workload } from "../contract/workload-images.ts";
@@ -93,6 +98,9 @@ function findObstacle(informers: SharedInformers, workload: Workload, pods: read
   if (("paused" in spec && spec.paused) || readBooleanAnnotation(workload, pausedAnnotation))
     return "the workload's rollouts are paused";
   if ("jobTemplate" in spec || !needsRolloutState(workload)) return undefined;
+  // A new template takes the current values. If those have failed, the build would be blamed and never tried again.
+  const [difference] = valuesWarnings(workload);
+  if (difference !== undefined) return difference;
   const state = informers.for(rolloutStateResource).cache.get(imageUpdateKey(workload));
   const status = state !== undefined && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
   // A first version has nothing to go back to, so an update need not wait while that version is watched.
