@@ -257,6 +257,13 @@ describe("what a person should look at", () => {
     ]);
   });
 
+  it("names the keys that had changed when a crashing pod was started", () => {
+    const pod = crashing(3);
+    const metadata = { ...pod.metadata, annotations: { "bramble.io/changed-values": "secret/db: password" } };
+    const [attention] = Array.from(look({ pods: [{ ...pod, metadata }] }).attentions.values());
+    expect(attention?.advice).toMatch(/^It was started after a change of secret\/db: password\. See its last log/);
+  });
+
   it("names the command apart that its advice ends with", () => {
     const [attention] = Array.from(look({ pods: [crashing(3)] }).attentions.values());
     expect(attention?.command).toBe("bramble logs -n shop web --previous");

@@ -2,7 +2,9 @@
 
 import { type Pod, restartCount } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
+import { changedValuesAnnotation } from "../../api/rules/changed-values.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
+import { toOneLine } from "../../lib/one-line.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { Application } from "../verdicts/application.ts";
 import { type ContainerFailure, restartsMin } from "../verdicts/container-failure.ts";
@@ -29,10 +31,12 @@ export function podTrouble(pod: Pod, { reason }: ContainerFailure): Trouble | un
     : `bramble describe -n ${namespace} pod ${name}`;
   const words =
     reason === "OOMKilled" ? "Raise its memory limit, or free memory on its board. See its limits" : "See why";
+  const changed = pod.metadata.annotations?.[changedValuesAnnotation];
+  const hint = isCrashing && changed ? `It was started after a change of ${toOneLine(changed, 200)}. ` : "";
   return {
     severity: "warning",
     title: failureWords[reason]?.(shown) ?? `${shown} cannot start: its container cannot be created`,
-    advice: `${isCrashing ? "See its last log lines" : words}: ${command}`,
+    advice: `${hint}${isCrashing ? "See its last log lines" : words}: ${command}`,
     command,
     ...(pod.spec.nodeName !== undefined && { node: pod.spec.nodeName }),
     namespace,

@@ -115,3 +115,33 @@ it("does not blame an undone version for a later crash of the restored one", asy
   expect(out).toContain("These pods run revision 3, not the earlier update that was undone.");
   expect(out).not.toContain("exit code 3");
 });
+
+it("warns once when the pods cannot get the current values, also while it waits", async () => {
+  const { test } = fleet.small;
+  const configMaps = "/api/v1/namespaces/default/configmaps";
+  await test.send("POST", configMaps, { metadata: { name: "sensor" }, data: { MODE: "one" } });
+  const containers = [{ name: "main", image: "v1", envFrom: [{ configMapRef: { name: "sensor" } }] }];
+  const template = { metadata: { labels: { app: "web" } }, spec: { containers } };
+  await fleet.setPolicy({
+    deadlineSeconds: 3,
+    stages: [
+      { name: "first", count: 1, waitSeconds: 1 },
+      { name: "rest", approval: true },
+    ],
+  });
+  await fleet.create({ "bramble.io/rollout-policy": "careful", "bramble.io/restart-on-change": "true" }, "v1", {
+    template,
+  });
+  await fleet.is("Complete");
+  await test.send("PATCH", `${configMaps}/sensor`, { data: { MODE: "two" } }, "application/merge-patch+json");
+  await fleet.says("waits for `bramble rollout approve`");
+  const warning = /Warning: the pods keep their earlier values, because ConfigMap sensor does not exist/g;
+  const waiting = rollout("status");
+  await fleet.small.pass(500);
+  await test.send("DELETE", `${configMaps}/sensor`);
+  await fleet.small.pass(500);
+  await rollout("approve");
+  await fleet.is("Complete");
+  expect((await waiting).err.match(warning)).toHaveLength(1);
+  expect((await rollout("status")).err.match(warning)).toHaveLength(1);
+});

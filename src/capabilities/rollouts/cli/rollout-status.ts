@@ -7,7 +7,7 @@ import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { retry } from "../../../cli/poll.ts";
 import { successBody } from "../../../client/reply.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
-import { rollbackWarnings } from "../contract/annotations.ts";
+import { rollbackWarnings, valuesWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
@@ -32,8 +32,17 @@ export async function showRolloutStatus(
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const { kind, name } = target;
-  const show = createProgressPrinter(session, target, watch);
+  const showProgress = createProgressPrinter(session, target, watch);
   let workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
+  // The first request has printed its own warnings.
+  const warned = new Set(valuesWarnings(workload));
+  const show = (current: PlainObject) => {
+    for (const warning of valuesWarnings(current).filter((each) => !warned.has(each))) {
+      warned.add(warning);
+      session.io.err(`Warning: ${warning}\n`);
+    }
+    return showProgress(current);
+  };
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
   if ((await show(workload)) || !watch) return;

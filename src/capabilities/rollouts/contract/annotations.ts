@@ -18,8 +18,6 @@ export const approvedAnnotation = "bramble.io/rollout-approved";
 
 /** Set by the fleet while a workload's pods run other values than its ConfigMaps and Secrets have: which, and why. */
 export const valuesDifferAnnotation = "bramble.io/values-differ";
-/** Set by the fleet on a revision: the keys that differ from the revision before. On a pod: the keys that had just changed. */
-export const changedValuesAnnotation = "bramble.io/changed-values";
 
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
 export function readBooleanAnnotation({ metadata }: Annotated, key: string): boolean | undefined {

@@ -8,6 +8,7 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { changedValuesAnnotation } from "../../../api/rules/changed-values.ts";
 import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
 import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
@@ -18,7 +19,6 @@ import { StatusWriter } from "../../../controllers/status-writer.ts";
 import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "../../../controllers/update-gates.ts";
 import {
   approvedAnnotation,
-  changedValuesAnnotation,
   pausedAnnotation,
   undoneAnnotation,
   valuesDifferAnnotation,

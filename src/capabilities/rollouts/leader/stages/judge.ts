@@ -1,7 +1,7 @@
 /** Evaluates one workload's rollout from its last state, its pods and the elapsed time. Does no I/O. */
 
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { changedValuesAnnotation } from "../../contract/annotations.ts";
+import { changedValuesAnnotation } from "../../../../api/rules/changed-values.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import { MemberTimes, type Moment } from "../../contract/stages/member-times.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";

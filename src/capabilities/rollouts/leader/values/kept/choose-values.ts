@@ -79,7 +79,7 @@ export function isNewTemplate({ view, status }: Pick<ValuesCase, "view" | "statu
 
 /** Keeps the values that the pods have now. The template stays as it is, so no pod restarts. */
 function beginKeeping(given: ValuesCase, seen: ValuesRecord["seen"]): ValuesChoice {
-  const { workload, view, findCurrent, findCopy } = given;
+  const { workload, view, status, findCurrent, findCopy } = given;
   const { template } = workload.spec;
   const stamp = template.metadata.annotations?.[stampAnnotation];
   const hasCopies = listValueReferences(template).every((use) => readStampedFamily(stamp ?? "", use, findCopy));
@@ -88,7 +88,9 @@ function beginKeeping(given: ValuesCase, seen: ValuesRecord["seen"]): ValuesChoi
   const annotations = view.pods.map(({ metadata }) => metadata.annotations ?? {});
   const known = annotations.find((each) => each[stampAnnotation] === stale)?.[keptValuesAnnotation];
   if (known !== undefined) return { type: "stay", copies: [], record: { first: known, stale, seen } };
-  const refs = [template, ...view.pods].flatMap((user) => listValueReferences(user));
+  // An undo may return to the good revision although none of its pods is left.
+  const good = view.revisions.filter(({ version }) => version === status.good).map((revision) => revision.template());
+  const refs = [template, ...good, ...view.pods].flatMap((user) => listValueReferences(user));
   const { stamp: first, copies } = buildCopies(workload, refs, findCurrent, stale);
   return { type: "stay", copies, record: { first, stale, seen } };
 }

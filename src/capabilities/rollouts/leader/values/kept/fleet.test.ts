@@ -292,3 +292,53 @@ it("keeps its stamp when `kubectl replace` sends the manifest again", async () =
   const reply = await fleet.small.test.send("PUT", path, { metadata, spec: { ...spec, template } });
   expect(reply.body).toMatchObject({ spec: { template: { metadata: spec.template.metadata } } });
 });
+
+it("gives a copied workload its own copies and the current values", async () => {
+  await start("DaemonSet", careful);
+  await setMode("two");
+  await approve();
+  const { metadata } = Object(await fleet.small.client.get(fleet.resource, web)).spec.template;
+  const labels = { app: "other" };
+  const spec = { selector: { matchLabels: labels }, template: { ...template, metadata: { ...metadata, labels } } };
+  const other = { metadata: { name: "other", annotations: careful }, spec };
+  await send("POST", "/apis/apps/v1/namespaces/default/daemonsets", other);
+  await runs([...all("two"), ...all("two")]);
+  await fleet.small.pass(2_500);
+  const owners = (await listCopies(configMapResource)).map((copy) => copy.metadata.ownerReferences?.[0]?.name);
+  expect(owners).toContain("other");
+});
+
+describe("a quota that refuses copies", () => {
+  const setQuota = (hard: object) =>
+    send("POST", `${home}/resourcequotas`, { metadata: { name: "few" }, spec: { hard } });
+  const waitForRefusal = () =>
+    fleet.small.until("it reports the quota", async () =>
+      /cannot be kept.*quota/.test((await readAnnotations())["bramble.io/values-differ"] ?? ""),
+    );
+
+  it("does not stop a workload that has never had any, as after an upgrade", async () => {
+    await start("DaemonSet", restarts);
+    await setQuota({ secrets: "1" });
+    await fleet.small.pass(500);
+    await fleet.patch({ metadata: { annotations: { "bramble.io/auto-rollback": "true" } } });
+    await waitForRefusal();
+    await fleet.patch({ spec: { template: { spec: { containers: [{ ...container, image: "v2" }] } } } });
+    await fleet.runs(all("v2"));
+  });
+
+  it("leaves the pods their values, and is not filled by refused attempts", async () => {
+    await start("DaemonSet", careful);
+    await setQuota({ secrets: "2" });
+    await fleet.small.pass(500);
+    await setPassword("second");
+    await setMode("two");
+    await waitForRefusal();
+    await setMode("three");
+    await fleet.small.pass(1_500);
+    expect(await listModes()).toEqual(all("one"));
+    expect((await listCopies(configMapResource)).map((copy) => Object(copy).data.MODE).sort()).toEqual([
+      "one",
+      "three",
+    ]);
+  });
+});

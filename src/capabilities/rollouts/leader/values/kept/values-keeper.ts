@@ -1,8 +1,11 @@
 /** Writes what `chooseValues` decides: the copies, the template's stamp, and the annotations that tell of them. */
+
 import { configMapResource } from "../../../../../api/kinds/config-map.ts";
 import type { Pod } from "../../../../../api/kinds/pod.ts";
 import { secretResource } from "../../../../../api/kinds/secret.ts";
+import { controllerOf } from "../../../../../api/meta/owner.ts";
 import type { AnyResource } from "../../../../../api/resource.ts";
+import { changedValuesAnnotation } from "../../../../../api/rules/changed-values.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
 import type { Watch } from "../../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../../client/event-recorder.ts";
@@ -11,7 +14,7 @@ import { PodWriter } from "../../../../../controllers/pod-writer.ts";
 import { canonicalJson } from "../../../../../lib/canonical-json.ts";
 import { messageOf } from "../../../../../lib/errors.ts";
 import { contentAnnotation } from "../../../../compose/contract/annotations.ts";
-import { changedValuesAnnotation, valuesDifferAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { valuesDifferAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {
   type FindValues,
@@ -79,11 +82,12 @@ export class ValuesKeeper {
     const { workload, view, state } = kept;
     if (!keepsValues(workload)) return this.release(kept, signal);
     const { namespace = "", uid } = workload.metadata;
+    const record = valuesRecord.read(state).value;
     const choice = chooseValues({
       workload,
       view,
       status: state.status,
-      record: valuesRecord.read(state).value,
+      record,
       findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
       findCopy: this.#createFinder(workload),
       findFault: () => this.#findFault(view.pods),
@@ -97,13 +101,16 @@ export class ValuesKeeper {
       return { isPending: true, recheckMs: settlesAtMs - nowMs };
     }
     try {
+      if (record !== undefined && choice.copies.length > 0)
+        await this.#deleteUnused(kept, record, choice.copies, signal);
       for (const copy of choice.copies) await this.#createCopy(copy, signal);
     } catch (error) {
       if (signal.aborted) throw error;
       this.#settlesAtMs.set(uid, settlesAtMs);
       const difference = `its values cannot be kept for a rollout: ${messageOf(error)}`;
-      // A rollout that is under way goes on, so that it can still be undone.
-      return { isPending: (await this.#reportDifference(kept, difference)) || isNew, recheckMs: retryMs };
+      // A rollout that is under way goes on, so that it can still be undone. So do all while no values are kept yet.
+      const mustWait = isNew && record !== undefined;
+      return { isPending: (await this.#reportDifference(kept, difference)) || mustWait, recheckMs: retryMs };
     }
     return { isPending: await this.#applyChoice(kept, choice, signal) };
   }
@@ -143,12 +150,16 @@ export class ValuesKeeper {
     await this.#writeRecord(state, record, signal);
     await this.#annotatePods(view.pods, record, signal);
     await this.#noteChangedKeys(kept, record, signal);
-    await this.#deleteCopies(findUnusedCopies(workload, view, record, this.#values.listOwnedCopies(workload)), signal);
+    await this.#deleteUnused(kept, record, [], signal);
     return this.#reportDifference(kept, difference);
   }
 
-  #createFinder({ metadata: { namespace = "" } }: Workload): FindValues {
-    return (kind, name) => this.#values.findStored(kind, namespace, name);
+  /** Ignores the copies of other workloads, which a copied template names: their owner may delete them at any time. */
+  #createFinder({ metadata: { namespace = "", uid } }: Workload): FindValues {
+    return (kind, name) => {
+      const copy = this.#values.findStored(kind, namespace, name);
+      return copy !== undefined && (controllerOf(copy)?.uid ?? uid) === uid ? copy : undefined;
+    };
   }
 
   #findFault(pods: readonly Pod[]): string | undefined {
@@ -164,6 +175,16 @@ export class ValuesKeeper {
     if (informer.cache.get(objectKey(copy)) !== undefined) return;
     const written = await client.create(findResource(copy), copy, signal);
     await informer.whenCaughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  /** Also runs before `planned` are created, because the copies of a refused attempt may fill a quota. */
+  #deleteUnused({ workload, view }: KeptWorkload, record: ValuesRecord, planned: readonly Copy[], signal: AbortSignal) {
+    const names = new Set(planned.map(({ metadata }) => metadata.name));
+    const unused = findUnusedCopies(workload, view, record, this.#values.listOwnedCopies(workload));
+    return this.#deleteCopies(
+      unused.filter(({ metadata }) => !names.has(metadata.name)),
+      signal,
+    );
   }
 
   async #deleteCopies(copies: readonly Copy[], signal: AbortSignal): Promise<void> {

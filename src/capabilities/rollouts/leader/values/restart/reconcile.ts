@@ -6,6 +6,7 @@ import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts
 import { statefulSetResource } from "../../../../../api/kinds/apps/stateful-set.ts";
 import { isNodeReady, nodeResource } from "../../../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
+import { changedValuesAnnotation } from "../../../../../api/rules/changed-values.ts";
 import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
 import { podOwner } from "../../../../../api/rules/pod-owner.ts";
 import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
@@ -21,7 +22,7 @@ import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
 import { inParallel } from "../../../../../lib/in-parallel.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
-import { changedValuesAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
 import { FleetValues } from "../fleet-values.ts";
 import { listValueReferences } from "../value-uses.ts";
