@@ -311,7 +311,7 @@ if [ "$engine" = podman ] || [ "$chosen_engine" = podman ]; then
   "$scratch/bramble" engine "$engine" | sed 's/^/  /' ||
     stop "the engine is not set up: see above; 'bramble engine $engine --yes' changes that of a board with pods"
 fi
-examine "what the doctor says of this board"
+examine "checks by bramble doctor"
 
 # --- The program and its service.
 

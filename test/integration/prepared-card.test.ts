@@ -20,7 +20,7 @@ import { unusedServices } from "../../src/apiserver/testing/unused-services.ts";
 import { cardCommands } from "../../src/capabilities/install/linux/card-commands.ts";
 import { findKnownFleets } from "../../src/capabilities/install/linux/laptop-kubeconfigs.ts";
 import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
-import { brambleCommand } from "../../src/cli/testing/bramble-command.ts";
+import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
 import { initFleet } from "../../src/daemon/commands/init.ts";
 import { joinFleet } from "../../src/daemon/commands/join.ts";
 import { type FirstBootBoard, firstBoot } from "../../src/daemon/first-boot/first-boot.ts";
@@ -124,6 +124,7 @@ describe("a card that founds a fleet", () => {
     const kubeconfig = join(scratch, ".kube/bramble-home.yaml");
     expect((await bramble(`card sign-in ${server}`)).out).toContain(kubeconfig);
     expect(readdirSync(join(scratch, ".kube"))).toEqual(["bramble-home.yaml"]);
+    await expect(connectAsAdministrator({ dataDir: scratch })).rejects.toThrow(`set KUBECONFIG to ${kubeconfig},`);
     expect((await bramble(`card sign-in ${server}`)).err).toContain(`use ${kubeconfig}`);
     expect((await bramble(`card prepare ${card} --found farm`)).err).toContain("has joined a fleet already");
     const another = folderWith(ownImage);
@@ -144,6 +145,13 @@ describe("a card that founds a fleet", () => {
     const { err } = await bramble(`card sign-in ${await serve(await start(card))}`);
     expect(err).toContain("has not founded its fleet from this laptop's card");
     expect(readdirSync(join(scratch, ".kube"))).toEqual(["bramble-home.pending.json"]);
+  });
+
+  it("can be prepared twice, but a second founding card gets a warning", async () => {
+    expect((await bramble(`card prepare ${await foundingCard()} --found home`)).err).toBe("");
+    const { code, err } = await bramble(`card prepare ${folderWith(ownImage)} --found home`);
+    expect(err).toContain("has already prepared a card that founds home");
+    expect(code).toBe(0);
   });
 
   it("can be written by hand, and then has no laptop", async () => {
@@ -175,6 +183,16 @@ describe("a card that founds a fleet", () => {
   });
 });
 
+it("tells a user who may not create tokens to ask an administrator", async () => {
+  const card = folderWith(ownImage);
+  const refuse = async () => ({ status: 403, body: {} });
+  const connect = async () => connectionTo({ request: refuse, watch: () => expect.unreachable() });
+  const actions = { ...cardCommands.actions, connect };
+  const { err } = await brambleCommand(`card prepare ${card} --kubeconfig shop.yaml`, { actions });
+  expect(err).toContain("may not add boards to the fleet home: ask an administrator");
+  expect(readdirSync(card)).toEqual(Object.keys(ownImage));
+});
+
 describe("preparing a maker's card", () => {
   it("replaces only Bramble's files the second time", async () => {
     const card = folderWith({ ...makersSystem, "bramble-error.txt": "old" });
@@ -198,6 +216,14 @@ describe("preparing a maker's card", () => {
     const { err } = await bramble(`card prepare ${card} --release ${await releaseOf("1.0.0")} --found home`);
     expect(readdirSync(join(card, "bramble-install"))).toEqual(["notes.txt"]);
     expect(err).toContain(message);
+  });
+
+  it("warns of settings that were saved under a wrong name", async () => {
+    const misnamed = { "Bramble.yaml.txt": "", "bramble.yml": "", "user-data.txt": "" };
+    const card = folderWith({ ...makersSystem, ...misnamed, "bramble.yaml": "", "user-data.original": "" });
+    const { err } = await bramble(`card prepare ${card} --release ${await releaseOf("1.0.0")} --found home`);
+    expect(err.match(/(?<=will ignore )[^:]+/g)?.sort()).toEqual(Object.keys(misnamed));
+    expect(err).toContain("user-data.txt: if it holds your settings, rename it to user-data,");
   });
 
   it("does not delete the release that it installs", async () => {

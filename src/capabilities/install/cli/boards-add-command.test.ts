@@ -1,6 +1,8 @@
 /** What `boards add` does about boards that fail. test/install/boards-add.install.test.ts runs it on real systems. */
-import { expect, it } from "vitest";
-import { brambleCommand } from "../../../cli/testing/bramble-command.ts";
+import { expect, it, vi } from "vitest";
+import type { ApiTransport } from "../../../api/exchange.ts";
+import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
 import { type BoardShell, LinkError, type ShellRequest } from "./board-shell.ts";
 import type { KnownFleet } from "./plan.ts";
 
@@ -23,7 +25,11 @@ function shellOf(
 function boardsAdd(
   boards: string | readonly string[],
   openBoardShell: (request: ShellRequest) => Promise<BoardShell>,
-  { flags = [], known = [] }: { flags?: readonly string[]; known?: readonly KnownFleet[] } = {},
+  {
+    flags = [],
+    known = [],
+    api,
+  }: { flags?: readonly string[]; known?: readonly KnownFleet[]; api?: ApiTransport } = {},
 ) {
   const words = [
     "boards",
@@ -41,6 +47,7 @@ function boardsAdd(
       findKnownFleets: async () => known,
       openInstallRelease: async () => release,
       hasTerminal: () => false,
+      ...(api && { connect: async () => connectionTo(api) }),
     },
   });
 }
@@ -103,6 +110,24 @@ it("founds no second fleet for a mistyped --fleet", async () => {
   const flags = ["--kubeconfig", "home.yaml", "--fleet", "hoem"];
   const { err } = await boardsAdd("pi@shed", () => expect.unreachable(), { flags, known });
   expect(err).toContain("home.yaml is for the fleet home, not hoem");
+});
+
+it.each([
+  ["may not create tokens", { ...administrator, groups: ["system:authenticated"] }, 0],
+  ["may create tokens, but not list the voters", administrator, 1],
+])("installs nothing for a user who %s", async (_, user, refusalsExpected) => {
+  const known = [{ fleet: "home", caSha256: "aa", path: "shop.yaml", isChosen: true }];
+  const real = (await TestApi.open(1)).api.asTransport(user);
+  const refuse = vi.fn(async () => ({ status: 403, body: {} }));
+  const api: ApiTransport = {
+    watch: () => expect.unreachable(),
+    request: (request) => (request.path.endsWith("/selfsubjectaccessreviews") ? real.request(request) : refuse()),
+  };
+  const open = async () => shellOf(piFacts, () => expect.unreachable());
+  const { code, err } = await boardsAdd("pi@shed", open, { known, api });
+  expect(err).toContain("bramble: the user of shop.yaml may not add boards to the fleet home");
+  expect(refuse).toHaveBeenCalledTimes(refusalsExpected);
+  expect(code).toBe(1);
 });
 
 it("gives the installer the release's apt repository", async () => {

@@ -16,6 +16,12 @@ export interface SignedIn {
   readonly kubeconfig: string;
 }
 
+export interface SignInRequest {
+  readonly laptop: LaptopRequest;
+  /** Whether this laptop had made the request before, for this card or another. */
+  readonly isReused: boolean;
+}
+
 /** Each action throws `UsageError` for a problem that the user can solve. */
 export interface CardActions extends Pick<LaptopActions, "openInstallRelease" | "findKnownFleets"> {
   readCard(path: string): Promise<Card>;
@@ -24,7 +30,7 @@ export interface CardActions extends Pick<LaptopActions, "openInstallRelease" | 
   /** Writes the files and the installer to the card, and resolves when they are flushed. */
   writeCard(path: string, files: readonly CardFile[], installer?: Installer): Promise<void>;
   /** Creates this laptop's key and certificate request for a future fleet, or returns the earlier request. */
-  requestSignIn(fleet: string): Promise<LaptopRequest>;
+  requestSignIn(fleet: string): Promise<SignInRequest>;
   /** Gets this laptop's certificate and saves a kubeconfig. Throws `FleetUnreachableError` if the server is down. */
   completeSignIn(server: string): Promise<SignedIn>;
 }

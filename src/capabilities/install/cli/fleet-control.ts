@@ -1,5 +1,6 @@
 /** The requests of `boards add` to the fleet: through a voter's shell, or through the API if no voter was named. */
 import { z } from "zod";
+import { tokenNamespace } from "../../../api/board-token.ts";
 import { isNodeReady, nodeSchema } from "../../../api/kinds/node.ts";
 import { quantityValue } from "../../../api/meta/quantity.ts";
 import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
@@ -55,6 +56,19 @@ export function controlByApi(fleet: FleetConnection, io: CliContext): FleetContr
     createToken: () => captureOutput((quiet) => createToken(fleet, token, quiet)),
     deleteToken: (id) => captureOutput((quiet) => deleteToken(fleet, id, quiet)),
   };
+}
+
+const allowedSchema = z.object({ status: z.object({ allowed: z.literal(true) }) });
+
+/** Asks the fleet whether the kubeconfig's user may create join tokens. This changes nothing in the fleet. */
+export async function mayCreateTokens({ api }: FleetConnection): Promise<boolean> {
+  const body = {
+    apiVersion: "authorization.k8s.io/v1",
+    kind: "SelfSubjectAccessReview",
+    spec: { resourceAttributes: { verb: "create", resource: "secrets", namespace: tokenNamespace } },
+  };
+  const path = `/apis/${body.apiVersion}/selfsubjectaccessreviews`;
+  return allowedSchema.safeParse(successBody(await api.request({ method: "POST", path, body }))).success;
 }
 
 const nodeListSchema = z.object({ items: z.array(nodeSchema) });

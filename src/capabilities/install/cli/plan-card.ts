@@ -1,5 +1,6 @@
 /** Decides which files of a boot partition must change so that its system installs Bramble. Does no I/O. */
 import { parseDocument } from "yaml";
+import { bootFileName } from "../../../cli/boot-file.ts";
 import { withMemoryCgroup } from "../../../doctor/kernel-command-line.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { textOfBytes, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
@@ -57,6 +58,16 @@ export function planCard(card: Card): CardPlan {
   return { files: plans.flatMap(({ files }) => files), notes: plans.flatMap(({ notes }) => notes) };
 }
 
+/** Returns a warning for each settings file whose name has a wrong ending, such as the `.txt` that Notepad adds. */
+export function findMisnamedFiles({ names }: Card): readonly string[] {
+  const removeEndings = (name: string) => name.toLowerCase().replace(/(\.(txt|ya?ml))+$/, "");
+  return names.flatMap((name) => {
+    const meant = [bootFileName, ...cloudInitNames].find((each) => removeEndings(each) === removeEndings(name));
+    if (meant === undefined || meant === name.toLowerCase()) return [];
+    return `warning: the board will ignore ${name}: if it holds your settings, rename it to ${meant}, and run this command again`;
+  });
+}
+
 /** The text of a file with Unix line ends; empty if the file is missing. Throws `UsageError`. */
 export function readCardText({ path, files }: Card, name: string): string {
   try {
@@ -75,7 +86,7 @@ function startsFirstRun(card: Card, name: string): boolean {
 
 function explainUnusable({ path, names }: Card): string {
   if (!names.includes("config.txt"))
-    return `${path} is not a boot partition: write the card with Raspberry Pi Imager, insert it again, and give the folder of its partition bootfs or system-boot`;
+    return `${path} is not a boot partition: give the card's folder that holds config.txt, usually bootfs or system-boot; if the card has none, write it with Raspberry Pi Imager and insert it again`;
   return `${path} has neither cloud-init's user-data and meta-data nor Imager's firstrun.sh, so the board would install nothing: write the card again with a user in Imager's settings, or start the board and use \`bramble boards add\``;
 }
 

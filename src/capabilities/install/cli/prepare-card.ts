@@ -1,4 +1,5 @@
 /** `bramble card prepare`: checks the card and the release, gets the board's admission to a fleet, and writes the card. */
+import { ApiError } from "../../../api/api-error.ts";
 import { bootFileName, errorFileName, removalNote } from "../../../cli/boot-file.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
@@ -10,7 +11,7 @@ import type { CardActions } from "./card-actions.ts";
 import { firstBootScript } from "./card-scripts.ts";
 import { type BoardSettings, editBootFile, type Membership } from "./edit-boot-file.ts";
 import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } from "./install-release.ts";
-import { type Card, hasOwnImage, planCard, readCardText } from "./plan-card.ts";
+import { type Card, findMisnamedFiles, hasOwnImage, planCard, readCardText } from "./plan-card.ts";
 
 export interface PrepareFlags extends AdministratorFiles, BoardSettings, Partial<ReleaseFlags> {
   readonly found?: string;
@@ -45,12 +46,12 @@ export async function prepareCard(path: string, flags: PrepareFlags, actions: Ac
   const files = release && (await checkRelease(release, flags.arch, io));
   await actions.requireCardSpace(path, files ?? []);
 
-  const { membership, advice } = await prepareAdmission(flags, actions, io);
+  const { membership, advice } = await prepareAdmission(card, flags, actions, io);
   const bootFile = { name: bootFileName, content: editBootFile(card, membership, flags) };
   const settings = { engine: flags.engine, aptUrl: release?.aptUrl };
   const installer = files && { release: files, firstBootScript: firstBootScript(settings) };
   await actions.writeCard(path, [bootFile, ...plan.files], installer);
-  for (const note of plan.notes) io.err(`${note}\n`);
+  for (const note of [...plan.notes, ...findMisnamedFiles(card)]) io.err(`${note}\n`);
   io.out(`${path} is prepared${release === undefined ? "" : ` with Bramble ${release.version}`}. ${advice}
 If the board does not appear, read ${errorFileName} on its card.
 `);
@@ -86,18 +87,26 @@ async function checkRelease(
   }
 }
 
-async function prepareAdmission(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
+async function prepareAdmission(card: Card, flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
   const { found, join, token, voter } = flags;
-  if (found !== undefined)
-    return {
-      membership: { newFleet: { name: found, laptop: await actions.requestSignIn(found) } },
-      advice: `Eject the card and start the board: it founds the fleet ${found}. Then, on this laptop:\n\n    bramble card sign-in BOARD-NAME-OR-ADDRESS\n\nPrepare the other cards after that, without --found.`,
-    };
+  if (found !== undefined) return admitAsFounder(card, found, actions, io);
   if (token === undefined) return admitWithNewToken(flags, actions, io);
   if (join === undefined) throw new UsageError("a token needs the address of a voter: give it with --join");
   return {
     membership: { fleet: { address: join, token: formatJoinToken(token), voter } },
     advice: `Eject the card and start the board: it joins the fleet at ${join}.`,
+  };
+}
+
+async function admitAsFounder(card: Card, fleet: string, actions: Actions, io: CliContext): Promise<Admission> {
+  const { laptop, isReused } = await actions.requestSignIn(fleet);
+  if (isReused && !readCardText(card, bootFileName).includes(laptop.secret))
+    io.err(
+      `warning: this laptop has already prepared a card that founds ${fleet}, and two such cards make two separate fleets: if you still have that card, start its board, sign in, and prepare this card again without --found\n`,
+    );
+  return {
+    membership: { newFleet: { name: fleet, laptop } },
+    advice: `Eject the card and start the board: it founds the fleet ${fleet}. Then, on this laptop:\n\n    bramble card sign-in BOARD-NAME-OR-ADDRESS\n\nPrepare the other cards after that, without --found.`,
   };
 }
 
@@ -108,7 +117,13 @@ async function admitWithNewToken(flags: PrepareFlags, actions: Actions, io: CliC
   if (join === undefined && /^(localhost|127\.[\d.]+|\[::1\]):/.test(address))
     throw new UsageError(`the board cannot reach the fleet at ${address}: give a voter's address with --join`);
   const description = name === undefined ? "a card" : `the card of ${name}`;
-  const { token, expiresMs } = await issueToken(fleet, { ttlMs, voter, description }, io);
+  const { token, expiresMs } = await issueToken(fleet, { ttlMs, voter, description }, io).catch((cause: unknown) => {
+    if (!(cause instanceof ApiError && cause.code === 403)) throw cause;
+    throw new UsageError(
+      `the kubeconfig's user may not add boards to the fleet ${fleet.fleet}: ask an administrator for a token, and give it with --token and --join`,
+      { cause },
+    );
+  });
   return {
     membership: { fleet: { address, token, voter } },
     advice: `Eject the card and start the board before ${formatUtcTime(expiresMs)}: it joins the fleet ${fleet.fleet}.`,

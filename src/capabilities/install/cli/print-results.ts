@@ -44,7 +44,7 @@ export function printResults(destinations: readonly string[], results: BoardResu
   if (missing.length > 0)
     throw new ExitCode(
       1,
-      `Not added: ${missing.join(", ")}. Run the same command again: it skips the steps that are done.`,
+      `Not added: ${missing.join(", ")}. Fix the problems above, then run the command again: it skips the steps that are done.`,
     );
   if (fleetFailure !== undefined) throw new ExitCode(1, "");
 }

@@ -1,8 +1,16 @@
 /** Connects `boards add` to the boards' fleet, and makes sure that this machine has a kubeconfig for it. */
+import { ApiError } from "../../../api/api-error.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { BoardLink } from "./board-link.ts";
-import { controlByApi, controlByShell, type FleetControl, readMembers, readVoters } from "./fleet-control.ts";
+import {
+  controlByApi,
+  controlByShell,
+  type FleetControl,
+  mayCreateTokens,
+  readMembers,
+  readVoters,
+} from "./fleet-control.ts";
 import type { LaptopActions } from "./laptop-actions.ts";
 import type { KnownFleet } from "./plan.ts";
 
@@ -22,7 +30,7 @@ export interface FleetRoutes {
   readonly known: KnownFleet | undefined;
 }
 
-/** Connects to the fleet through a voter's shell or a kubeconfig. Throws `UsageError` if it does not answer. */
+/** Connects to the fleet through a voter's shell or a kubeconfig. Throws `UsageError` if that fails or is forbidden. */
 export async function connectToFleet(
   routes: FleetRoutes,
   files: AdministratorFiles,
@@ -48,13 +56,19 @@ export async function connectToFleet(
   try {
     const fleet = await actions.connect(known.isChosen ? files : { dataDir: files.dataDir, kubeconfig: known.path });
     const control = controlByApi(fleet, io);
-    return { name, control, takenNames: await readNames(control), keepKubeconfig: async () => known.path };
+    // Ask now, because the first token is needed only after the boards have been installed.
+    if (await mayCreateTokens(fleet))
+      return { name, control, takenNames: await readNames(control), keepKubeconfig: async () => known.path };
   } catch (cause) {
-    throw new UsageError(
-      `the fleet ${name} of ${known.path} does not answer (${messageOf(cause)}): name one of its voters too; after a rekey, or if the fleet no longer exists, move that file away`,
-      { cause },
-    );
+    if (!(cause instanceof ApiError && cause.code === 403))
+      throw new UsageError(
+        `the fleet ${name} of ${known.path} does not answer (${messageOf(cause)}): name one of its voters too; after a rekey, or if the fleet no longer exists, move that file away`,
+        { cause },
+      );
   }
+  throw new UsageError(
+    `the user of ${known.path} may not add boards to the fleet ${name}: ask an administrator to add them, or give an administrator's kubeconfig with --kubeconfig`,
+  );
 }
 
 async function readNames(control: FleetControl): Promise<readonly string[]> {

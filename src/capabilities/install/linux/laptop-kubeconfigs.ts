@@ -1,13 +1,17 @@
 /** Finds the kubeconfigs of fleets on this machine, and saves new ones. No existing file is ever changed. */
 import { existsSync } from "node:fs";
-import { mkdir, readdir, writeFile } from "node:fs/promises";
-import { homedir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { hasErrorCode, ignoreMissingPath, messageOf, UsageError } from "../../../lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
 import { administratorKubeconfig, kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
 import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
 import { fleetNameFromCa, readKubeconfig } from "../../../platform/host/clients/read-kubeconfig.ts";
+import {
+  kubeDirectory,
+  listSavedKubeconfigs,
+  savedKubeconfigPath,
+} from "../../../platform/host/clients/saved-kubeconfigs.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { requireNewFile } from "../../../platform/host/new-file.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
@@ -15,12 +19,6 @@ import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
 import type { VoterKubeconfig } from "../cli/laptop-actions.ts";
 import type { KnownFleet } from "../cli/plan.ts";
-
-const kubeDirectory = () => join(homedir(), ".kube");
-
-export function savedKubeconfigPath(fleet: string): string {
-  return join(kubeDirectory(), `bramble-${fleet}.yaml`);
-}
 
 /** Lists the fleets with a kubeconfig on this machine, or throws `UsageError`. `--kubeconfig` may name a new file. */
 export async function findKnownFleets(files: AdministratorFiles): Promise<readonly KnownFleet[]> {
@@ -37,15 +35,14 @@ export async function findKnownFleets(files: AdministratorFiles): Promise<readon
       `${path} is for a cluster that is not a fleet of bramble: give --kubeconfig the name of a new file`,
     );
   }
-  const names = (await readdir(kubeDirectory()).catch(ignoreMissingPath)) ?? [];
-  const saved = names.filter((name) => /^bramble-.+\.yaml$/.test(name)).map((name) => join(kubeDirectory(), name));
+  const saved = await listSavedKubeconfigs();
   // Look for a voter's own kubeconfig only on Linux. On Windows, any user could create that path.
   const ofVoter = process.platform === "linux" ? [new FleetDirectory(dataDir).adminKubeconfigPath] : [];
   const usual = [join(kubeDirectory(), "config"), ...ofVoter];
   // Ignore errors in the default files: they may be missing, or be for other clusters and unreadable to bramble.
   const found = await Promise.all([
     kubeconfigList === undefined ? undefined : readFleet(files, kubeconfigList, true).catch(() => undefined),
-    ...saved.sort().map((path) => readFleet({ dataDir, kubeconfig: path }, path, false)),
+    ...saved.map((path) => readFleet({ dataDir, kubeconfig: path }, path, false)),
     ...usual.map((path) => readFleet({ dataDir, kubeconfig: path }, path, false).catch(() => undefined)),
   ]);
   return found.flatMap((fleet) => fleet ?? []);

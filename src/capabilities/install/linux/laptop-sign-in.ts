@@ -7,6 +7,7 @@ import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "../
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { HttpsTransport } from "../../../platform/host/clients/https-transport.ts";
 import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
+import { savedKubeconfigPath } from "../../../platform/host/clients/saved-kubeconfigs.ts";
 import { randomHex } from "../../../platform/host/secure-random.ts";
 import { fetchUnverifiedCas } from "../../../platform/pki/authority-of-server.ts";
 import { authorityProof } from "../../../platform/pki/authority-proof.ts";
@@ -15,25 +16,24 @@ import {
   type FirstSignIn,
   firstSignInPath,
   firstSignInSchema,
-  type LaptopRequest,
   laptopRequestSchema,
 } from "../../../protocol/first-sign-in.ts";
-import type { SignedIn } from "../cli/card-actions.ts";
-import { createPrivateFile, savedKubeconfigPath } from "./laptop-kubeconfigs.ts";
+import type { SignedIn, SignInRequest } from "../cli/card-actions.ts";
+import { createPrivateFile } from "./laptop-kubeconfigs.ts";
 
 const pendingSchema = z.object({ keyPem: z.string(), laptop: laptopRequestSchema });
 const otherWay = "run `sudo bramble kubeconfig` on the board instead";
 const fileRemedy = "move it away or make its folder writable, then run this command again";
 
 /** Creates and saves the laptop's key and certificate request. Reuses an earlier one, so that its card stays usable. */
-export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
+export async function requestSignIn(fleet: string): Promise<SignInRequest> {
   requireNoKubeconfig(fleet);
   const pending = await readPending(fleet);
-  if (pending !== undefined) return pending.laptop;
+  if (pending !== undefined) return { laptop: pending.laptop, isReused: true };
   const { keyPem, csrPem } = await createKeyAndCsr("laptop");
   const laptop = { request: csrPem, secret: randomHex(32) };
   await createPrivateFile(pendingPath(fleet), JSON.stringify({ keyPem, laptop }), fileRemedy);
-  return laptop;
+  return { laptop, isReused: false };
 }
 
 /** Gets the certificate and saves a kubeconfig, if the server proves that this laptop made its card. Sends no secret. */

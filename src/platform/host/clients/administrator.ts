@@ -1,6 +1,5 @@
 /** Finds the administrator's kubeconfig and connects the `bramble` command to the fleet with it. */
 import { readFile } from "node:fs/promises";
-import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import type { AdministratorFiles, ExecRequest, FleetConnection } from "../../../cli/cli-actions.ts";
 import { FleetUnreachableError, hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
@@ -12,23 +11,29 @@ import { findRespondingVoter } from "./answering-voter.ts";
 import { executeInPod } from "./exec-client.ts";
 import { HttpsTransport } from "./https-transport.ts";
 import { type KubeconfigFile, type KubeconfigUser, readKubeconfigs } from "./read-kubeconfig.ts";
+import { kubeDirectory, listSavedKubeconfigs } from "./saved-kubeconfigs.ts";
 
 /** Reads the given kubeconfig, or a voter's own (on Linux) or kubectl's (elsewhere). Throws `UsageError` if missing. */
 export async function administratorKubeconfig({ dataDir, kubeconfig }: AdministratorFiles): Promise<KubeconfigFile> {
-  const [usual, remedy] =
-    process.platform === "linux"
-      ? [new FleetDirectory(dataDir).adminKubeconfigPath, "run this as root on a voter"]
-      : [join(homedir(), ".kube", "config"), "save what `bramble kubeconfig` prints on a voter there"];
+  const usual =
+    process.platform === "linux" ? new FleetDirectory(dataDir).adminKubeconfigPath : join(kubeDirectory(), "config");
   const path = kubeconfig ?? usual;
   try {
     return { path, text: textOfBytes(await readFile(path)) };
   } catch (cause) {
-    const unreadable = new UsageError(
-      `the administrator's kubeconfig cannot be read (${messageOf(cause)}): ${remedy}, or give --kubeconfig`,
-      { cause },
-    );
-    throw kubeconfig === undefined ? new FleetUnreachableError(unreadable.message, { cause }) : unreadable;
+    const problem = `the administrator's kubeconfig cannot be read (${messageOf(cause)})`;
+    const message = `${problem}: ${await suggestKubeconfig()}, or give --kubeconfig`;
+    throw kubeconfig === undefined ? new FleetUnreachableError(message, { cause }) : new UsageError(message, { cause });
   }
+}
+
+/** Suggests how to get a kubeconfig. A laptop may have saved one, and a new terminal no longer has `KUBECONFIG`. */
+async function suggestKubeconfig(): Promise<string> {
+  const saved = await listSavedKubeconfigs().catch(() => []);
+  if (saved.length > 0) return `set KUBECONFIG to ${saved.join(" or ")}`;
+  return process.platform === "linux"
+    ? "run this as root on a voter"
+    : "save what `bramble kubeconfig` prints on a voter there";
 }
 
 /** Creates an HTTPS transport to the fleet with the administrator's credentials. Throws `UsageError`. */

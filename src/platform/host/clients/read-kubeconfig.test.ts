@@ -63,6 +63,6 @@ current-context: shop
     expect(() => readKubeconfigs(files, "barn")).toThrow(
       'has no context "barn": choose one with --context (there is admin@farm, b1@farm, b2@farm, b3@farm, shop, k3s)',
     );
-    expect(() => readKubeconfigs([empty])).toThrow("/empty has no current context");
+    expect(() => readKubeconfigs([empty])).toThrow("/empty is empty or has no contexts: save a new kubeconfig");
   });
 });

@@ -74,10 +74,12 @@ export function readKubeconfigs(files: readonly KubeconfigFile[], wanted?: strin
   const configs = files.map(({ path, text: source }) => ({ path, config: parseConfig(source, path) }));
   const shown = files.map(({ path }) => path).join(":");
   const contexts = configs.flatMap(({ config }) => config.contexts);
+  if (contexts.length === 0)
+    throw new UsageError(`${shown} is empty or has no contexts: save a new kubeconfig with \`bramble access grant\``);
   const contextName = wanted ?? configs.flatMap(({ config }) => config["current-context"] ?? [])[0];
   const context = contexts.find(({ name }) => name === contextName)?.context;
   if (context === undefined) {
-    const known = contexts.map(({ name }) => name).join(", ") || "none";
+    const known = contexts.map(({ name }) => name).join(", ");
     const missing = contextName === undefined ? "current context" : `context ${JSON.stringify(contextName)}`;
     throw new UsageError(`${shown} has no ${missing}: choose one with --context (there is ${known})`);
   }
