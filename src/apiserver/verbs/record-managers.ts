@@ -5,7 +5,12 @@ import type { AnyResource } from "../../api/resource.ts";
 import { compareFields, type Differences } from "../../api-machinery/managed-fields/compare.ts";
 import { conflictError } from "../../api-machinery/managed-fields/conflict.ts";
 import { encodeCreatorFields } from "../../api-machinery/managed-fields/creator-fields.ts";
-import { emptyFieldSet, type FieldSet, sameFieldSet } from "../../api-machinery/managed-fields/field-set.ts";
+import {
+  emptyFieldSet,
+  type FieldSet,
+  intersection,
+  sameFieldSet,
+} from "../../api-machinery/managed-fields/field-set.ts";
 import { type FieldType, fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
 import {
   isSameManager,
@@ -48,7 +53,9 @@ export function applyRecorder(
     const changes = diffOwnableFields(request, current, next);
     const before = readManagersOrEmpty(current.metadata.managedFields);
     const known = liveManagers(request.resource, current);
-    const conflicts = findConflicts(known, applier, { ...changes, changed: settle(changes.changed) });
+    // Admission may have changed further fields. As in Kubernetes, those are no conflict.
+    const changed = settle(intersection(changes.changed, applied));
+    const conflicts = findConflicts(known, applier, { ...changes, changed });
     if (conflicts.length > 0) throw conflictError(conflicts);
     const owned = ownableFields(applied, request.subresource ?? "", hasStatus(request.resource));
     return withManagers(next, current, before, trackApply(known, applier, owned, changes, formatNow(context)));

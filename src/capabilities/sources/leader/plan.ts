@@ -137,7 +137,7 @@ export function roundToCondition(shown: string, { objects, failures, undone, not
     return {
       status: "False",
       reason: undoneReason,
-      message: `${shown} is applied, except for ${summarizeMessages(undone)}. Push a fix: the workload is left alone until its pod template changes`,
+      message: `${shown} is applied, except for ${summarizeMessages(undone)}. Push a fix: the workload is left alone until its pod template or its values change`,
     };
   const count = `${objects.length} ${objects.length === 1 ? "object" : "objects"}`;
   const noted =

@@ -3,6 +3,7 @@ import { isPlainObject } from "../../../../api/meta/schema.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
 import type { RevisionTemplate } from "../../../../api/rules/workload-revisions.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
+import { contentAnnotation } from "../../../compose/contract/annotations.ts";
 import { stampAnnotation } from "../values/kept-copies.ts";
 
 interface Difference {
@@ -13,6 +14,8 @@ interface Difference {
 }
 
 const restartedAtKey = "kubectl.kubernetes.io/restartedAt";
+/** These annotations only follow a change of values or images, which is listed itself. */
+const hiddenKeys: readonly unknown[] = [stampAnnotation, contentAnnotation, "bramble.io/taken-updates"];
 
 /**
  * Returns one short text for each change, images first. Without `before`, it lists the images. `changedValues` names
@@ -24,9 +27,13 @@ export function listTemplateChanges(
   changedValues: string | undefined,
 ): readonly string[] {
   const { containers } = after.spec;
-  if (before === undefined) return containers.map(({ image = "" }) => `image ${image}`);
+  if (before === undefined)
+    return [
+      ...containers.map(({ image = "" }) => `image ${image}`),
+      ...(changedValues ? [`values ${changedValues}`] : []),
+    ];
   const differences = findDifferences([], before, after);
-  const fields = differences.filter(({ path }) => path.at(-1) !== stampAnnotation);
+  const fields = differences.filter(({ path }) => !hiddenKeys.includes(path.at(-1)));
   // The keys are unknown for a moment, until the leader has noted them on the revision.
   const values = changedValues ?? (differences.length > 0 && fields.length === 0 ? "changed" : undefined);
   const texts = fields.map((each) => describeDifference(each, containers.length > 1));
@@ -57,7 +64,7 @@ function listParts(value: unknown): ReadonlyMap<string, unknown> | undefined {
 
 function describeDifference({ path, before, after }: Difference, hasSeveralContainers: boolean): string {
   const verb = before === undefined ? "added" : after === undefined ? "removed" : "changed";
-  if (path.at(-1) === restartedAtKey && after !== undefined) return "restarted";
+  if (path.at(-1) === restartedAtKey) return after === undefined ? "restart undone" : "restarted";
   if (path.at(-1) === stoppedLabel) return after === undefined ? "started" : "stopped";
   const [top, list, container, ...field] = path;
   if ((list !== "containers" && list !== "initContainers") || container === undefined)

@@ -25,6 +25,7 @@ import { valuesRecord } from "../../contract/values/kept-copies.ts";
 import { FleetValues } from "../values/fleet-values.ts";
 import { createPodMover, type MovePods } from "../values/kept/unchanged-pods.ts";
 import { type KeptWorkload, ValuesKeeper } from "../values/kept/values-keeper.ts";
+import { restoreFieldOwners } from "./field-owners.ts";
 import type { RolloutGates } from "./gates.ts";
 import { RolloutJudge } from "./judge.ts";
 import { readLastLogLines } from "./last-lines.ts";
@@ -130,7 +131,7 @@ function rolloutController<T extends Workload>(
       if (annotations === undefined) continue;
       await client.mergePatch(revision.resource, revision.object.metadata, { metadata: { annotations } }, signal);
     }
-    await pins.sync(view, status, signal);
+    await pins.sync(view, state?.status, status, signal);
     const record = state?.status.version === status.version ? undefined : state && valuesRecord.read(state).value;
     if (record !== undefined) await moveUnchangedPods(workload, view, record, signal);
     // Write the state first: it stops further stages, and a new leader continues from it.
@@ -165,13 +166,17 @@ function rolloutController<T extends Workload>(
   ) {
     const good = view.revisions.find(({ version }) => version === status.good);
     if (good !== undefined && terms.goesBack) {
-      await updateWorkload(rolledBackWorkload(workload, good, status), signal);
+      const { metadata } = await updateWorkload(rolledBackWorkload(workload, good, status), signal);
       writer.record(
         workload,
         "Warning",
         "RollingBack",
         `going back to revision ${good.number}, because ${status.message}`,
       );
+      const managedFields = restoreFieldOwners(workload.metadata.managedFields, metadata.managedFields);
+      if (managedFields === undefined) return;
+      const written = await client.mergePatch(resource, metadata, { metadata: { managedFields } }, signal);
+      await workloads.whenCaughtUp(written.metadata.resourceVersion, signal);
     } else if (isNew) {
       const remedy =
         good === undefined
@@ -222,9 +227,10 @@ function rolloutController<T extends Workload>(
   }
 
   /** Updates the workload and waits for the cache. Fails if the workload has changed meanwhile. */
-  async function updateWorkload(workload: T, signal: AbortSignal): Promise<void> {
+  async function updateWorkload(workload: T, signal: AbortSignal): Promise<T> {
     const written = await client.update(resource, workload, signal);
     await workloads.whenCaughtUp(written.metadata.resourceVersion, signal);
+    return written;
   }
 
   const trackedWorkloadKeys = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);

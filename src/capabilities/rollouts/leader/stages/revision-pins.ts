@@ -20,7 +20,15 @@ export class RevisionPins {
   }
 
   /** Must run before `status` is written, which lets the workload's controller create pods. */
-  async sync(view: WorkloadView, status: RolloutStatus, signal: AbortSignal): Promise<void> {
+  async sync(
+    view: WorkloadView,
+    previous: RolloutStatus | undefined,
+    status: RolloutStatus,
+    signal: AbortSignal,
+  ): Promise<void> {
+    // A user's undo to the good version is `Complete` at once.
+    const isStarting =
+      status.phase === "Progressing" || (previous !== undefined && previous.version !== status.version);
     const listPods = (version: string) =>
       view.pods.filter((pod) => isPodActive(pod) && view.versionOf(pod) === version);
     for (const { version, resource, object } of view.revisions) {
@@ -31,7 +39,7 @@ export class RevisionPins {
         const patch = { metadata: { annotations: { [buildsAnnotation]: text } } };
         await this.#client.mergePatch(resource, object.metadata, patch, signal);
       }
-      if (version !== status.version || status.phase !== "Progressing" || listPods(version).length > 0) continue;
+      if (version !== status.version || !isStarting || listPods(version).length > 0) continue;
       for (const build of revisionBuilds.read(object).value ?? [])
         await this.#restorePin(object.metadata.namespace, build, signal);
     }

@@ -245,7 +245,8 @@ it("does not say undone while the earlier version is not Ready", async () => {
   await fleet.is("Undone");
 });
 
-it("puts the build of the good revision back, after its pin has expired", async () => {
+/** Lets the pods start with a build, and then removes its ImagePin, as when it has expired. */
+async function runWithExpiringPin() {
   await start("Deployment", careful, { strategy: { type: "Recreate" } });
   const { client } = fleet.small;
   const [pod] = await fleet.pods();
@@ -263,9 +264,45 @@ it("puts the build of the good revision back, after its pin has expired", async 
   await client.mergePatchStatus(podResource, pod.metadata, { status: { containerStatuses: [started] } });
   await fleet.small.pass(500);
   await client.delete(imagePinResource, pin.metadata, {});
+  return { build, readPin: async () => (await client.get(imagePinResource, pin.metadata)).spec };
+}
+
+it("puts the build of the good revision back, after its pin has expired", async () => {
+  const { build, readPin } = await runWithExpiringPin();
   await setMode("bad");
   await fleet.is("Undone");
-  expect((await client.get(imagePinResource, pin.metadata)).spec).toMatchObject(build);
+  expect(await readPin()).toMatchObject(build);
+});
+
+it("puts that build back when a user undoes a version that is still on trial", async () => {
+  const { build, readPin } = await runWithExpiringPin();
+  const setContainer = (image: string) =>
+    fleet.patch({ spec: { template: { spec: { containers: [{ ...container, image }] } } } });
+  await setContainer("unready");
+  await fleet.runs(all("unready"));
+  await setContainer("v1");
+  await fleet.runs(all("v1"));
+  expect(await readPin()).toMatchObject(build);
+});
+
+it("takes a corrected manifest by server-side apply after an undo, without a conflict", async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  const apply = (image: string, env: readonly object[]) => {
+    const metadata = { ...web, annotations: { "bramble.io/auto-rollback": "true" } };
+    const pod = { metadata: template.metadata, spec: { containers: [{ name: "main", image, env }] } };
+    const spec = { selector: { matchLabels: { app: "web" } }, template: pod };
+    const manifest = { apiVersion: "apps/v1", kind: "DaemonSet", metadata, spec };
+    const path = "/apis/apps/v1/namespaces/default/daemonsets/web?fieldManager=bramble";
+    return fleet.small.test.send("PATCH", path, manifest, "application/apply-patch+yaml");
+  };
+  const room = { name: "ROOM", value: "shed" };
+  await apply("v1", [room, { name: "OLD", value: "1" }]);
+  await fleet.runs(all("v1"));
+  await fleet.small.pass(2_000);
+  await apply("crashes", [room]);
+  await fleet.is("Undone");
+  const { body } = await apply("v2", [room]);
+  expect(body).toMatchObject({ spec: { template: { spec: { containers: [{ image: "v2", env: [room] }] } } } });
 });
 
 it("lists the earlier values of a Secret for a stolen board", async () => {

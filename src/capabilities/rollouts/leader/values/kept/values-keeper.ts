@@ -45,7 +45,7 @@ export interface KeptWorkload {
   readonly view: WorkloadView;
   readonly state: RolloutState;
   /** Replaces the workload, and waits for the cache. */
-  update(workload: Workload): Promise<void>;
+  update(workload: Workload): Promise<unknown>;
 }
 
 export interface KeeperResult {
