@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ImageRequest } from "../capabilities/images/board/ports.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
@@ -34,6 +34,29 @@ describe("a board's agent", () => {
     await eventually("it is tried again", () => attempts.length === 2);
     for (const bytes of [500, 600]) attempts[1]?.onProgress({ bytes, totalBytes: 1_000, source: "registry.example" });
     await eventually("it is a download again", () => reason() === "ContainerCreating");
+  });
+
+  it("finds a ConfigMap that the voter renames while the pod's volumes are prepared", async () => {
+    const buildObjects = (name: string) => [
+      podObject("web", {
+        volumes: [
+          { name: "first", emptyDir: { medium: "Memory" } },
+          { name: "second", configMap: { name } },
+        ],
+      }),
+      { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "default" }, data: { colour: "green" } },
+    ];
+    vi.spyOn(board.mounts, "mountMemory").mockImplementationOnce(async () => {
+      const { writes } = board.store;
+      board.voter.put(...buildObjects("shared.kept"));
+      board.voter.remove("ConfigMap default/shared");
+      await eventually("the board has both changes", () => board.store.writes >= writes + 2);
+    });
+    board.voter.put(nodeObject, ...buildObjects("shared"));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    expect(board.voter.eventReasons).not.toContain("FailedMount");
   });
 
   it("says what a container waits for, and goes on when the slice brings it", async () => {

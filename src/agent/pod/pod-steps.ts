@@ -51,7 +51,7 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
   for (const volume of pod.spec.volumes ?? [])
     await prepareVolume(
       pod,
-      volume,
+      findLatestByName(findLatestPod(pod, context).spec.volumes ?? [], volume),
       context.slice(),
       podFieldValues(pod, context),
       volumeContext(pod, context, signal),
@@ -63,6 +63,18 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
       const isPassing = thrown instanceof StepError && thrown.isPassing;
       throw new StepError("FailedMount", message, { cause: thrown, isPassing });
     });
+}
+
+/**
+ * Returns the pod as the slice has it now. A voter may rename the ConfigMaps and Secrets of a pod during a step, and the
+ * slice then has them only under their new names.
+ */
+function findLatestPod(pod: Pod, context: AgentContext): Pod {
+  return context.slice().pods.get(pod.metadata.uid ?? "") ?? pod;
+}
+
+function findLatestByName<T extends { readonly name: string }>(latest: readonly T[], earlier: T): T {
+  return latest.find(({ name }) => name === earlier.name) ?? earlier;
 }
 
 /** Assigns the pod's address and starts the sandbox container, which holds the pod's namespaces. Returns its id. */
@@ -122,7 +134,9 @@ export async function startContainer(
   const { container } = step;
   const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
-  const variables = buildEnvironment(pod, container, context.slice(), podFieldValues(pod, context), context.services());
+  const { initContainers = [], containers } = findLatestPod(pod, context).spec;
+  const latest = findLatestByName<typeof container>([...initContainers, ...containers], container);
+  const variables = buildEnvironment(pod, latest, context.slice(), podFieldValues(pod, context), context.services());
   // Write the hostname file here, because an earlier release may have started the sandbox without it.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
