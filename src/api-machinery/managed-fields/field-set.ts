@@ -53,6 +53,15 @@ export function intersection(one: FieldSet, other: FieldSet): FieldSet {
   }))(other);
 }
 
+/** The paths of `one` that are in `other`, or that lead to a path of `other`. */
+export function pathsAlong(one: FieldSet, other: FieldSet): FieldSet {
+  if (other.size === 0) return emptyFieldSet;
+  return combineFieldSets(one, ({ owned, below }, match) => ({
+    owned: owned && match !== undefined,
+    below: pathsAlong(below, match?.below ?? emptyFieldSet),
+  }))(other);
+}
+
 function combineFieldSets(one: FieldSet, combine: (node: FieldNode, match: FieldNode | undefined) => FieldNode) {
   return (other: FieldSet): FieldSet => {
     const kept = new Map<string, FieldNode>();

@@ -8,7 +8,7 @@ import { encodeCreatorFields } from "../../api-machinery/managed-fields/creator-
 import {
   emptyFieldSet,
   type FieldSet,
-  intersection,
+  pathsAlong,
   sameFieldSet,
 } from "../../api-machinery/managed-fields/field-set.ts";
 import { type FieldType, fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
@@ -53,8 +53,8 @@ export function applyRecorder(
     const changes = diffOwnableFields(request, current, next);
     const before = readManagersOrEmpty(current.metadata.managedFields);
     const known = liveManagers(request.resource, current);
-    // Admission may have changed further fields. As in Kubernetes, those are no conflict.
-    const changed = settle(intersection(changes.changed, applied));
+    // Admission may have changed further fields. As in Kubernetes, those are no conflict, but a replaced parent is one.
+    const changed = settle(pathsAlong(changes.changed, applied));
     const conflicts = findConflicts(known, applier, { ...changes, changed });
     if (conflicts.length > 0) throw conflictError(conflicts);
     const owned = ownableFields(applied, request.subresource ?? "", hasStatus(request.resource));
