@@ -150,3 +150,27 @@ it("sends the user to `restore claim` for a namespace that is newer than a repea
   });
   expect(err).toMatch(/create the namespace and its claims, then run `bramble backup restore claim`/);
 });
+
+it("warns of a workload that gets a value which was undone", async () => {
+  const labels = { app: "web" };
+  const annotations = { "bramble.io/values-differ": "the pods run earlier values (configmap/sensor: MODE)" };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "main", image: "web" }] } };
+  const workload = {
+    apiVersion: "apps/v1",
+    kind: "DaemonSet",
+    metadata: { name: "web", namespace: "default", annotations },
+    spec: { selector: { matchLabels: labels }, template },
+  };
+  const items = [{ apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } }, workload];
+  const bodies: Loose = { [backupListPath]: { backups: ownBackups }, [backupObjectsPath]: { metadata: {}, items } };
+  const transport = api.api.asTransport(administrator);
+  const withBackups = Object.assign(Object.create(transport), {
+    request: (request: Loose, signal: Loose) =>
+      request.path in bodies ? { status: 200, body: bodies[request.path] } : transport.request(request, signal),
+  });
+  const { code, err } = await brambleCommand("backup restore namespace default --backup 0000000a", {
+    actions: { connect: async () => connectionTo(withBackups) },
+  });
+  expect(err).toMatch(/web starts with values that its pods did not run.*Correct its.*configmap\/sensor: MODE/);
+  expect(code).toBe(0);
+});

@@ -17,6 +17,7 @@ import { objectKey, parseObjectKey } from "../../../client/object-cache.ts";
 import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { valuesWarnings } from "../../rollouts/contract/annotations.ts";
 import { listClaimGroup, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import {
   type Backup,
@@ -280,7 +281,13 @@ async function createIfMissing(session: ObjectSession, object: PlainObject): Pro
   const kind = session.kinds.kindOfObject(object.apiVersion, object.kind);
   try {
     await session.request({ method: "POST", path: collectionPath(kind, object.metadata.namespace), body: object });
-    session.io.out(`${formatObjectName(kind, object.metadata.name ?? "")} created\n`);
+    const name = formatObjectName(kind, object.metadata.name ?? "");
+    session.io.out(`${name} created\n`);
+    // A backup does not restore revisions, so the earlier values that the pods ran after an undo are gone.
+    for (const warning of valuesWarnings({ metadata: { annotations: object.metadata.annotations } }))
+      session.io.err(
+        `Warning: ${name} starts with values that its pods did not run at the time of the backup, and may fail. Correct its ConfigMaps and Secrets. Its warning at that time was: ${warning}\n`,
+      );
   } catch (thrown) {
     if (!isAlreadyExists(thrown)) throw thrown;
   }
