@@ -46,6 +46,8 @@ const recordSchema = z.object({
   first: z.string(),
   /** A stamp without copies that the template had at that time, for example after a restore. It stands for `first`. */
   stale: z.string().optional(),
+  /** The stamps without copies that other revisions had at that time. They also stand for `first`. */
+  otherStale: z.array(z.string()).optional(),
   /** The digests of the values that were last seen. Only a change of these starts a rollout, so an undo lasts. */
   seen: z.record(z.string(), z.string()),
 });
@@ -57,9 +59,9 @@ interface Annotated {
 }
 
 /** Returns the stamp that applies to a template, or to a pod made from it. */
-export function resolveStamp({ metadata }: Annotated, { first, stale }: ValuesRecord): string {
+export function resolveStamp({ metadata }: Annotated, { first, stale, otherStale }: ValuesRecord): string {
   const stamp = metadata.annotations?.[stampAnnotation];
-  return stamp === undefined || stamp === stale ? first : stamp;
+  return stamp === undefined || stamp === stale || otherStale?.includes(stamp) ? first : stamp;
 }
 
 export function formatValuesRef({ kind, name }: ValuesRef): string {

@@ -81,18 +81,30 @@ export function isNewTemplate({ view, status }: Pick<ValuesCase, "view" | "statu
 function beginKeeping(given: ValuesCase, seen: ValuesRecord["seen"]): ValuesChoice {
   const { workload, view, status, findCurrent, findCopy } = given;
   const { template } = workload.spec;
-  const stamp = template.metadata.annotations?.[stampAnnotation];
-  const hasCopies = listValueReferences(template).every((use) => readStampedFamily(stamp ?? "", use, findCopy));
-  const stale = hasCopies ? undefined : stamp;
+  const findStaleStamp = (user: PodTemplateSpec) => {
+    const stamp = user.metadata.annotations?.[stampAnnotation];
+    return listValueReferences(user).every((use) => readStampedFamily(stamp ?? "", use, findCopy)) ? undefined : stamp;
+  };
+  const stale = findStaleStamp(template);
+  // If keeping was off for a while, the copies of the other revisions are gone too.
+  const others = view.revisions
+    .flatMap((revision) => findStaleStamp(revision.template()) ?? [])
+    .filter((stamp) => stamp !== stale);
+  const stamps = { stale, ...(others.length > 0 && { otherStale: [...new Set(others)].sort() }) };
   // Pods still name their copies if only the RolloutState was lost.
   const annotations = view.pods.map(({ metadata }) => metadata.annotations ?? {});
   const known = annotations.find((each) => each[stampAnnotation] === stale)?.[keptValuesAnnotation];
-  if (known !== undefined) return { type: "stay", copies: [], record: { first: known, stale, seen } };
+  if (known !== undefined) return { type: "stay", copies: [], record: { first: known, ...stamps, seen } };
   // An undo may return to the good revision although none of its pods is left.
   const good = view.revisions.filter(({ version }) => version === status.good).map((revision) => revision.template());
   const refs = [template, ...good, ...view.pods].flatMap((user) => listValueReferences(user));
-  const { stamp: first, copies } = buildCopies(workload, refs, findCurrent, stale);
-  return { type: "stay", copies, record: { first, stale, seen } };
+  const { stamp: first, copies } = buildCopies(workload, refs, findCurrent, buildSalt(stamps));
+  return { type: "stay", copies, record: { first, ...stamps, seen } };
+}
+
+/** Makes every new stamp differ from the stale ones, which stand for other values. */
+function buildSalt({ stale, otherStale }: Pick<ValuesRecord, "stale" | "otherStale">): string | undefined {
+  return otherStale === undefined ? stale : [stale, ...otherStale].join(" ");
 }
 
 function takeCurrentValues(given: ValuesCase, record: ValuesRecord): ValuesChoice {
@@ -109,7 +121,7 @@ function takeCurrentValues(given: ValuesCase, record: ValuesRecord): ValuesChoic
       copies: [],
       template: withStamp(template, earlier.metadata.annotations?.[stampAnnotation]),
     };
-  const { stamp, copies } = buildCopies(workload, listValueReferences(template), findCurrent, record.stale);
+  const { stamp, copies } = buildCopies(workload, listValueReferences(template), findCurrent, buildSalt(record));
   if (stamp === resolveStamp(template, record)) return { type: "stay", copies, record };
   return { type: "change", copies, template: withStamp(template, stamp) };
 }

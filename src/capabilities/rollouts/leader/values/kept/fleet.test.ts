@@ -345,6 +345,35 @@ it("gives a copied workload its own copies and the current values", async () => 
   expect(owners).toContain("other");
 });
 
+describe("keeping that is turned off", () => {
+  const annotate = (annotations: object) => fleet.patch({ metadata: { annotations } });
+
+  it("and on again in a rollout leaves no pod with a deleted copy", async () => {
+    await start("DaemonSet", careful);
+    await setMode("two");
+    await approve();
+    await setMode("three");
+    await runs(["three", "two", "two", "two"]);
+    await annotate({ "bramble.io/restart-on-change": null });
+    await fleet.small.until("no copy is left", async () => (await listCopies(configMapResource)).length === 0);
+    await annotate(restarts);
+    await fleet.small.pass(2_500);
+    expect(await listModes()).toEqual(all("three"));
+  });
+
+  it("also releases a pod that the leader sees late", async () => {
+    await start("DaemonSet", careful);
+    const [pod] = await fleet.pods();
+    if (pod === undefined) throw new Error("there is no pod");
+    const { annotations } = pod.metadata;
+    await annotate({ "bramble.io/restart-on-change": null, "bramble.io/rollout-policy": null });
+    await fleet.small.pass(300);
+    await fleet.small.client.mergePatch(podResource, pod.metadata, { metadata: { annotations } });
+    await fleet.small.pass(2_000);
+    expect([await listModes(), await listCopies(configMapResource)]).toEqual([all("one"), []]);
+  });
+});
+
 describe("a quota that refuses copies", () => {
   const setQuota = (hard: object) =>
     send("POST", `${home}/resourcequotas`, { metadata: { name: "few" }, spec: { hard } });

@@ -117,8 +117,15 @@ export class ValuesKeeper {
 
   /** Returns the pods to the current values, and deletes the copies. The stamp stays, as removing it would be a rollout. */
   async release(kept: KeptWorkload, signal: AbortSignal): Promise<KeeperResult> {
+    const { clock } = this.#context;
+    const { uid } = kept.workload.metadata;
     await this.#writeRecord(kept.state, undefined, signal);
+    if (valuesRecord.read(kept.state).value !== undefined) this.#settlesAtMs.set(uid, clock.monotonicMs() + settleMs);
     await this.#annotatePods(kept.view.pods, undefined, signal);
+    // A pod that was admitted just now still names the copies, and may not be in the cache yet.
+    const waitMs = (this.#settlesAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) - clock.monotonicMs();
+    if (waitMs > 0) return { isPending: true, recheckMs: waitMs };
+    this.#settlesAtMs.delete(uid);
     await this.#deleteCopies(this.#values.listOwnedCopies(kept.workload), signal);
     return { isPending: await this.#reportDifference(kept, undefined) };
   }
