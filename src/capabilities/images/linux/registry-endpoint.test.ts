@@ -175,6 +175,18 @@ describe("a list of tags", patiently, () => {
     expect(mirror.asked[2]?.url).toBe(`/v2/hub/shop/tags/list?last=1&ns=${encodeURIComponent(registry.host)}`);
   });
 
+  it("is not requested again after a lasting 429, which does not block pulls", async () => {
+    using registry = await startRegistry();
+    const refuse: Fault = (response) => response.writeHead(429, { "retry-after": "3600" }).end();
+    const countLeft = failRequests(registry, "/tags/list", 2, refuse);
+    const username = crypto.randomUUID();
+    const credentials = () => [{ username, password: "any" }];
+    const repository = registryRepository(`${registry.host}/shop:1`, credentials, { mirrors: new Map() }, plainNetwork);
+    for (const _ of [1, 2])
+      await expect(repository.listTags(new AbortController().signal)).rejects.toThrow("has reached its rate limit");
+    expect([await pullFrom(registry, { [registry.host]: `${username}:any` }), countLeft()]).toMatchObject([pulled, 1]);
+  });
+
   it("comes from the registry if the mirror has none", async () => {
     using registry = await startRegistry();
     using mirror = await startRegistry();

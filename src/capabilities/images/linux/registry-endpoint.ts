@@ -74,22 +74,17 @@ export class RegistryEndpoint {
   /** Repeats the request and `read` after momentary faults. A lasting rate limit is recorded, and refuses later requests. */
   async requestAndRead<T>(request: RegistryRequest, read: (response: IncomingMessage) => Promise<T>): Promise<T> {
     const { method, path, signal } = request;
-    const limit = limits.get(this.#limitKey);
+    // A limit on lists of tags has its own key, so that a look for updates never blocks pulls.
+    const ownKey = path.startsWith("tags/") ? `${this.#limitKey} tags` : this.#limitKey;
     const isCounted = method === "GET" && path.startsWith("manifests/");
-    if (limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted))
-      throw rateLimitError(this.#who);
+    if (isLimited(this.#limitKey, isCounted) || isLimited(ownKey, isCounted)) throw rateLimitError(this.#who);
     try {
       return await retryMomentaryFaults(async () => read(await this.#requestOnce(request)), signal);
     } catch (thrown) {
       if (!(thrown instanceof BusyRegistryError && thrown.isThrottled)) throw thrown;
-      this.#recordLimit(thrown.headers, !isCounted);
+      recordLimit(ownKey, thrown.headers, !isCounted);
       throw rateLimitError(this.#who);
     }
-  }
-
-  #recordLimit(headers: IncomingHttpHeaders, isOfAll: boolean): void {
-    const waitMs = Math.min(limitedMs.max, readRetryAfterMs(headers) ?? limitedMs.usual);
-    limits.set(this.#limitKey, { untilMs: performance.now() + waitMs, isOfAll });
   }
 
   async #requestOnce(request: RegistryRequest): Promise<IncomingMessage> {
@@ -97,7 +92,7 @@ export class RegistryEndpoint {
     const response = await this.#followRedirects(request);
     rejectBusyResponse(who, response);
     const { statusCode: status = 0, headers } = response;
-    if (isQuotaUsedUp(headers)) this.#recordLimit(headers, false);
+    if (isQuotaUsedUp(headers)) recordLimit(this.#limitKey, headers, false);
     const isPage = /^text\/html/i.test(headers["content-type"] ?? "");
     if ((status === 200 || status === 206) && !isPage) return response;
     response.destroy();
@@ -206,6 +201,16 @@ export class RegistryEndpoint {
     this.#isInsecure ??= isInsecureRegistry(this.#network, this.#place.host);
     return this.#isInsecure;
   }
+}
+
+function isLimited(key: string, isCounted: boolean): boolean {
+  const limit = limits.get(key);
+  return limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted);
+}
+
+function recordLimit(key: string, headers: IncomingHttpHeaders, isOfAll: boolean): void {
+  const waitMs = Math.min(limitedMs.max, readRetryAfterMs(headers) ?? limitedMs.usual);
+  limits.set(key, { untilMs: performance.now() + waitMs, isOfAll });
 }
 
 function rateLimitError(who: string): FetchError {

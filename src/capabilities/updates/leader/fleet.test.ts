@@ -84,6 +84,22 @@ describe("image updates", { timeout: 180_000 }, () => {
     expect(await fleet.readImage()).toBe(first);
   });
 
+  it("wait while a first version is Ready only between crashes", async () => {
+    await using fleet = await UpdateFleet.start();
+    const main = { name: "main", image: "", imageID: "", ready: true, restartCount: 1, state: { running: {} } };
+    const conditions = [{ type: "Ready", status: "True" as const }];
+    for (const board of fleet.rollouts.small.boards.values())
+      board.statusOf = () => ({ conditions, containerStatuses: [main] });
+    await fleet.rollouts.setPolicy({ stages: [{ name: "all", waitSeconds: 3_600 }], deadlineSeconds: 3_600 });
+    for (const tag of ["1.0.0", "1.0.1"]) await fleet.push(tag);
+    const first = fleet.nameImage("1.0.0");
+    await fleet.rollouts.create({ "bramble.io/updates": "patch", "bramble.io/rollout-policy": "careful" }, first);
+    await fleet.lookNow();
+    await fleet.lookNow();
+    expect(await fleet.readImage()).toBe(first);
+    expect((await fleet.readContainer())?.newer).toMatchObject([{ message: "the current rollout must end first" }]);
+  });
+
   it("ask no registry about a loaded image, whether its tag or its digest names it", async () => {
     await using fleet = await startWith("1.0.0", {});
     const image = fleet.nameImage("1.0.0");

@@ -21,6 +21,7 @@ import {
   valuesWarnings,
 } from "../../rollouts/contract/annotations.ts";
 import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
+import { countRestarts } from "../../rollouts/contract/stages/member.ts";
 import { imageUpdateKey } from "../contract/image-update.ts";
 import { type ContainerImage, getTemplate, listImages, type Workload } from "../contract/workload-images.ts";
 import type { WatchedImage } from "./plan.ts";
@@ -104,7 +105,9 @@ function findObstacle(informers: SharedInformers, workload: Workload, pods: read
   const state = informers.for(rolloutStateResource).cache.get(imageUpdateKey(workload));
   const status = state !== undefined && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
   // A first version has nothing to go back to, so an update need not wait while that version is watched.
-  const isFirstAndReady = status?.good === undefined && pods.length > 0 && pods.every(isPodReady);
+  // After a restart it would not count as good, and the update would have no stages and no undo.
+  const isHealthy = (pod: Pod) => isPodReady(pod) && countRestarts(pod) === 0;
+  const isFirstAndReady = status?.good === undefined && pods.length > 0 && pods.every(isHealthy);
   const isFree = status !== undefined && (status.phase !== "Progressing" || isFirstAndReady);
   return isFree ? undefined : "the current rollout must end first";
 }
