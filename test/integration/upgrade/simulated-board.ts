@@ -13,7 +13,7 @@ export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "fi
 /** Only a system can lose a pod or its engine. */
 export type Flaw = (typeof flaws)[number] | "losesPod" | "hasNoEngine" | LateFlaw;
 /** These begin 20 s after the trial's limit: the program crashes at once or after each 20 s, or the board dies for good. */
-export const lateFlaws = ["crashLoop", "crashesOften", "killsBoard"] as const;
+const lateFlaws = ["crashLoop", "crashesOften", "killsBoard"] as const;
 type LateFlaw = (typeof lateFlaws)[number];
 
 export interface BoardContext {
