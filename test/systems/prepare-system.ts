@@ -155,5 +155,6 @@ function settingsOf(system: System): Readonly<Record<string, string>> {
     "etc/systemd/system.conf.d/patient.conf":
       "[Manager]\nDefaultTimeoutStartSec=10min\nDefaultDeviceTimeoutSec=10min\n",
     ...(system.imageStore === "containerd" ? daemonJson : {}),
+    ...system.files,
   };
 }

@@ -15,6 +15,8 @@ export interface System {
   readonly hasUfw: boolean;
   readonly engine: EngineName;
   readonly imageStore: "classic" | "containerd";
+  /** The text of files that are added or replaced before the first boot, by their path without the leading slash. */
+  readonly files?: Readonly<Record<string, string>>;
 }
 
 const plain = {
@@ -57,6 +59,39 @@ const fleets: readonly FleetSystems[] = [
   ],
   [{ ...plain, name: "debian-13-podman", suite: "trixie", host: 23, engine: "podman" }],
 ];
+
+/** The data source is that of Raspberry Pi OS. The other lines keep the test's network, keys, packages and disk. */
+const cloudSettings = `datasource_list: [NoCloud, None]
+datasource: {NoCloud: {seedfrom: "file:///boot/firmware"}}
+network: {config: disabled}
+ssh_deletekeys: false
+apt: {preserve_sources_list: true}
+locale: false
+resize_rootfs: false
+`;
+
+/** Its cloud-init reads the first partition of a third disk, the card. The engine and tools are installed beforehand, to save time. */
+export const cardSystem: System = {
+  ...plain,
+  name: "debian-13-cloud-init",
+  suite: "trixie",
+  host: 33,
+  engine: "podman",
+  packages:
+    "cloud-init mount podman crun iproute2 wireguard-tools nftables conntrack iptables procps unbound iputils-arping".split(
+      " ",
+    ),
+  files: {
+    "etc/cloud/cloud.cfg.d/99-board.cfg": cloudSettings,
+    // An empty file masks a unit or a generator. These would only keep the emulator busy.
+    "etc/systemd/system/unbound.service": "",
+    "etc/systemd/system/unbound-resolvconf.service": "",
+    "etc/systemd/system-generators/systemd-ssh-generator": "",
+    "etc/fstab": `/dev/vdb /release ext4 ro,noauto 0 0
+/dev/vdc1 /boot/firmware vfat x-systemd.before=cloud-init-local.service 0 0
+`,
+  },
+};
 
 /** All fleets, or one of the systems in `names`, which are separated by commas. Throws for an unknown name. */
 export function chosenFleets(names: string | undefined): readonly FleetSystems[] {
