@@ -10,7 +10,7 @@ import { debForArm64 } from "../../scripts/image/release-package.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { workDirectory as work } from "./image-work.ts";
 
-const boards = ["generic-arm64", "pi-3", "pi-zero-2-w"];
+const boards = ["generic-arm64", "pi-3", "pi-5", "pi-zero-2-w"];
 
 it.each(boards)("the image %s is built, and its programs run", async (board) => {
   const recipe = readRecipe(board);
