@@ -9,7 +9,7 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import { bindMountLocation, dataPlaceAnnotation } from "./data-place.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { buildNetworkFields } from "./network.ts";
+import { buildNetworkFields } from "./network-fields.ts";
 import { podSecurityContext } from "./security.ts";
 
 const conditions: ReadonlyMap<string, string> = new Map([
