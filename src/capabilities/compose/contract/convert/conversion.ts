@@ -4,7 +4,7 @@ import type { PlainObject } from "../../../../api/rules/manifests/manifest-objec
 import { hashName } from "../../../../lib/hash-name.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Project } from "../load/load-project.ts";
-import { ComposeError, type Place } from "../notes.ts";
+import { ComposeError, Notes, type Place } from "../notes.ts";
 import type { SharedVolume } from "../separate-project.ts";
 import type { Value } from "../value.ts";
 
@@ -48,6 +48,8 @@ export class Conversion {
   readonly shared = new Map<string, SharedVolume>();
   /** The host paths that services write to, each with one of its mounts. */
   readonly writtenPaths = new Map<string, Value>();
+  /** The differences from the conversion of earlier releases. */
+  readonly changes = new Notes();
   readonly #objects = new Map<string, ConvertedObject & { readonly origin: string }>();
 
   constructor(project: Project, options: ConvertOptions) {
@@ -60,6 +62,14 @@ export class Conversion {
 
   note({ at }: Value, text: string): void {
     this.project.notes.add(at, text);
+  }
+
+  /**
+   * Declares that this setting behaves otherwise than under earlier releases. Only a project that such a release has
+   * applied gets the text, before it is changed. Write what happens from now on, and how to keep the old behaviour.
+   */
+  noteChange({ at }: Value, text: string): void {
+    this.changes.add(at, text);
   }
 
   /** Adds an object to the result, without its undefined fields. */

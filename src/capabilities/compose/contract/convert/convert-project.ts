@@ -29,6 +29,8 @@ export interface Converted {
   /** The generated objects, in dependency order. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
+  /** The settings that behave otherwise than under earlier releases. */
+  readonly changes: readonly Note[];
   /** The label selector for pruning objects that are not in `objects`. It excludes services of inactive profiles. */
   readonly selector: string;
 }
@@ -80,6 +82,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     inactive,
     objects: conversion.objects().toSorted((one, other) => applyOrderOf(one.object) - applyOrderOf(other.object)),
     notes: project.notes.sorted(),
+    changes: conversion.changes.sorted(),
     selector: `${projectLabel}=${projectKey}${inactive.length > 0 ? `,${appNameLabel} notin (${inactive.join(",")})` : ""}`,
   };
 }
