@@ -31,7 +31,12 @@ export function rolloutPolicyName({ metadata }: Annotated): string | undefined {
 
 /** Whether the fleet keeps a RolloutState for this workload. */
 export function needsRolloutState(workload: Annotated): boolean {
-  return wantsSafeRollouts(workload) || readBooleanAnnotation(workload, pausedAnnotation) === true;
+  return mayWantSafeRollouts(workload) || readBooleanAnnotation(workload, pausedAnnotation) === true;
+}
+
+/** Like `wantsSafeRollouts`, but also true for a misspelt value, which must not delete what an undo would need. */
+export function mayWantSafeRollouts(workload: Annotated): boolean {
+  return wantsSafeRollouts(workload) || readBooleanAnnotation(workload, autoRollbackAnnotation) === undefined;
 }
 
 /** Whether the workload has a RolloutPolicy, or goes back by itself. */

@@ -180,6 +180,20 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
   });
 });
 
+it.each(["bramble.io/restart-on-change", "bramble.io/auto-rollback"])(
+  "keeps the copies while the value of %s is misspelt",
+  async (key) => {
+    await start("DaemonSet", restarts);
+    await fleet.patch({ metadata: { annotations: { "bramble.io/auto-rollback": "true" } } });
+    await fleet.small.pass(2_500);
+    const copies = await listCopies(configMapResource);
+    await fleet.patch({ metadata: { annotations: { [key]: "ture" } } });
+    await fleet.small.pass(2_500);
+    expect(copies).toHaveLength(1);
+    expect(await listCopies(configMapResource)).toEqual(copies);
+  },
+);
+
 it.each(["DaemonSet", "StatefulSet"] as const)("a variant restarts only its board's pods of a %s", async (kind) => {
   await start(kind, careful);
   const [{ spec: { nodeName: board = "" } = {} } = {}] = await fleet.pods();

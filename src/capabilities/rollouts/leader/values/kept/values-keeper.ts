@@ -14,7 +14,7 @@ import { PodWriter } from "../../../../../controllers/pod-writer.ts";
 import { canonicalJson } from "../../../../../lib/canonical-json.ts";
 import { messageOf } from "../../../../../lib/errors.ts";
 import { contentAnnotation } from "../../../../compose/contract/annotations.ts";
-import { valuesDifferAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { mayWantSafeRollouts, valuesDifferAnnotation, wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {
   type FindValues,
@@ -54,10 +54,15 @@ export interface KeeperResult {
   readonly recheckMs?: number;
 }
 
-/** Whether each revision of the workload keeps its values. The files of a Compose service always restart its pods. */
-function keepsValues(workload: Workload): boolean {
+/**
+ * Whether each revision of the workload keeps its values. The files of a Compose service always restart its pods.
+ * Undefined if that depends on a misspelt annotation.
+ */
+function keepsValues(workload: Workload): boolean | undefined {
   const isCompose = workload.spec.template.metadata.annotations?.[contentAnnotation] !== undefined;
-  return wantsSafeRollouts(workload) && (readRestartAnnotation(workload) === true || isCompose);
+  const restarts = isCompose || readRestartAnnotation(workload);
+  if (restarts === false || !mayWantSafeRollouts(workload)) return false;
+  return restarts === true && wantsSafeRollouts(workload) ? true : undefined;
 }
 
 export class ValuesKeeper {
@@ -80,9 +85,10 @@ export class ValuesKeeper {
   /** Turns a change of values into a change of the template. Must run before the rollout looks at a new template. */
   async sync(kept: KeptWorkload, signal: AbortSignal): Promise<KeeperResult> {
     const { workload, view, state } = kept;
-    if (!keepsValues(workload)) return this.release(kept, signal);
     const { namespace = "", uid } = workload.metadata;
     const record = valuesRecord.read(state).value;
+    // A misspelt annotation neither begins nor ends the keeping of values.
+    if (!(keepsValues(workload) ?? record !== undefined)) return this.release(kept, signal);
     const choice = chooseValues({
       workload,
       view,
@@ -139,7 +145,7 @@ export class ValuesKeeper {
         const readsObject = ({ spec }: Workload) =>
           listValueReferences(spec.template).some((use) => use.kind === kind && names.includes(use.name));
         for (const workload of listWorkloads())
-          if (workload.metadata.namespace === namespace && keepsValues(workload) && readsObject(workload))
+          if (workload.metadata.namespace === namespace && keepsValues(workload) !== false && readsObject(workload))
             wake(objectKey(workload));
       });
   }
