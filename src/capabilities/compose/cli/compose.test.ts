@@ -99,6 +99,31 @@ it("gives each project in a namespace its own claims, and lets none replace anot
   expect([await claimOf("web"), await claimOf("page")]).toEqual(["folder-data", "blog-folder-data"]);
 });
 
+it.each([
+  ["Service", "services", "web", { spec: { ports: [{ port: 1 }] } }],
+  ["Secret", "secrets", "db-environment", {}],
+])("does not overwrite a %s that a person has created", async (kind, resource, name, fields) => {
+  await fleet.send("POST", `/api/v1/namespaces/default/${resource}`, { metadata: { name }, ...fields });
+  expect(await bramble("apply -n default --force-conflicts")).toMatchObject({
+    code: 1,
+    out: "",
+    err: expect.stringContaining(`the ${kind} ${name} exists already, and does not come from a Compose file`),
+  });
+});
+
+it("refuses a second project with the same name, but follows a folder that has moved", async () => {
+  const actions = { connect: async () => connectionTo(fleet.api.asTransport(administrator)) };
+  const apply = (folder: string) => brambleCommand(`apply -f ${home}/${folder}`, { actions });
+  const text = (service: string) => `services: {${service}: {image: a, volumes: [./data:/data]}}`;
+  changeFiles(home, { "a/app/compose.yaml": text("web"), "b/app/compose.yaml": text("web") });
+  await apply("a/app");
+  const refusal = `compose.yaml:1: another project of this name was applied from ${home}/a/app/compose.yaml, and`;
+  expect(await apply("b/app")).toMatchObject({ code: 1, out: "", err: expect.stringContaining(refusal) });
+  changeFiles(home, { "a/app/compose.yaml": null, "c/app/compose.yaml": text("wiki") });
+  expect((await apply("c/app")).err).toContain(`${refusal} has other services (web)`);
+  expect((await apply("b/app")).code).toBe(0);
+});
+
 it("warns that a folder of a board has no copy and no backup", async () => {
   changeFiles(home, file("  web: {image: web, volumes: [./data:/data, ./site:/site:ro, /run/dbus:/run/dbus]}\n"));
   expect((await bramble("apply", "shed")).err).toContain(

@@ -1,6 +1,6 @@
 /** Reads and converts Compose files on this machine. */
 
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cwd, env } from "node:process";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
@@ -50,7 +50,8 @@ export async function readProject(
     );
   return {
     builds: project.services.flatMap((service) => readBuildSettings(service, project) ?? []).map(withSystemPaths),
-    convert: (builds) => convertProject(load(), { namespace: flags.namespace, board, isOnBoard, builds }),
+    convert: (builds) =>
+      convertProject(load(), { file: absolute(paths[0]), namespace: flags.namespace, board, isOnBoard, builds }),
   };
 }
 
@@ -62,6 +63,10 @@ function withSystemPaths(build: Build): Build {
 
 export function printNotes({ notes }: Converted, io: CliContext): void {
   for (const note of notes) io.err(`Warning: ${formatNote(note)}\n`);
+}
+
+export function isFileOnDisk(path: string): boolean {
+  return path.startsWith("/") && existsSync(toSystemPath(path));
 }
 
 function filesOnDisk(inputPath: string, input: Uint8Array | undefined): ProjectFiles {

@@ -11,13 +11,15 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
 import type { Build } from "../contract/convert/image.ts";
+import { listOutdatedWorkloads } from "../contract/earlier-rules.ts";
 import { projectKinds } from "../contract/is-compose.ts";
 import { ComposeError } from "../contract/notes.ts";
+import { parseWorkloads } from "../contract/workload-data.ts";
 import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
-import { listClaimsAndWorkloads } from "./live-objects.ts";
+import { readLiveObjects } from "./live-objects.ts";
 import type { ProjectPaths } from "./read-input.ts";
-import { printNotes, readProject } from "./read-project.ts";
-import { refuseDataLoss, warnOfOlderBoards } from "./unkept-data.ts";
+import { isFileOnDisk, printNotes, readProject } from "./read-project.ts";
+import { refuseDataLoss, warnOfOlderBoards, wouldReplacePods } from "./unkept-data.ts";
 
 interface ProjectFlags extends ComposeFlags {
   readonly forceConflicts: boolean;
@@ -46,8 +48,8 @@ export async function prepareProject(
   let converted = project.convert();
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
-  const live = await listClaimsAndWorkloads(session, converted);
-  const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts" };
+  const live = await readLiveObjects(session, converted);
+  const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts", isFile: isFileOnDisk };
   converted = adaptProjectToNamespace(converted, options);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
@@ -60,10 +62,29 @@ export async function prepareProject(
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);
   const objects = converted.objects.map(({ object }) => object);
+  await announceRestarts(session, objects, live, flags.fieldManager);
   return {
     objects,
     pruning: { prune: true, all: false, selector: converted.selector, onlyKinds: [...projectKinds.keys()] },
   };
+}
+
+/** Names the services of an earlier release that the apply restarts, because the user may not have changed them. */
+async function announceRestarts(
+  session: ObjectSession,
+  objects: readonly PlainObject[],
+  live: readonly PlainObject[],
+  fieldManager: string,
+): Promise<void> {
+  const restarted: string[] = [];
+  for (const workload of parseWorkloads(objects)) {
+    const isOutdated = listOutdatedWorkloads([workload.object], live).length > 0;
+    if (isOutdated && (await wouldReplacePods(session, workload, fieldManager))) restarted.push(workload.service);
+  }
+  if (restarted.length > 0)
+    session.io.err(
+      `Warning: an earlier release applied this project, and this apply restarts ${restarted.join(", ")}: \`bramble diff\` shows why\n`,
+    );
 }
 
 /** Lists the project's objects except claims and the namespace, so data stays as with `docker compose down`. */

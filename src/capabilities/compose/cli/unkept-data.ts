@@ -56,7 +56,7 @@ export async function refuseDataLoss(
   }
 }
 
-async function wouldReplacePods(
+export async function wouldReplacePods(
   session: ObjectSession,
   { object }: DataWorkload,
   fieldManager: string,

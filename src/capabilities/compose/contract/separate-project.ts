@@ -12,8 +12,8 @@ import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, wit
 const convertedNameAnnotation = "bramble.io/compose-claim";
 /** On a claim: the `name:` of its volume, by which other projects share it. */
 const sharedNameAnnotation = "bramble.io/compose-volume";
-/** On a workload: the claims and folders that it uses as `external`. */
-const externalAnnotation = "bramble.io/compose-external";
+/** On a workload: the claims and folders that it uses as `external`. On a claim: `true` if its volume is `external`. */
+export const externalAnnotation = "bramble.io/compose-external";
 
 export interface SharedVolume {
   readonly name: string;
@@ -30,12 +30,14 @@ export interface ProjectObjects {
 }
 
 export interface Neighbours {
-  /** The claims and workloads of the namespace. */
+  /** The claims and workloads of the namespace, and other objects that have the names of the project's objects. */
   readonly live: readonly PlainObject[];
   /** The objects that the same command or source applies before this project. */
   readonly earlier: readonly PlainObject[];
   /** Whether a live workload of another project may become this project's, as after a renaming. */
   mayTakeOver(workload: DataWorkload): boolean;
+  /** Whether a live object may be replaced although it is not the project's, because the same source has applied it. */
+  mayReplace?(object: PlainObject): boolean;
 }
 
 export interface Finding {
@@ -55,10 +57,9 @@ export interface Separated {
 }
 
 /** Finds a clash of names that would make this project replace, or connect to, another project's services. */
-export function findProjectConflict(project: ProjectObjects, { live, earlier, mayTakeOver }: Neighbours) {
-  const kindAndName = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
+export function findProjectConflict(project: ProjectObjects, neighbours: Neighbours) {
+  const { live, earlier, mayTakeOver } = neighbours;
   const taken = new Map(earlier.map((object) => [kindAndName(object), readProjectLabel(object)]));
-  const remedy = "rename it in one of them, or give each project a namespace of its own";
   for (const object of project.objects) {
     const other = taken.get(kindAndName(object));
     if (other === undefined || object.kind === "Namespace" || project.shared.has(object.metadata.name ?? "")) continue;
@@ -70,14 +71,42 @@ export function findProjectConflict(project: ProjectObjects, { live, earlier, ma
     if (!isClaimObject(object))
       return {
         object,
-        text: `the project ${projectNameFromKey(other)} has the ${kindAndName(object)}, too: ${remedy}`,
+        text: `the project ${projectNameFromKey(other)} has the ${kindAndName(object)}, too: ${renameRemedy}`,
       };
   }
   const staying = [...parseWorkloads(earlier), ...parseWorkloads(live).filter((each) => !mayTakeOver(each))];
   for (const { object, service } of parseWorkloads(project.objects)) {
     const other = staying.find((each) => each.service === service && each.project !== project.key)?.project;
     if (other !== undefined)
-      return { object, text: `the project ${projectNameFromKey(other)} has a service ${service}, too: ${remedy}` };
+      return {
+        object,
+        text: `the project ${projectNameFromKey(other)} has a service ${service}, too: ${renameRemedy}`,
+      };
+  }
+  return findForeignObject(project, neighbours);
+}
+
+const renameRemedy = "rename it in one of them, or give each project a namespace of its own";
+const kindAndName = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
+
+/** Finds a live object that the project would overwrite, although a person or another project has created it. */
+function findForeignObject(project: ProjectObjects, { live, mayReplace }: Neighbours) {
+  const services = parseWorkloads(project.objects).map(({ service }) => service);
+  // The objects of a renamed project come along with its services.
+  const renamed = parseWorkloads(live).flatMap((each) => (services.includes(each.service) ? [each.project] : []));
+  const existing = new Map(live.map((object) => [kindAndName(object), object]));
+  for (const object of project.objects) {
+    const twin = existing.get(kindAndName(object));
+    if (twin === undefined || object.kind === "Namespace" || isClaimObject(object) || mayReplace?.(twin)) continue;
+    const other = readProjectLabel(twin);
+    if (other === undefined) {
+      const text = `the ${kindAndName(object)} exists already, and does not come from a Compose file: delete it, use another name in the file, or give the project a namespace of its own`;
+      return { object, text };
+    }
+    if (other !== project.key && !renamed.includes(other)) {
+      const text = `the project ${projectNameFromKey(other)} has the ${kindAndName(object)}, too: ${renameRemedy}`;
+      return { object, text };
+    }
   }
   return undefined;
 }
@@ -230,12 +259,12 @@ function isExternal(place: string, { namespace, shared }: ProjectObjects): boole
 
 function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {
   const annotations = {
+    ...claim.metadata.annotations,
+    ...(shared?.isExternal === true && { [externalAnnotation]: "true" }),
     ...(name !== claim.metadata.name && { [convertedNameAnnotation]: claim.metadata.name ?? "" }),
     ...(shared?.isExternal === false && { [sharedNameAnnotation]: shared.name }),
   };
-  return Object.keys(annotations).length === 0
-    ? claim
-    : { ...claim, metadata: { ...claim.metadata, name, annotations } };
+  return { ...claim, metadata: { ...claim.metadata, name, annotations } };
 }
 
 function withRenamedVolumes(
@@ -261,7 +290,7 @@ function withRenamedVolumes(
 }
 
 /** Extracts the project name from a key, which is `namespace.project`, or only `project` if both are equal. */
-function projectNameFromKey(key: string): string {
+export function projectNameFromKey(key: string): string {
   return key.slice(key.indexOf(".") + 1);
 }
 

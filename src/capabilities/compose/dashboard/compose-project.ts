@@ -13,6 +13,7 @@ import { projectKinds } from "../contract/is-compose.ts";
 import { loadProject } from "../contract/load/load-project.ts";
 import { ComposeError, formatNote, type Note } from "../contract/notes.ts";
 import { filesInMemory } from "../contract/project-files.ts";
+import { pastedFile } from "../contract/same-name.ts";
 import { workloadKinds } from "../contract/workload-data.ts";
 
 interface LiveObject {
@@ -44,15 +45,16 @@ export async function convertPastedProject(
         "The project needs a name of its own: add a line such as `name: home`, or type one as the default namespace.",
         1,
       );
-    const converted = convertProject(project, {});
+    const converted = convertProject(project, { file: pastedFile });
     const { namespace, selector } = converted;
-    const found = await listObjects(api, new Map([["PersistentVolumeClaim", "v1"], ...workloadKinds]), namespace, {});
+    const found = await listObjects(api, new Map([...projectKinds, ...workloadKinds]), namespace, {});
     const live = found.map((each) => each.live);
     const { objects, notes } = adaptProjectToNamespace(converted, {
       live,
       earlier: [],
       isForced: false,
       force: undefined,
+      isFile: () => false,
     });
     const manifests = objects.map(({ object, at }) => {
       const line = at.file === file ? at.line : 1;

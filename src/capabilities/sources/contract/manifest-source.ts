@@ -16,7 +16,7 @@ const prefix = definitionPrefix.bramble;
 export const syncedCondition = "Synced";
 /** The reason of `Synced` while a workload stays on the version that the fleet rolled back to. */
 export const undoneReason = "Undone";
-/** On a source: the revision that a person has accepted, although it is empty or comes from a rewritten history. */
+/** On a source: the revision that a person has accepted, although it is empty, is rewritten, or changes a held project. */
 export const acceptAnnotation = "bramble.io/accept";
 
 const appliedObjectSchema = define(`${prefix}.AppliedObject`, "An object that a source manages.", {
@@ -26,6 +26,14 @@ const appliedObjectSchema = define(`${prefix}.AppliedObject`, "An object that a 
   name: requiredText,
 });
 export type AppliedObject = z.infer<typeof appliedObjectSchema>;
+
+const earlierProjectSchema = define(
+  `${prefix}.EarlierProject`,
+  "A Compose project that an earlier release has applied.",
+  { name: requiredText, heldVersion: text },
+  { heldVersion: "A hash of the project while the source holds it back. Another hash ends that." },
+);
+export type EarlierProject = z.infer<typeof earlierProjectSchema>;
 
 const manifestSourceSchema = define(
   `${prefix}.ManifestSource`,
@@ -42,6 +50,7 @@ const manifestSourceSchema = define(
         origin: text,
         appliedTime: time,
         objects: z.array(appliedObjectSchema).optional(),
+        earlierProjects: z.array(earlierProjectSchema).optional(),
         conditions: mapList(conditionSchema, "type").optional(),
       },
       {
@@ -49,6 +58,7 @@ const manifestSourceSchema = define(
         origin: "The repository and branch of that commit, or the board and folder.",
         appliedTime: "When that revision was first applied.",
         objects: "The objects that the source has applied, and may prune.",
+        earlierProjects: "The Compose projects that still run as an earlier release has converted them.",
         conditions: "`Synced`, with the file and line of a mistake.",
       },
     ).default({}),

@@ -10,7 +10,8 @@ import { isConflict } from "../../../client/refusal.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
-import { type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
+import { isOfHeldProject, planHeldObject } from "./hold-projects.ts";
+import { type Holding, type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
 export interface RoundOptions {
@@ -21,6 +22,7 @@ export interface RoundOptions {
   readonly settled: Map<string, string>;
   /** Whether this revision has been applied before. Any change then repairs a manual edit. */
   readonly isRepair: boolean;
+  readonly holding?: Holding;
   readonly record: (event: EventDetails) => void;
   /** Yields to the event loop, so that the leader can do other work. */
   readonly pause: () => Promise<void>;
@@ -79,10 +81,14 @@ async function locateManifest({ source, objects }: RoundOptions, { object, name 
 
 async function applyObject(options: RoundOptions, manifest: PlacedObject, located: Located, progress: Progress) {
   const { ref } = located;
-  const configuration = toApplyConfiguration(manifest.object, ref.namespace, objectKey(options.source));
   for (let attempts = 1; ; attempts += 1) {
     const live = await options.objects.find(located);
     refuseIfOwnedByOtherSource(options, ref, live);
+    const wanted = isOfHeldProject(options.holding, manifest.object)
+      ? planHeldObject(manifest.object, live, hasApplied(options.source, ref))
+      : manifest.object;
+    if (wanted === undefined) return;
+    const configuration = toApplyConfiguration(wanted, ref.namespace, objectKey(options.source));
     const why = rollbackReason(configuration, live);
     try {
       const object = why === undefined ? await applyIfChanged(options, manifest, located, configuration, live) : live;
@@ -129,8 +135,12 @@ function refuseIfOwnedByOtherSource(
 ): void {
   const owner = live?.metadata.annotations?.[sourceAnnotation];
   if (owner === undefined || owner === objectKey(source)) return;
-  if (sourceAt(owner)?.status.objects?.some((each) => appliedObjectKey(each) === appliedObjectKey(ref)) === true)
+  if (hasApplied(sourceAt(owner), ref))
     throw new UsageError(`the source ${owner} manages it: remove it from one of the two sources`);
+}
+
+export function hasApplied(source: ManifestSource | undefined, ref: AppliedObject): boolean {
+  return source?.status.objects?.some((each) => appliedObjectKey(each) === appliedObjectKey(ref)) === true;
 }
 
 /** Prunes objects that have left the manifests. Returns those that failed, to retry in the next round. */
@@ -150,8 +160,9 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
     await attempt(ref, async () => {
       const located = await objects.locate(ref);
       const live = located && (await objects.find(located));
-      if (located && live?.metadata.annotations?.[sourceAnnotation] === objectKey(source))
-        own.push({ ...located, live });
+      if (located === undefined || live?.metadata.annotations?.[sourceAnnotation] !== objectKey(source)) return;
+      if (isOfHeldProject(options.holding, live)) remaining.push(ref);
+      else own.push({ ...located, live });
     });
   const plan = planPrune(own, progress.uids);
   for (const { ref } of source.spec.prune ? plan.spare : [...plan.remove, ...plan.spare]) {

@@ -12,6 +12,7 @@ import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
 import {
   type AppliedObject,
   acceptAnnotation,
+  type EarlierProject,
   type ManifestSource,
   shortRevision,
   syncedCondition,
@@ -23,9 +24,13 @@ export function revisionName({ spec }: ManifestSource, revision: string): string
   return `${spec.git === undefined ? "revision" : "commit"} ${shortRevision(revision)}`;
 }
 
-function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
+export function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
   const accepted = metadata.annotations?.[acceptAnnotation] ?? "";
   return accepted.length >= 7 && revision.startsWith(accepted);
+}
+
+export function formatAcceptCommand({ metadata }: ManifestSource, revision: string): string {
+  return `bramble annotate -n ${metadata.namespace} manifestsource ${metadata.name} --overwrite ${acceptAnnotation}=${shortRevision(revision)}`;
 }
 
 /** Returns the metadata without a used approval, or undefined. An approval must not apply to a later empty folder. */
@@ -36,12 +41,12 @@ export function withoutApproval(source: ManifestSource, revision: string): Manif
 
 /** Why a user must approve this revision first; undefined if it may be applied. */
 export function findApprovalError(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
-  const { metadata, spec, status } = source;
+  const { spec, status } = source;
   const { revision, origin, objects, isRewritten, changedMs } = snapshot;
   if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
   if (isAccepted(source, revision)) return undefined;
   const shown = revisionName(source, revision);
-  const accept = `bramble annotate -n ${metadata.namespace} manifestsource ${metadata.name} --overwrite ${acceptAnnotation}=${shortRevision(revision)}`;
+  const accept = formatAcceptCommand(source, revision);
   if (objects.length === 0) {
     const remedy = status.objects === undefined ? "" : `. To remove all objects of this source, run: ${accept}`;
     const place = spec.folder ?? spec.git?.path ?? "the repository";
@@ -107,6 +112,13 @@ export function rollbackReason(configuration: PlainObject, live: PlainObject | u
   return template !== undefined && template === applied ? why : undefined;
 }
 
+/** The Compose projects that an earlier release has applied. */
+export interface Holding {
+  readonly earlierProjects: readonly EarlierProject[];
+  /** For each held project: that it is held, and then what will behave otherwise. */
+  readonly messages: readonly string[];
+}
+
 /** The result of applying one revision. */
 export interface Round {
   readonly objects: readonly AppliedObject[];
@@ -116,6 +128,7 @@ export interface Round {
   readonly undone: readonly string[];
   /** Notes on the revision's Compose files, each with file and line. */
   readonly notes?: readonly string[];
+  readonly holding?: Holding;
 }
 
 export interface SyncCondition {
@@ -124,7 +137,8 @@ export interface SyncCondition {
   readonly message: string;
 }
 
-export function roundToCondition(shown: string, { objects, failures, undone, notes = [] }: Round): SyncCondition {
+export function roundToCondition(shown: string, round: Round): SyncCondition {
+  const { objects, failures, undone, notes = [], holding } = round;
   const summarizeMessages = ([first, ...more]: readonly string[]) =>
     toOneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
   if (failures.length > 0)
@@ -142,7 +156,8 @@ export function roundToCondition(shown: string, { objects, failures, undone, not
   const count = `${objects.length} ${objects.length === 1 ? "object" : "objects"}`;
   const noted =
     notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${summarizeMessages(notes)}`;
-  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${noted}` };
+  const held = holding?.messages.length ? `. ${summarizeMessages(holding.messages)}` : "";
+  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${held}${noted}` };
 }
 
 /** Builds the status. It omits the time of the last check, so that an unchanged source causes no write. */
@@ -165,6 +180,7 @@ export function buildSourceStatus(
     origin,
     appliedTime,
     ...(round.objects.length > 0 && { objects: [...round.objects] }),
+    ...(round.holding?.earlierProjects.length && { earlierProjects: [...round.holding.earlierProjects] }),
     conditions,
   };
 }

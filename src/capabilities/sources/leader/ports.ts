@@ -32,6 +32,8 @@ export interface SourceProject extends Pick<ProjectObjects, "key" | "shared"> {
   readonly objects: readonly PlacedObject[];
   /** Notes on settings that have no effect, each with file and line. */
   readonly notes: readonly string[];
+  /** The settings that behave otherwise than under earlier releases, each with file and line. */
+  readonly changes: readonly string[];
 }
 
 export interface Snapshot {

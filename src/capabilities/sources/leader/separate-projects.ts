@@ -4,6 +4,7 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { findAbandonedData } from "../../compose/contract/left-data.ts";
+import { describeNamesake } from "../../compose/contract/same-name.ts";
 import {
   findProjectConflict,
   type ProjectObjects,
@@ -25,10 +26,12 @@ export interface Separation {
 
 interface Namespace {
   readonly name: string;
-  /** The namespace's claims and workloads. */
+  /** The namespace's claims and workloads, and other objects that have the names of the projects' new objects. */
   readonly live: readonly PlainObject[];
   /** Whether the ManifestSource with this key is the current one, or has been deleted. */
   isOwnSource(key: string): boolean;
+  /** Whether the current source has applied this object before. */
+  wasApplied(object: PlainObject): boolean;
 }
 
 export function separateProjects({ objects: all, projects = [] }: Snapshot, namespace: Namespace): Separation {
@@ -45,6 +48,8 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
   const mayTakeOver = ({ object, project, service }: DataWorkload) =>
     namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
     !projects.some((each) => each.key === project && serviceNames(each).includes(service));
+  const mayReplace = (object: PlainObject) =>
+    namespace.wasApplied(object) || namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "");
   const running = new Set(parseWorkloads(live).map(({ service }) => service));
   const isNew = (project: SourceProject) => !serviceNames(project).some((service) => running.has(service));
   const objects: PlacedObject[] = [];
@@ -60,8 +65,8 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
     };
     const prefixWithLocation = (object: PlainObject | undefined, text: string) =>
       `${(project.objects.find((each) => each.object === object) ?? project.objects[0])?.placeOf()}: ${text}`;
-    const neighbours = { live, earlier: [...plain, ...objects.map(({ object }) => object)], mayTakeOver };
-    const clash = findProjectConflict(given, neighbours);
+    const neighbours = { live, earlier: [...plain, ...objects.map(({ object }) => object)], mayTakeOver, mayReplace };
+    const clash = findProjectConflict(given, neighbours) ?? findNamesake(given, live, mayReplace);
     if (clash !== undefined) {
       failures.push(prefixWithLocation(clash.object, `this project is not applied, because ${clash.text}`));
       continue;
@@ -78,4 +83,17 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
     warnings.push(...left.map(({ text }) => prefixWithLocation(undefined, text)));
   }
   return { objects: [...objects, ...manifests], failures, notes, warnings };
+}
+
+/** Finds a project with the same name that a person or another source has applied. Both would use the same claims. */
+function findNamesake(
+  { key, objects }: ProjectObjects,
+  live: readonly PlainObject[],
+  isOwn: (object: PlainObject) => boolean,
+) {
+  const workloads = parseWorkloads(live).filter(({ project }) => project === key);
+  if (workloads.some(({ object }) => isOwn(object))) return undefined;
+  const services = parseWorkloads(objects).map(({ service }) => service);
+  const why = describeNamesake({ key, file: undefined, services }, live, () => false);
+  return why === undefined ? undefined : { object: undefined, text: `${why}: give this file a \`name:\` of its own` };
 }

@@ -41,6 +41,17 @@ export class SourceObjects {
     return reply.status === 404 ? undefined : parseReplyObject(reply);
   }
 
+  /** Fetches the live versions of the objects. Leaves out those that the source may not read: applying them reports that. */
+  async findReadable(objects: readonly PlainObject[]): Promise<readonly PlainObject[]> {
+    const found: PlainObject[] = [];
+    for (const { apiVersion, kind, metadata } of objects) {
+      const located = await this.locate({ apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
+      const reply = located && (await this.#request({ method: "GET", path: located.path }));
+      if (reply !== undefined && reply.status !== 403 && reply.status !== 404) found.push(parseReplyObject(reply));
+    }
+    return found;
+  }
+
   /** Applies an object. Fails with a conflict if a workload has changed since `live`, as after a rollback. */
   async apply(
     { path }: Located,

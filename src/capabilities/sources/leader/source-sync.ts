@@ -16,9 +16,11 @@ import { delay } from "../../../lib/clock.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
+import { workloadKinds } from "../../compose/contract/workload-data.ts";
 import { type ManifestSource, manifestSourceResource, shortRevision } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
-import { applyRound } from "./apply-round.ts";
+import { applyRound, hasApplied } from "./apply-round.ts";
+import { holdProjects } from "./hold-projects.ts";
 import {
   buildSourceStatus,
   findApprovalError,
@@ -144,12 +146,31 @@ export class SourceSync {
     };
     if (snapshot.projects === undefined) return applyRound(options, snapshot.objects);
     return projectRounds.run(namespace, async () => {
-      const live = await this.#listClaimsAndWorkloads(namespace, signal);
+      const wasApplied = ({ apiVersion, kind, metadata }: PlainObject) =>
+        hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
+      const added = (snapshot.projects ?? [])
+        .flatMap(({ objects }) => objects.map(({ object }) => object))
+        .filter((object) => !wasApplied(object) && !workloadKinds.has(object.kind));
+      const live = [
+        ...(await this.#listClaimsAndWorkloads(namespace, signal)),
+        ...(await options.objects.findReadable(added)),
+      ];
       const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !options.sourceAt(key));
-      const { objects, failures, notes, warnings } = separateProjects(snapshot, { name: namespace, live, isOwnSource });
+      const { objects, failures, notes, warnings } = separateProjects(snapshot, {
+        name: namespace,
+        live,
+        isOwnSource,
+        wasApplied,
+      });
       for (const message of warnings.slice(0, notesMax))
         this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message });
-      return { ...(await applyRound(options, objects, failures)), notes };
+      const holding = holdProjects(
+        source,
+        snapshot,
+        objects.map(({ object }) => object),
+        live,
+      );
+      return { ...(await applyRound({ ...options, holding }, objects, failures)), notes, holding };
     });
   }
 
@@ -188,6 +209,8 @@ export class SourceSync {
       const { failures = [], undone = [] } = applied?.round ?? {};
       const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
       for (const text of [message, ...further]) this.#recordEvent(source, { type, reason, message: text });
+      for (const text of applied?.round.holding?.messages.slice(0, notesMax) ?? [])
+        this.#recordEvent(source, { type: "Warning", reason: "ComposeChange", message: text });
       for (const note of applied?.round.notes?.slice(0, notesMax) ?? [])
         this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message: note });
     }

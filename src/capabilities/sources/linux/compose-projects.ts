@@ -7,7 +7,7 @@ import { tooDeepMessage } from "../../../lib/nesting.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
-import { ComposeError, formatNote } from "../../compose/contract/notes.ts";
+import { ComposeError, formatNote, type Note } from "../../compose/contract/notes.ts";
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
 import { SourceError } from "../leader/ports.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
@@ -19,6 +19,8 @@ const root = "/.source";
 const roundsMax = 100;
 /** The maximum number of notes kept per project. A ManifestSource shows only the first few. */
 const notesMax = 200;
+
+const formatNotes = (notes: readonly Note[]) => notes.slice(0, notesMax).map(formatNote);
 
 /** Yields the projects with their objects, and returns the files that are plain manifests. */
 export async function* convertComposeProjects(
@@ -46,8 +48,8 @@ export async function* convertComposeProjects(
       const defaultName = posix.dirname(path) === root ? namespace : undefined;
       return convertProject(loadProject({ files, paths: [path], workingFolder: root, defaultName }), { namespace });
     });
-    const { key, shared, notes, objects } = converted;
-    yield { type: "project", project: { key, shared, notes: notes.slice(0, notesMax).map(formatNote) } };
+    const { key, shared, notes, changes, objects } = converted;
+    yield { type: "project", project: { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) } };
     for (const { object, at } of objects)
       yield { type: "converted", found: { object, file: at.file, lines: JSON.stringify([at.line]) } };
   }

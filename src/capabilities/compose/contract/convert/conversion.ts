@@ -3,12 +3,17 @@
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
+import { currentRules, rulesAnnotation } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";
 import { ComposeError, Notes, type Place } from "../notes.ts";
+import { fileAnnotation } from "../same-name.ts";
 import type { SharedVolume } from "../separate-project.ts";
 import type { Value } from "../value.ts";
+import { workloadKinds } from "../workload-data.ts";
 
 export interface ConvertOptions {
+  /** Where the Compose file is, to tell the project from another one with the same name. */
+  readonly file?: string | undefined;
   /** An existing namespace. By default the project gets one of its own name. */
   readonly namespace?: string | undefined;
   /** The board that has the file's absolute paths and devices. */
@@ -55,9 +60,8 @@ export class Conversion {
   constructor(project: Project, options: ConvertOptions) {
     this.project = project;
     this.options = options;
-    const name = toKubernetesName(project.name);
-    this.namespace = options.namespace ?? name;
-    this.projectKey = this.namespace === name ? name : shortenWithHash(`${this.namespace}.${name}`, 63);
+    this.namespace = options.namespace ?? toKubernetesName(project.name);
+    this.projectKey = toProjectKey(project.name, this.namespace);
   }
 
   note({ at }: Value, text: string): void {
@@ -82,7 +86,9 @@ export class Conversion {
       );
     const namespace = kind === "Namespace" || kind === "Device" ? undefined : this.namespace;
     const labels = { [appNameLabel]: app, [projectLabel]: this.projectKey };
-    const metadata = { name, namespace, labels, annotations: omitIfEmpty(annotations) };
+    const isMarked = workloadKinds.has(kind) || kind === "PersistentVolumeClaim";
+    const marks = isMarked && { [rulesAnnotation]: currentRules, [fileAnnotation]: this.options.file };
+    const metadata = { name, namespace, labels, annotations: omitIfEmpty({ ...annotations, ...marks }) };
     const object: PlainObject = JSON.parse(JSON.stringify({ apiVersion, kind, metadata, ...fields }));
     this.#objects.set(`${kind} ${name}`, twin ?? { object, at, origin });
   }
@@ -90,6 +96,12 @@ export class Conversion {
   objects(): readonly ConvertedObject[] {
     return [...this.#objects.values()];
   }
+}
+
+/** Returns the value of `projectLabel` for the project of that name in that namespace. */
+export function toProjectKey(projectName: string, namespace: string): string {
+  const name = toKubernetesName(projectName);
+  return namespace === name ? name : shortenWithHash(`${namespace}.${name}`, 63);
 }
 
 /** The longest generated name. It leaves space for the suffixes of pods and Services. */

@@ -20,6 +20,8 @@ export interface Converted {
   readonly namespace: string;
   /** The value of `projectLabel` on the project's objects. */
   readonly key: string;
+  /** The value of `fileAnnotation`. */
+  readonly file: string | undefined;
   /** The file and line where the project begins. */
   readonly at: Place;
   /** The volumes that other projects may use, by the names of their claims. */
@@ -77,6 +79,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   return {
     namespace,
     key: projectKey,
+    file: options.file,
     at: project.model.at,
     shared: conversion.shared,
     inactive,

@@ -1,15 +1,17 @@
 /** Adapts a converted project to the current objects of its namespace, for the command line and the dashboard. */
 
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { listOutdatedWorkloads } from "../earlier-rules.ts";
 import { findAbandonedData } from "../left-data.ts";
 import { ComposeError, type Note } from "../notes.ts";
+import { describeNamesake } from "../same-name.ts";
 import { findProjectConflict, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import type { Converted } from "./convert-project.ts";
 import { explainDataMove } from "./data-place.ts";
 
 export interface FitOptions {
-  /** The claims and workloads of the project's namespace. */
+  /** The claims and workloads of the project's namespace, and other objects with the names of its objects. */
   readonly live: readonly PlainObject[];
   /** The objects that the same command applies first. */
   readonly earlier: readonly PlainObject[];
@@ -17,13 +19,13 @@ export interface FitOptions {
   readonly isForced: boolean;
   /** The flag that sets `isForced`, such as `--force-conflicts`; undefined if there is none. */
   readonly force: string | undefined;
+  /** Whether this machine has a file at the path. */
+  isFile(path: string): boolean;
 }
 
 /** Throws `ComposeError` if the project would replace another project's services, or detach its own from data. */
-export function adaptProjectToNamespace(
-  converted: Converted,
-  { live, earlier, isForced, force }: FitOptions,
-): Converted {
+export function adaptProjectToNamespace(converted: Converted, options: FitOptions): Converted {
+  const { live, earlier, isForced, force } = options;
   const { namespace, key, shared, inactive } = converted;
   const project: ProjectObjects = { namespace, key, shared, objects: converted.objects.map(({ object }) => object) };
   const sourceLocation = (object: PlainObject | undefined) =>
@@ -39,6 +41,7 @@ export function adaptProjectToNamespace(
       clash.text + (isLive ? `. If this is that project under a new name, use ${force}` : ""),
     );
   }
+  if (!isForced) refuseNamesake(converted, options);
   for (const { object, at } of isForced ? [] : converted.objects.filter((each) => each.object.kind === "Deployment")) {
     const before = live.find(({ kind, metadata }) => kind === object.kind && metadata.name === object.metadata.name);
     const why = before && explainDataMove(before, object);
@@ -47,7 +50,9 @@ export function adaptProjectToNamespace(
   }
   const separated = separateProject(project, neighbours);
   const workloads = parseWorkloads(project.objects);
+  const changes = listOutdatedWorkloads(project.objects, live).length > 0 ? converted.changes : [];
   const notes: Note[] = [
+    ...changes.map((note) => ({ ...note, text: `changed since an earlier release applied this file: ${note.text}` })),
     ...converted.notes.map((note) => ({ ...note, text: withClaimNames(note.text, separated.renamed) })),
     ...separated.findings.map(({ object, text }) => ({ ...sourceLocation(object), text })),
     ...findAbandonedData({ key, objects: [...separated.objects.values()], inactive, live }).map(
@@ -62,4 +67,12 @@ export function adaptProjectToNamespace(
     return object === undefined ? [] : { object, at };
   });
   return { ...converted, objects, notes };
+}
+
+function refuseNamesake({ key, file, at, objects, inactive }: Converted, { live, force, isFile }: FitOptions): void {
+  const active = parseWorkloads(objects.map(({ object }) => object)).map(({ service }) => service);
+  const why = describeNamesake({ key, file, services: [...active, ...inactive] }, live, isFile);
+  if (why === undefined) return;
+  const replace = force === undefined ? "remove that project first with `bramble compose down`" : `use ${force}`;
+  throw new ComposeError(at, `${why}: give this file a \`name:\` of its own. To replace that project, ${replace}`);
 }
