@@ -37,3 +37,12 @@ declare class URL {
 
 declare function btoa(latin1: string): string;
 declare function atob(base64: string): string;
+
+/** The part of Web Crypto that needs no random numbers. */
+declare const crypto: {
+  readonly subtle: {
+    digest(algorithm: string, bytes: Uint8Array): Promise<ArrayBuffer>;
+    importKey(format: "raw", key: Uint8Array, algorithm: string, isExportable: false, uses: string[]): Promise<object>;
+    decrypt(algorithm: { readonly name: string }, key: object, bytes: Uint8Array): Promise<ArrayBuffer>;
+  };
+};

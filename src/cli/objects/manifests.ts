@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isManifestName, manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
+import type { ManifestFile } from "../../api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "../../api-machinery/sops/file-decrypter.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
@@ -53,7 +55,13 @@ export function readManifestFile(path: string): Uint8Array {
   return withFileNameInErrors(shownPath(path), () => readFileSync(path === "-" ? standardInput : path));
 }
 
-export function parseManifestFile(bytes: Uint8Array, shown: string): PlainObject[] {
+/** Returns the objects of a file that SOPS may have encrypted. Throws a `UsageError` that names the file. */
+export async function decryptAndParse(file: ManifestFile, decrypter: FileDecrypter): Promise<PlainObject[]> {
+  const { path, bytes } = await decrypter.decryptManifest(file);
+  return Promise.all(parseManifestFile(bytes, path).map((object) => decrypter.decryptSecretData(object, path)));
+}
+
+function parseManifestFile(bytes: Uint8Array, shown: string): PlainObject[] {
   const documents = withFileNameInErrors(shown, () => parseYaml(textOfBytes(bytes)).map(yamlValue));
   return documents.flatMap((value, index) => manifestObjects(value, `${shown}, document ${index + 1}`));
 }

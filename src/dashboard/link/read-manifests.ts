@@ -56,6 +56,7 @@ function toManifest(value: unknown, document: YamlDocument, root: Path): Manifes
   if (!isPlainObject(value)) {
     throw new ManifestError("This is not a Kubernetes object: apiVersion, kind and metadata are required.", line);
   }
+  if (value["sops"]) throw new ManifestError("This is encrypted with SOPS: apply it with `bramble apply`.", line);
   const { apiVersion, kind } = value;
   const metadata = isPlainObject(value["metadata"]) ? value["metadata"] : {};
   const { name, namespace } = metadata;

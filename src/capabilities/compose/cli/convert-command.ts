@@ -21,7 +21,7 @@ export function addConvertCommand(program: Command, actions: CliActions, io: Cli
   addConnectionOptions(addComposeOptions(command)).action(
     async (words: string[], flags: ComposeFlags & { readonly filename?: string[] }) => {
       const named = [...(flags.filename ?? []), ...words];
-      const { projects } = readInput(named.length > 0 ? named : ["."], { onlyCompose: true });
+      const { projects } = await readInput(named.length > 0 ? named : ["."], { onlyCompose: true });
       if (projects.length === 0)
         throw new UsageError(`there is no compose.yaml in ${named.join(", ") || "this folder"}: name the file with -f`);
       const { printNotes, readProject } = await import("./read-project.ts");

@@ -2,10 +2,11 @@
 
 import { dirname, join, relative, sep } from "node:path";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { createLocalDecrypter } from "../../../cli/objects/local-decrypter.ts";
 import {
+  decryptAndParse,
   listManifestFiles,
   noObjectsError,
-  parseManifestFile,
   readManifestFile,
   requirePaths,
   shownPath,
@@ -29,8 +30,9 @@ interface Input {
  * Explicitly named Compose files form one project. A folder's Compose file is a separate project; of the other files in
  * and below that folder, only manifests are read. Throws a `UsageError` that names the file.
  */
-export function readInput(paths: readonly string[], { recursive = false, onlyCompose = false }): Input {
+export async function readInput(paths: readonly string[], { recursive = false, onlyCompose = false }): Promise<Input> {
   requirePaths(paths);
+  const decrypter = createLocalDecrypter();
   const manifests: PlainObject[] = [];
   const projects: ProjectPaths[] = [];
   const named: string[] = [];
@@ -58,7 +60,7 @@ export function readInput(paths: readonly string[], { recursive = false, onlyCom
       else if (onlyCompose || (isOfProject && !hasManifestKeys(bytes))) continue;
       else if (isComposeFile(file, bytes))
         throw new UsageError(`${file} is a Compose file: name it with -f, or call it compose.yaml`);
-      else manifests.push(...parseManifestFile(bytes, shownPath(file)));
+      else manifests.push(...(await decryptAndParse({ path: shownPath(file), bytes }, decrypter)));
     }
   }
   const [first, ...overrides] = named;

@@ -3,7 +3,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cwd, env } from "node:process";
+import type { DecryptNow } from "../../../api-machinery/sops/file-decrypter.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { createLocalDecrypter } from "../../../cli/objects/local-decrypter.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { type Build, readBuildSettings } from "../contract/convert/image.ts";
@@ -29,8 +31,10 @@ export async function readProject(
   const board = flags.board ?? own?.name;
   const isOnBoard = own !== undefined && board === (own.name ?? board);
   const absolute = (path: string) => toProjectPath(resolve(path === "-" ? "standard input" : path));
-  const load = () =>
+  const decrypter = createLocalDecrypter();
+  const load = (decrypt: DecryptNow) =>
     loadProject({
+      decrypt,
       files: filesOnDisk(absolute("-"), input),
       paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
       workingFolder: toProjectPath(cwd()),
@@ -40,7 +44,7 @@ export async function readProject(
       profiles: flags.profile,
       name: flags.projectName,
     });
-  const project = load();
+  const project = await decrypter.runWithDecryption(load);
   const hasBindMounts = project.services.some((service) =>
     service.itemsAt("volumes").some((mount) => mount.get("source")?.isRelativePath),
   );
@@ -48,10 +52,12 @@ export async function readProject(
     throw new UsageError(
       "only root can read this board's name, which the project's folders need: use sudo, or name this board with --board",
     );
+  const convert = (decrypt: DecryptNow, builds?: ReadonlyMap<string, string>) =>
+    convertProject(load(decrypt), { file: absolute(paths[0]), namespace: flags.namespace, board, isOnBoard, builds });
+  const converted = await decrypter.runWithDecryption(convert);
   return {
     builds: project.services.flatMap((service) => readBuildSettings(service, project) ?? []).map(withSystemPaths),
-    convert: (builds) =>
-      convertProject(load(), { file: absolute(paths[0]), namespace: flags.namespace, board, isOnBoard, builds }),
+    convert: (builds) => (builds === undefined ? converted : convert(decrypter.decryptAgain, builds)),
   };
 }
 

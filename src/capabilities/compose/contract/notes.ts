@@ -6,6 +6,8 @@ export interface Place {
   /** The file's path as shown to the user. */
   readonly file: string;
   readonly line: number;
+  /** Whether the value here comes from an encrypted file or a Secret. No message may quote it. */
+  readonly isSecret?: boolean;
 }
 
 /** A setting that has no effect, or a different effect than with Docker Compose. */

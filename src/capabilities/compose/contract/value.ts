@@ -10,7 +10,7 @@ type Data = Scalar | Value[] | Map<string, Value>;
 type Loose = Scalar | Value | undefined | readonly Loose[] | { readonly [key: string]: Loose };
 
 export class Value {
-  readonly at: Place;
+  at: Place;
   /** The value's key in its parent, for messages. */
   readonly key: string;
   data: Data;
@@ -134,7 +134,7 @@ export class Value {
   }
 
   quotedText(): string {
-    return JSON.stringify(this.text().slice(0, 100));
+    return this.at.isSecret ? "a secret value" : JSON.stringify(this.text().slice(0, 100));
   }
 
   /** Converts the value to plain JSON data, and marks all of it as read. */

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { define, definitionPrefix, flag, int32Value, requiredText, text } from "../../../api/meta/schema.ts";
 import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateText } from "../../../api/validation/checks.ts";
+import { validateEach, validateText } from "../../../api/validation/checks.ts";
 import { dnsSubdomain, innerPath, type TextRule } from "../../../api/validation/names.ts";
 
 const prefix = definitionPrefix.bramble;
@@ -24,6 +24,23 @@ const gitSchema = define(
 );
 export type GitManifests = z.infer<typeof gitSchema>;
 
+const decryptionSchema = define(
+  `${prefix}.SourceDecryption`,
+  "The keys for files that SOPS has encrypted.",
+  { secretName: requiredText },
+  { secretName: "A Secret in this namespace. Each of its keys that ends in `.agekey` holds private age keys." },
+);
+
+const variablesSchema = define(
+  `${prefix}.SourceVariables`,
+  "A Secret with variables for Compose projects.",
+  { secretName: requiredText, path: text },
+  {
+    secretName: "A Secret in this namespace. Its keys count as further lines of a project's `.env`.",
+    path: "A folder, from the root of the repository or of `folder`. Only the projects in and below it get the variables.",
+  },
+);
+
 export const manifestSourceSpecSchema = define(
   `${prefix}.ManifestSourceSpec`,
   "Where the manifests are, and whose rights apply them.",
@@ -31,6 +48,8 @@ export const manifestSourceSpecSchema = define(
     git: gitSchema.optional(),
     folder: text,
     serviceAccountName: requiredText,
+    decryption: decryptionSchema.optional(),
+    variablesFrom: z.array(variablesSchema).optional(),
     intervalSeconds: int32Value.default(60),
     prune: z.boolean().default(true),
     suspend: flag,
@@ -39,6 +58,8 @@ export const manifestSourceSpecSchema = define(
     git: "A repository. Give this or `folder`.",
     folder: "An absolute path on the leader. Any voter may become the leader.",
     serviceAccountName: "The ServiceAccount in this namespace with whose rights the objects are applied and pruned.",
+    decryption: "The keys for files that SOPS has encrypted.",
+    variablesFrom: "Secrets with variables for Compose projects. A later one overrides an earlier one.",
     intervalSeconds: "The time between two checks for new manifests and for changes by hand.",
     prune: "Whether objects that leave the manifests are deleted. Claims, volumes and namespaces never are.",
     suspend: "While true, nothing is fetched, applied or repaired.",
@@ -71,6 +92,11 @@ export function validateSourceSpec(spec: Spec): Cause[] {
     ...(git === undefined ? [] : validateGit(git)),
     ...validateText(folder, checkFolderPath, "spec.folder"),
     ...validateText(spec.serviceAccountName, dnsSubdomain, "spec.serviceAccountName"),
+    ...validateText(spec.decryption?.secretName, dnsSubdomain, "spec.decryption.secretName"),
+    ...validateEach(spec.variablesFrom, "spec.variablesFrom", ({ secretName, path }, field) => [
+      ...validateText(secretName, dnsSubdomain, `${field}.secretName`),
+      ...validateText(path, checkInnerPath, `${field}.path`),
+    ]),
     ...(seconds < min || seconds > max ? [invalid("spec.intervalSeconds", seconds, `must be ${min} to ${max}`)] : []),
   ];
 }
@@ -84,7 +110,7 @@ function validateGit({ url, branch, tag, path, secretName }: GitManifests): Caus
     ...(branch !== undefined && tag !== undefined ? [forbidden("spec.git.tag", "give either `branch` or `tag`")] : []),
     ...validateText(branch, checkRefName, "spec.git.branch"),
     ...validateText(tag, checkRefName, "spec.git.tag"),
-    ...validateText(path, (each) => checkPlainText(each) ?? innerPath(each), "spec.git.path"),
+    ...validateText(path, checkInnerPath, "spec.git.path"),
     ...validateText(secretName, dnsSubdomain, "spec.git.secretName"),
     ...(secretName === undefined && checkGitUrl(url) === undefined && !isHttps(url)
       ? [required("spec.git.secretName", "SSH needs a Secret with `ssh-privatekey` and `known_hosts`")]
@@ -115,6 +141,8 @@ const checkRefName: TextRule = (name) =>
   (/[\s~^:?*[\\]|\.\.|@\{|\/\/|^[-./]|\/\.|[./]$|\.lock(\/|$)/.test(name)
     ? "must be a name that git allows, such as main or release/1.2"
     : undefined);
+
+const checkInnerPath: TextRule = (path) => checkPlainText(path) ?? innerPath(path);
 
 const checkFolderPath: TextRule = (path) =>
   checkPlainText(path) ?? (path.startsWith("/") ? innerPath(path.replace(/^\/+/, "")) : "must be an absolute path");

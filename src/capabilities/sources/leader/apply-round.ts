@@ -113,7 +113,8 @@ async function applyIfChanged(
   const versionFingerprint = ({ metadata }: PlainObject) => `${version} ${metadata.resourceVersion}`;
   if (live !== undefined && settled.get(located.path) === versionFingerprint(live)) return live;
   const { object, warnings } = await objects.apply(located, configuration, live);
-  const wasApplied = settled.has(located.path);
+  // A changed Secret of the source changes manifests within one revision, which is not a repair.
+  const wasApplied = settled.get(located.path)?.startsWith(`${version} `);
   settled.set(located.path, versionFingerprint(object));
   if (object.metadata.resourceVersion === live?.metadata.resourceVersion) return object;
   const shown = kindAndName(located.ref);

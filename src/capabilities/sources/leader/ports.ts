@@ -16,8 +16,17 @@ export interface SourcePorts {
 export interface SourceReader {
   readRepository(request: RepositoryRequest, signal: AbortSignal): Promise<Snapshot>;
   readFolder(folder: string, signal: AbortSignal): Promise<Snapshot>;
+  /** Sets the Secrets for the next reads. If they have changed, the files are parsed again. */
+  useSecrets(secrets: SourceSecrets): void;
   /** Frees the cached data. */
   close(): Promise<void>;
+}
+
+export interface SourceSecrets {
+  /** The key files for SOPS; undefined if the source names no Secret for them. */
+  readonly ageKeys?: { readonly secretName: string; readonly texts: readonly string[] };
+  /** Variables for the Compose projects in and below a folder. Later ones override earlier ones. */
+  readonly variables: readonly { readonly path: string; readonly values: readonly (readonly [string, string])[] }[];
 }
 
 export interface RepositoryRequest {

@@ -36,7 +36,7 @@ function fieldsNeedingRights({ spec, metadata }: ManifestSource) {
 }
 
 function requiredRights(
-  { spec: { serviceAccountName, git, folder } }: ManifestSource,
+  { spec: { serviceAccountName, git, folder, decryption, variablesFrom = [] } }: ManifestSource,
   namespace: string,
 ): RequiredRight[] {
   const core = { group: "", namespace };
@@ -49,14 +49,13 @@ function requiredRights(
       why: "the source acts as its ServiceAccount",
     },
   ];
-  if (git?.secretName !== undefined)
-    needs.push({
-      ...core,
-      verb: "get",
-      resource: "secrets",
-      name: git.secretName,
-      why: "the source sends its Secret to the repository",
-    });
+  const requireSecret = (name: string | undefined, why: string) => {
+    if (name !== undefined) needs.push({ ...core, verb: "get", resource: "secrets", name, why });
+  };
+  requireSecret(git?.secretName, "the source sends its Secret to the repository");
+  requireSecret(decryption?.secretName, "the source decrypts files with the keys of that Secret");
+  for (const { secretName } of variablesFrom)
+    requireSecret(secretName, "the source gives the values of that Secret to pods");
   // A folder needs a fleet-wide permission, because a namespace's administrator must not read the boards' files.
   if (folder !== undefined)
     needs.push({

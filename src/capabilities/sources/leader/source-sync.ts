@@ -33,6 +33,7 @@ import {
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
+import { readSourceSecrets } from "./source-secrets.ts";
 
 const suspended: SyncCondition = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
 /** A new failure is retried soon: a Secret, a binding or a kind may be created just after the object needing it. */
@@ -108,9 +109,13 @@ export class SourceSync {
       new SourceError("NotFound", `the ${kind} ${name} does not exist: create it in the namespace ${namespace}`);
     if (!(await client.find(serviceAccountResource, { namespace, name: serviceAccountName }, signal)))
       throw notFoundError("ServiceAccount", serviceAccountName);
-    const name = git?.secretName;
-    const secret = name === undefined ? undefined : await client.find(secretResource, { namespace, name }, signal);
-    if (name !== undefined && secret === undefined) throw notFoundError("Secret", name);
+    const getSecret = async (name: string) => {
+      const found = await client.find(secretResource, { namespace, name }, signal);
+      if (found === undefined) throw notFoundError("Secret", name);
+      return found;
+    };
+    const secret = git?.secretName === undefined ? undefined : await getSecret(git.secretName);
+    this.#reader.useSecrets(await readSourceSecrets(spec, getSecret));
     // Switching to another repository or branch is deliberate, and does not count as a rewritten history.
     const after =
       status.origin === formatSourceLocation(spec) && git?.allowRewrites !== true ? status.revision : undefined;

@@ -2,6 +2,7 @@
 
 import { posix } from "node:path";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { tooDeepMessage } from "../../../lib/nesting.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
@@ -11,7 +12,8 @@ import { ComposeError, formatNote, type Note } from "../../compose/contract/note
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
 import { SourceError } from "../leader/ports.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
-import type { SourceItem } from "./source-content.ts";
+import type { ParseRequest, SourceItem } from "./source-content.ts";
+import { findSecretVariables } from "./source-decrypter.ts";
 
 /** The source's root as the converter sees it. No real path of a board is below it. */
 const root = "/.source";
@@ -24,9 +26,9 @@ const formatNotes = (notes: readonly Note[]) => notes.slice(0, notesMax).map(for
 
 /** Yields the projects with their objects, and returns the files that are plain manifests. */
 export async function* convertComposeProjects(
-  tree: FileTree,
+  { tree, namespace, secrets }: ParseRequest,
   files: readonly ManifestFile[],
-  namespace: string,
+  decrypter: FileDecrypter,
 ): AsyncGenerator<SourceItem, readonly ManifestFile[]> {
   const lazy = new LazyFiles(tree, files);
   const candidates = files.filter(({ path, bytes }) => isComposeFile(path, bytes)).map(({ path }) => `${root}/${path}`);
@@ -44,10 +46,14 @@ export async function* convertComposeProjects(
     ...candidates.filter((each) => !isOfProject(each)),
   ]) {
     if (lazy.used.has(path)) continue;
-    const converted = await lazy.convertWithLoading((files) => {
-      const defaultName = posix.dirname(path) === root ? namespace : undefined;
-      return convertProject(loadProject({ files, paths: [path], workingFolder: root, defaultName }), { namespace });
-    });
+    const defaultName = posix.dirname(path) === root ? namespace : undefined;
+    const secretVariables = findSecretVariables(secrets, posix.relative(root, path));
+    const request = { paths: [path], workingFolder: root, defaultName, secretVariables } as const;
+    const converted = await lazy.convertWithLoading((files) =>
+      decrypter.runWithDecryption((decrypt) =>
+        convertProject(loadProject({ ...request, files, decrypt }), { namespace }),
+      ),
+    );
     const { key, shared, notes, changes, objects } = converted;
     yield { type: "project", project: { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) } };
     for (const { object, at } of objects)
@@ -77,7 +83,7 @@ class LazyFiles {
   }
 
   /** Repeats `convert`, loading the files that it asked for, until none is missing. Throws `SourceError`. */
-  async convertWithLoading(convert: (files: ProjectFiles) => Converted): Promise<Converted> {
+  async convertWithLoading(convert: (files: ProjectFiles) => Promise<Converted>): Promise<Converted> {
     for (let round = 0; round < roundsMax; round += 1) {
       const missedEntries = new Set<string>();
       const missedContents = new Set<string>();
@@ -103,7 +109,7 @@ class LazyFiles {
       };
       const isComplete = () => missedEntries.size + missedContents.size === 0;
       try {
-        const converted = convert(files);
+        const converted = await convert(files);
         if (isComplete()) return converted;
       } catch (thrown) {
         if (!(thrown instanceof ComposeError)) throw thrown;

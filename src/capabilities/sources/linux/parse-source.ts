@@ -6,6 +6,7 @@ import { isComposeFile } from "../../compose/contract/is-compose.ts";
 import { SourceError } from "../leader/ports.ts";
 import { findManifestPaths, limits, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
+import { createSourceDecrypter } from "./source-decrypter.ts";
 
 /** Yields a source's objects. Throws `SourceError` when a size limit is exceeded, to bound the leader's work. */
 export async function* parseSource(request: ParseRequest): AsyncGenerator<SourceItem> {
@@ -25,13 +26,20 @@ export async function* parseSource(request: ParseRequest): AsyncGenerator<Source
   }
 }
 
-async function* readItems({ tree, folder, namespace }: ParseRequest): AsyncGenerator<SourceItem> {
+async function* readItems(request: ParseRequest): AsyncGenerator<SourceItem> {
+  const { tree, folder, secrets } = request;
+  const decrypter = createSourceDecrypter(secrets);
   let files: readonly ManifestFile[] = await tree.read(await findManifestPaths(tree, folder));
   if (files.some(({ path, bytes }) => isComposeFile(path, bytes))) {
     const { convertComposeProjects } = await import("./compose-projects.ts");
-    files = yield* convertComposeProjects(tree, files, namespace);
+    files = yield* convertComposeProjects(request, files, decrypter);
   }
-  for (const file of files) for (const found of objectsOfFile(file)) yield { type: "manifest", found };
+  for (const file of files) {
+    for (const found of objectsOfFile(await decrypter.decryptManifest(file))) {
+      const object = await decrypter.decryptSecretData(found.object, found.file);
+      yield { type: "manifest", found: { ...found, object } };
+    }
+  }
 }
 
 /** Returns the length of an object's keys and texts. Throws `SourceError` if the object is too large. */

@@ -1,5 +1,5 @@
 /** The messages between the leader and its parser process. The leader answers each one that does not end the work. */
-import type { SourceError } from "../leader/ports.ts";
+import type { SourceError, SourceSecrets } from "../leader/ports.ts";
 import type { TreeCall } from "./manifest-tree.ts";
 import type { SourceItem } from "./source-content.ts";
 
@@ -19,4 +19,5 @@ export interface ParserTask {
   readonly treeName: string;
   readonly folder: string;
   readonly namespace: string;
+  readonly secrets: SourceSecrets;
 }

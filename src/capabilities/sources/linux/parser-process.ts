@@ -25,9 +25,9 @@ const turns = new Semaphore(1);
 
 /** Creates a parser that runs in a child process. `program` is the command line that starts `bramble`. */
 export function parserProcess(program: Command, limits = usualLimits): SourceParser {
-  return async function* ({ tree, folder, namespace }, signal) {
+  return async function* ({ tree, ...request }, signal) {
     const { child, ended, stop } = await startWhenFree(() => startParser(program, limits, signal));
-    const task: ParserTask = { treeName: tree.name, folder, namespace };
+    const task: ParserTask = { treeName: tree.name, ...request };
     // Ignore send errors: they mean that the process has exited, and `ended` reports why.
     const reply = (answer?: unknown) => child.send({ answer }, () => {});
     try {

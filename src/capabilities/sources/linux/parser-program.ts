@@ -10,10 +10,10 @@ export async function runParser(): Promise<void> {
   process.on("disconnect", () => process.exit());
   // Undo the inherited protection from the OOM killer: this process must be killed before the leader.
   await writeFile("/proc/self/oom_score_adj", "1000").catch(() => {});
-  const { treeName, folder, namespace } = (await askLeader({ type: "ready" })) as ParserTask;
+  const { treeName, ...task } = (await askLeader({ type: "ready" })) as ParserTask;
   const tree = createTreeProxy(treeName, (call) => askLeader({ type: "call", call }));
   try {
-    for await (const item of parseSource({ tree, folder, namespace })) await askLeader({ type: "item", item });
+    for await (const item of parseSource({ tree, ...task })) await askLeader({ type: "item", item });
     await askLeader({ type: "done" });
   } catch (thrown) {
     if (!(thrown instanceof SourceError)) throw thrown;

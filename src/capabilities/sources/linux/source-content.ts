@@ -1,6 +1,6 @@
 /** The port to the parser of a source's files, and the objects that it finds. */
 import { type ObjectInFile, type PlacedObject, placeObject } from "../../../api/rules/manifests/placed-object.ts";
-import type { Snapshot, SourceProject } from "../leader/ports.ts";
+import type { Snapshot, SourceProject, SourceSecrets } from "../leader/ports.ts";
 import type { FileTree } from "./manifest-tree.ts";
 
 export interface ParseRequest {
@@ -9,6 +9,7 @@ export interface ParseRequest {
   readonly folder: string;
   /** The namespace that Compose projects are converted for. */
   readonly namespace: string;
+  readonly secrets: SourceSecrets;
 }
 
 /** One result of parsing. A project comes before its objects. */

@@ -2,9 +2,16 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, delay } from "../../../lib/clock.ts";
+import { sameJson } from "../../../lib/same-json.ts";
 import { shortRevision } from "../contract/manifest-source.ts";
 import { formatGitLocation } from "../contract/manifest-source-spec.ts";
-import { type RepositoryRequest, type Snapshot, SourceError, type SourceReader } from "../leader/ports.ts";
+import {
+  type RepositoryRequest,
+  type Snapshot,
+  SourceError,
+  type SourceReader,
+  type SourceSecrets,
+} from "../leader/ports.ts";
 import { GitSession } from "./git-session.ts";
 import type { FileTree } from "./manifest-tree.ts";
 import { type FolderContent, readFolder } from "./read-folder.ts";
@@ -32,8 +39,9 @@ export function sourceReader({ directory, uid, namespace, board, clock, parse }:
     | undefined;
   /** The last content of a folder that had stopped changing. */
   let stable: { readonly folder: string; readonly content: FolderContent } | undefined;
+  let secrets: SourceSecrets = { variables: [] };
   const parseTree = (tree: FileTree, folder: string, signal: AbortSignal) =>
-    collectContent(parse({ tree, folder, namespace }, signal));
+    collectContent(parse({ tree, folder, namespace, secrets }, signal));
   const readFolderAgain = (folder: string, earlier: FolderContent | undefined, signal: AbortSignal) =>
     readFolder({ folder, board, earlier, parse: (tree) => parseTree(tree, ".", signal).catch(rethrowUnlessPermanent) });
 
@@ -80,6 +88,13 @@ export function sourceReader({ directory, uid, namespace, board, clock, parse }:
       stable = { folder, content };
       const { parsed, digest, changedMs } = content;
       return { ...throwIfError(parsed), revision: digest, origin: `${board}:${folder}`, changedMs };
+    },
+
+    useSecrets(next) {
+      if (sameJson(next, secrets)) return;
+      secrets = next;
+      known = undefined;
+      stable = undefined;
     },
 
     close: () => rm(home, { recursive: true, force: true, maxRetries: 3 }).catch(() => {}),

@@ -56,9 +56,9 @@ function escapeDollars(text: string): string {
 function convertCommand(service: Value, conversion: Conversion): Fields {
   const entrypoint = service.get("entrypoint");
   const command = service.get("command");
-  const [program, args] = [entrypoint, command].map((words) =>
-    omitIfEmpty(words?.items().map((word) => escapeDollars(word.text()))),
-  );
+  // A secret word is already a reference to its variable.
+  const convertWord = (word: Value) => (word.at.isSecret ? word.text() : escapeDollars(word.text()));
+  const [program, args] = [entrypoint, command].map((words) => omitIfEmpty(words?.items().map(convertWord)));
   const isCleared = entrypoint !== undefined && (program ?? []).join("") === "";
   if (!isCleared) return { command: program, args };
   if (args === undefined)
@@ -77,9 +77,14 @@ function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversio
   const hidden = new Map<string, string>();
   for (const [name, value] of service.get("environment")?.entries() ?? []) {
     if (value.data === null) continue;
+    if (value.at.isSecret && configKey(name) !== undefined)
+      throw value.error(
+        `the variable ${JSON.stringify(name)} is secret, and a Secret cannot have that key: use only letters, digits and . _ - in its name`,
+      );
     if (name === "" || envVarName(name) !== undefined)
       conversion.note(value, `the variable ${JSON.stringify(name)} is left out: use only ASCII in its name`);
-    else if (isCredential(name, value.text()) && configKey(name) === undefined) hidden.set(name, value.text());
+    else if ((value.at.isSecret || isCredential(name, value.text())) && configKey(name) === undefined)
+      hidden.set(name, value.text());
     else env.push({ name, value: escapeDollars(value.text()) });
   }
   if (hidden.size === 0) return { env: omitIfEmpty(env) };

@@ -62,14 +62,15 @@ interface FileVolume {
   readonly below?: string | undefined;
 }
 
-/** Returns the name of the pod's volume. If any file seems to hold a credential, the whole volume is a Secret. */
+/** Returns the name of the pod's volume. If any file was encrypted or seems to hold a credential, the whole volume is a Secret. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
   const { source, files, below } = volume;
   const texts = files.map(({ bytes }) => decodePlainUtf8(bytes));
   const hasKeys = files.some(
     ({ path }, index) => /(^|[/.])env$|secret|passw/i.test(path) || texts[index]?.includes("PRIVATE KEY-----"),
   );
-  const kind = hasKeys ? "Secret" : volume.kind;
+  const wasEncrypted = files.some(({ bytes }) => conversion.project.reader.isDecrypted(bytes));
+  const kind = hasKeys || wasEncrypted ? "Secret" : volume.kind;
   const configKeyForPath = (path: string) =>
     configKey(path) === undefined
       ? path
@@ -131,7 +132,10 @@ export function secretOrConfigMount(
   }
   const file = declared.get("file");
   const variable = declared.get("environment");
-  const text = variable === undefined ? declared.get("content")?.text() : variables(variable.text());
+  const content = declared.get("content");
+  const { text, isSecret = false } =
+    (variable === undefined ? { text: content?.text(), isSecret: content?.at.isSecret } : variables(variable.text())) ??
+    {};
   if (file === undefined && text === undefined)
     throw (
       variable?.error(`the variable ${variable.text()} is not set: set it in .env`) ??
@@ -141,7 +145,7 @@ export function secretOrConfigMount(
   const files = [{ path, bytes, mode: worldReadableMode(grant) ?? projectFile(path, bytes).mode }];
   return mountOfVolume(
     addFileVolume(
-      { kind, source: `${kind === "Secret" ? "secret" : "config"} ${source}`, files },
+      { kind: isSecret ? "Secret" : kind, source: `${kind === "Secret" ? "secret" : "config"} ${source}`, files },
       grant,
       pod,
       conversion,

@@ -6,6 +6,7 @@ import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { needsDecryptedCopy } from "./encrypted-mounts.ts";
 import { addFileVolume, projectFile, readExternalName, readSmallFolder, secretOrConfigMount } from "./file-volumes.ts";
 
 interface Mount {
@@ -229,7 +230,8 @@ function convertBindMount(mount: Mount, written: string): Fields {
     value.getRequired("source").isRelativePath ||
     (folder !== "/" && isWithin(source, folder) && !systemPath.test(source));
   const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
-  if (isInPlace || !isOfProject) return mountHostPath(mount, source);
+  if (!isOfProject || (isInPlace && !needsDecryptedCopy(source, value, conversion)))
+    return mountHostPath(mount, source);
   const isOfHome = !isWithin(source, resolvePath(folder, "..")) && isWithin(source, home);
   // If the whole project folder is mounted, everything below it must be in the same claim.
   const isWhole = conversion.project.services.some((service) =>

@@ -6,7 +6,8 @@ import type { Value } from "../value.ts";
 import { asList, type FileContext, resolveHostPath, toLongForm } from "./long-form.ts";
 import { mergeOverride } from "./merge.ts";
 import type { FileReader } from "./read-file.ts";
-import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts";
+import { refuseExposedSecrets } from "./secret-values.ts";
+import { interpolateValues, parseEnvFile, type Variable, type Variables } from "./variables.ts";
 
 export interface Loading extends FileContext {
   readonly variables: Variables;
@@ -29,12 +30,10 @@ export function withEnvFiles(
 ): Variables {
   const usual = resolvePath(folder, ".env");
   const paths = named.length === 0 && reader.stat(usual, from)?.type === "file" ? [usual] : named;
-  const values = new Map<string, string>();
+  const values = new Map<string, Variable>();
   const variables: Variables = (name) => outer(name) ?? values.get(name);
-  for (const path of paths) {
-    const file = { text: reader.readText(path, from), file: reader.shown(path) };
-    for (const [name, value] of parseEnvFile(file, variables, reader.notes)) values.set(name, value);
-  }
+  for (const path of paths)
+    for (const [name, value] of parseEnvFile({ path, from }, variables, reader)) values.set(name, value);
   return variables;
 }
 
@@ -60,6 +59,7 @@ function readDocuments(path: string, loading: Loading, from: Place): Value[] {
     refuseUnknownKeys(document);
     refuseTooManyServices(document);
     interpolateValues(document, loading.variables, loading.notes);
+    refuseExposedSecrets(document);
     loading.reader.count(document.weight, document.at);
     for (const service of document.get("services")?.map().values() ?? []) toLongForm(service, loading);
     for (const source of ["secrets", "configs"].flatMap((key) => [...(document.get(key)?.map().values() ?? [])])) {

@@ -1,11 +1,13 @@
 /** Resolves a project to the model that `docker compose config` prints. */
+import type { DecryptNow } from "../../../../api-machinery/sops/file-decrypter.ts";
 import { ComposeError, Notes } from "../notes.ts";
 import { baseName, type ProjectFiles, parentFolder, relativePath, resolvePath } from "../project-files.ts";
 import { Value } from "../value.ts";
 import { type Loading, loadFiles, withEnvFiles } from "./load-files.ts";
 import { FileReader } from "./read-file.ts";
+import { moveSecretsToEnvironment, refuseExposedSecrets } from "./secret-values.ts";
 import { chooseServices } from "./service-order.ts";
-import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts";
+import { assignVariable, interpolateValues, parseEnvFile, type Variable, type Variables } from "./variables.ts";
 
 export interface ProjectRequest {
   readonly files: ProjectFiles;
@@ -14,7 +16,11 @@ export interface ProjectRequest {
   /** Paths in messages are relative to this folder. */
   readonly workingFolder: string;
   /** Variables that take precedence over those of `.env`. */
-  readonly environment?: Variables | undefined;
+  readonly environment?: ((name: string) => string | undefined) | undefined;
+  /** Variables from Secrets. They count as further lines of the project's `.env`, which then need not exist. */
+  readonly secretVariables?: ReadonlyMap<string, string> | undefined;
+  /** Without this, a file that SOPS has encrypted is refused. */
+  readonly decrypt?: DecryptNow | undefined;
   /** Absolute paths of env files to use instead of `.env`. */
   readonly envFiles?: readonly string[] | undefined;
   readonly profiles?: readonly string[] | undefined;
@@ -41,32 +47,38 @@ export interface Project {
 
 /** Reads and merges the project's files, and selects its active services. Throws `ComposeError`. */
 export function loadProject(request: ProjectRequest): Project {
-  const { files, workingFolder, environment = () => undefined } = request;
+  const { files, workingFolder } = request;
   const [first] = request.paths;
   const notes = new Notes();
-  const reader = new FileReader(files, notes, (path) => {
+  const showPath = (path: string) => {
     const relative = relativePath(workingFolder, path);
     return relative.startsWith("../..") ? path : relative;
-  });
+  };
+  const reader = new FileReader(files, notes, showPath, request.decrypt);
+  const secrets = new Map([...(request.secretVariables ?? [])].map(([key, text]) => [key, { text, isSecret: true }]));
+  const environment: Variables = (key) => {
+    const text = request.environment?.(key);
+    return text === undefined ? secrets.get(key) : { text };
+  };
   const start = new Value({ file: reader.shown(first), line: 1 }, "a Compose file", null);
   const folder = parentFolder(first);
   const paths = withOverrideFile(request.paths, reader, start);
   const outer = withEnvFiles(reader, environment, folder, request.envFiles ?? [], start.at);
   const name = chooseProjectName(request, paths, reader, outer, start);
   const variables: Variables = (key) =>
-    key === "COMPOSE_PROJECT_NAME" ? name : (outer(key) ?? (key === "PWD" ? folder : undefined));
-  const home = variables("HOME") ?? resolvePath(folder, "home");
+    key === "COMPOSE_PROJECT_NAME" ? { text: name } : (outer(key) ?? (key === "PWD" ? { text: folder } : undefined));
+  const home = variables("HOME")?.text ?? resolvePath(folder, "home");
   const loading = { reader, variables, folder, home, notes, including: [] };
   const merged = loadFiles(paths, loading, start);
   merged.set("name", name);
-  const profiles = request.profiles?.length ? request.profiles : (variables("COMPOSE_PROFILES") ?? "").split(",");
+  const profiles = request.profiles?.length ? request.profiles : (variables("COMPOSE_PROFILES")?.text ?? "").split(",");
   const names = [...(merged.get("services")?.map().keys() ?? [])];
   const order = chooseServices(
     merged,
     profiles.map((profile) => profile.trim()),
     notes,
   );
-  for (const service of order) completeService(service, merged, loading);
+  for (const service of order) completeService(service, merged, loading, secrets);
   // The copy marks all keys as unread, so that only keys that the converter reads count as used.
   const model = merged.copy();
   const services = order.map(({ key }) => model.getRequired("services").getRequired(key));
@@ -93,7 +105,7 @@ function chooseProjectName(
     .flatMap((path) => reader.readDocuments(path, start.at).flatMap((file) => file.get("name") ?? []))
     .at(-1);
   if (written !== undefined) interpolateValues(written, variables, reader.notes);
-  const chosen = request.name || variables("COMPOSE_PROJECT_NAME") || written?.text() || request.defaultName;
+  const chosen = request.name || variables("COMPOSE_PROJECT_NAME")?.text || written?.text() || request.defaultName;
   const name = (chosen || baseName(parentFolder(request.paths[0])))
     .normalize()
     .toLowerCase()
@@ -108,7 +120,7 @@ function chooseProjectName(
 }
 
 /** Adds defaults and the contents of `env_file`, and checks what the service refers to. */
-function completeService(service: Value, model: Value, loading: Loading): void {
+function completeService(service: Value, model: Value, loading: Loading, secrets: ReadonlyMap<string, Variable>): void {
   const build = service.get("build");
   if (build === undefined && !service.get("image")?.text())
     throw service.error(`the service ${service.key} has neither image nor build: add one, or check the indentation`);
@@ -118,8 +130,10 @@ function completeService(service: Value, model: Value, loading: Loading): void {
     fillFromVariables(build.get("args"), loading.variables);
   }
   fillFromVariables(service.get("environment"), loading.variables);
-  mergeKeyValueFiles(service, "env_file", "environment", loading);
-  mergeKeyValueFiles(service, "label_file", "labels", loading);
+  mergeKeyValueFiles(service, "env_file", "environment", loading, secrets);
+  mergeKeyValueFiles(service, "label_file", "labels", loading, new Map());
+  refuseExposedSecrets(service, ["services", service.key]);
+  moveSecretsToEnvironment(service, loading.notes);
   for (const label of service.get("labels")?.map().values() ?? []) label.data ??= "";
   const networks = service.get("networks");
   if (service.get("network_mode")?.text()) {
@@ -146,23 +160,38 @@ function completeService(service: Value, model: Value, loading: Loading): void {
 
 /** A name without a value gets the value of the variable with that name. */
 function fillFromVariables(values: Value | undefined, variables: Variables): void {
-  for (const [name, value] of values?.map() ?? []) value.data ??= variables(name) ?? null;
+  for (const [name, value] of values?.map() ?? []) {
+    const variable = value.data === null ? variables(name) : undefined;
+    if (variable !== undefined) assignVariable(value, variable);
+  }
 }
 
-function mergeKeyValueFiles(service: Value, key: string, target: string, { reader, variables, notes }: Loading): void {
+/** Adds the lines of the files under `key` to the mapping `target`. `secrets` are further lines of `.env`. */
+function mergeKeyValueFiles(
+  service: Value,
+  key: string,
+  target: string,
+  { reader, variables, folder }: Loading,
+  secrets: ReadonlyMap<string, Variable>,
+): void {
   const own = service.get(target)?.map() ?? new Map<string, Value>();
   const values = new Map<string, Value>();
-  const known: Variables = (name) => variables(name) ?? (own.get(name) ?? values.get(name))?.text();
+  const known: Variables = (name) => {
+    const value = own.get(name) ?? values.get(name);
+    return variables(name) ?? (value && { text: value.text(), isSecret: value.at.isSecret });
+  };
   for (const item of service.itemsAt(key)) {
     const long = item.isMap ? item : item.withData({ path: item });
     const path = long.getRequired("path").text();
-    if (long.get("required")?.asBoolean() === false && reader.stat(path, item.at) === undefined) continue;
-    const file = {
-      text: reader.readText(path, item.at),
-      file: reader.shown(path),
-      isRaw: long.get("format")?.text() === "raw",
-    };
-    for (const [name, value] of parseEnvFile(file, known, notes)) values.set(name, item.withData(value, name));
+    const added = path === resolvePath(folder, ".env") ? [...secrets] : [];
+    const isOptional = long.get("required")?.asBoolean() === false || added.length > 0;
+    const file = { path, from: item.at, isRaw: long.get("format")?.text() === "raw" };
+    const lines = isOptional && reader.stat(path, item.at) === undefined ? [] : parseEnvFile(file, known, reader);
+    for (const [name, variable] of [...lines, ...added]) {
+      const value = item.withData(null, name);
+      assignVariable(value, variable);
+      values.set(name, value);
+    }
   }
   service.map().delete(key);
   for (const value of values.values()) reader.count(value.weight, value.at);

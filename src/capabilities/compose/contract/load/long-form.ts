@@ -119,6 +119,8 @@ function normalizeKeyValues(values: Value): Value {
     if (item.isMap)
       throw item.error(`an item of ${values.key} must be NAME=value: write = for the colon, or remove the \`-\``);
     const [name = "", ...rest] = item.text().split("=");
+    if (item.at.isSecret && !/^[\w.-]+=/.test(item.text()))
+      throw item.error(`a secret item of ${values.key} must begin with NAME=: add that`);
     return item.withData(rest.length === 0 ? null : rest.join("="), name);
   });
   return itemsToMapping(values, pairs);
@@ -130,7 +132,7 @@ function normalizeCommand(command: Value, notes: Notes): Value {
   if (rest !== "")
     notes.add(
       command.at,
-      `${command.key} ends before ${JSON.stringify(rest.slice(0, 20))}, because no shell runs it: write sh -c '…'`,
+      `${command.key} ends before ${command.withData(rest.slice(0, 20)).quotedText()}, because no shell runs it: write sh -c '…'`,
     );
   return command.withData(words);
 }

@@ -1,6 +1,9 @@
 /** Reads a project's text files, and parses a Compose file into values with their line numbers. */
 
 import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
+import type { DecryptedFile } from "../../../../api-machinery/sops/decrypt-file.ts";
+import type { DecryptNow } from "../../../../api-machinery/sops/file-decrypter.ts";
+import { isSopsFile } from "../../../../api-machinery/sops/is-sops-file.ts";
 import { parsePlainScalar } from "../../../../api-machinery/yaml/plain-value.ts";
 import { parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
 import { messageOf } from "../../../../lib/errors.ts";
@@ -21,19 +24,29 @@ const includesMax = 1_000;
 /** Reading a text file adds one to the project's count of values for every this many bytes. */
 const bytesPerValue = 256;
 
+const refuseToDecrypt: DecryptNow = () => {
+  throw new UnreadableTextError(
+    "this file is encrypted with SOPS: apply the project with `bramble apply`, or from git",
+  );
+};
+
 export class FileReader {
   readonly files: ProjectFiles;
   readonly notes: Notes;
   readonly shown: (path: string) => string;
   /** Each file is parsed once, however often it is included or extended. */
   readonly #parsed = new Map<string, { readonly documents: readonly Value[]; readonly values: number }>();
+  readonly #decrypt: DecryptNow;
+  /** The files that were encrypted, by their paths as shown. */
+  readonly #decrypted = new Map<string, DecryptedFile>();
   #values = 0;
   #includes = 0;
 
-  constructor(files: ProjectFiles, notes: Notes, shown: (path: string) => string) {
+  constructor(files: ProjectFiles, notes: Notes, shown: (path: string) => string, decrypt = refuseToDecrypt) {
     this.files = files;
     this.notes = notes;
     this.shown = shown;
+    this.#decrypt = decrypt;
   }
 
   /** Returns a path's type and size. Errors point to `from`, the line that mentions the path. */
@@ -45,6 +58,7 @@ export class FileReader {
     return this.#wrapReadErrors(path, from, () => this.files.list(path)).toSorted();
   }
 
+  /** Reads a file, and decrypts it if SOPS has encrypted it. */
   readBytes(path: string, from: Place): Uint8Array {
     const found = this.stat(path, from);
     const refuse = (why: string) => new ComposeError(from, `${this.shown(path)} ${why}`);
@@ -54,7 +68,23 @@ export class FileReader {
       throw refuse(
         "is larger than 1 MB, the limit for a file that is sent: apply the project on a board, or use a volume",
       );
-    return this.#wrapReadErrors(path, from, () => this.files.read(path));
+    const bytes = this.#wrapReadErrors(path, from, () => this.files.read(path));
+    if (!isSopsFile(bytes)) return bytes;
+    const decrypted = this.#wrapSyntaxErrors(path, () => this.#decrypt({ path: this.shown(path), bytes }));
+    this.#decrypted.set(decrypted.path, decrypted);
+    return decrypted.bytes;
+  }
+
+  /** Whether `readBytes` has returned these bytes for an encrypted file. */
+  isDecrypted(bytes: Uint8Array): boolean {
+    return this.#decrypted.values().some((file) => file.bytes === bytes);
+  }
+
+  /** Returns the place of a line in a file that was read, by the file's path as shown. */
+  placeIn(file: string, line: number): Place {
+    const secrets = this.#decrypted.get(file)?.secrets ?? [];
+    const isSecret = secrets === "all" || secrets.some((secret) => secret.line === line);
+    return isSecret ? { file, line, isSecret } : { file, line };
   }
 
   /** Reads a text file, with line endings normalized to `\n`. */
@@ -91,8 +121,11 @@ export class FileReader {
     const file = this.shown(path);
     if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
       throw new ComposeError(from, `${file} is larger than 250 kB: split it with include`);
+    const text = this.readText(path, from);
+    if (this.#decrypted.get(file)?.secrets === "all")
+      throw new ComposeError(from, `${file} is encrypted as a whole: move its secrets to .env, and encrypt only that`);
     return this.#wrapSyntaxErrors(path, () =>
-      parseYaml(this.readText(path, from)).map((document) => {
+      parseYaml(text).map((document) => {
         const { contents } = document.parsed;
         const at = { file, line: document.lineOf(contents) };
         return this.#convertNode(document, contents, "a Compose file", at, []);
@@ -111,7 +144,7 @@ export class FileReader {
         throw new ComposeError(at, `*${node.source} refers to a value that contains this alias`);
       return this.#convertNode(document, target, key, at, open);
     }
-    const nodeLocation = (inner: Node) => ({ file: at.file, line: document.lineOf(inner) });
+    const nodeLocation = (inner: Node) => this.placeIn(at.file, document.lineOf(inner));
     const written = isMap(node) || isSeq(node) || isScalar(node) ? node.tag : undefined;
     const tag = written === "!reset" || written === "!override" ? written : undefined;
     if (isSeq<Node>(node))

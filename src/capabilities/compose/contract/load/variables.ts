@@ -2,29 +2,65 @@
 import { tooDeepMessage } from "../../../../lib/nesting.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { Value } from "../value.ts";
+import type { FileReader } from "./read-file.ts";
 
-export type Variables = (name: string) => string | undefined;
+export interface Variable {
+  readonly text: string;
+  /** Whether a part of the text comes from an encrypted file or a Secret. */
+  readonly isSecret?: boolean | undefined;
+}
+
+export type Variables = (name: string) => Variable | undefined;
 
 /** Limits the expanded text, because variables that expand to one another could exhaust the memory. */
 const textLengthMax = 1_000_000;
 const nestingMax = 32;
 
 export function interpolateValues(value: Value, variables: Variables, notes: Notes): void {
-  if (typeof value.data === "string") value.data = interpolate(value.data, variables, value.at, notes);
+  if (typeof value.data === "string") assignVariable(value, expandText(value.data, variables, value.at, notes));
   const inner = value.isMap ? value.map().values() : value.isList ? value.items() : [];
   for (const item of inner) interpolateValues(item, variables, notes);
 }
 
-function interpolate(text: string, variables: Variables, at: Place, notes: Notes, depth = 0): string {
+export function assignVariable(value: Value, { text, isSecret }: Variable): void {
+  value.data = text;
+  if (isSecret) value.at = { ...value.at, isSecret };
+}
+
+/** Interpolates a text. The result is secret if the text or one of its variables is. */
+function expandText(written: string, variables: Variables, at: Place, notes: Notes): Variable {
+  let { isSecret } = at;
+  const lookUp = (name: string) => {
+    const variable = variables(name);
+    isSecret ||= variable?.isSecret;
+    return variable?.text;
+  };
+  const text = interpolate(written, lookUp, at, notes);
+  return { text, isSecret };
+}
+
+/** Replaces the messages that would quote a part of a secret value. */
+const secretDollarMessage =
+  "a $ in this secret value begins no variable that is set: write $$, or put the value in single quotes";
+
+function interpolate(
+  text: string,
+  variables: (name: string) => string | undefined,
+  at: Place,
+  notes: Notes,
+  depth = 0,
+): string {
+  const unlessSecret = (message: string) => (at.isSecret ? secretDollarMessage : message);
   if (depth > nestingMax) throw new ComposeError(at, `variables are ${tooDeepMessage(nestingMax)}`);
   const invalidVariableError = (from: number) =>
     new ComposeError(
       at,
-      `${text.slice(from, from + 40)} is not a valid variable: close it with }, or write $$ for a $`,
+      unlessSecret(`${text.slice(from, from + 40)} is not a valid variable: close it with }, or write $$ for a $`),
     );
   const variableOrEmpty = (name: string) => {
     const value = variables(name);
-    if (value === undefined) notes.add(at, `the variable ${name} is not set, and counts as empty: set it in .env`);
+    if (value === undefined)
+      notes.add(at, unlessSecret(`the variable ${name} is not set, and counts as empty: set it in .env`));
     return value ?? "";
   };
   const start = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
@@ -47,7 +83,7 @@ function interpolate(text: string, variables: Variables, at: Place, notes: Notes
       if (!isSet && operator.endsWith("?"))
         throw new ComposeError(
           at,
-          `the required variable ${name} has no value${argument && ` (${expandArgument()})`}: set it in .env`,
+          unlessSecret(`the required variable ${name} has no value${argument && ` (${argument})`}: set it in .env`),
         );
       if (operator.endsWith("+")) result += isSet ? expandArgument() : "";
       else result += isSet ? value : expandArgument();
@@ -73,28 +109,31 @@ const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $
 
 /** Parses an env file. Values may use earlier lines and `outer`, which wins. `isRaw` disables interpolation. */
 export function parseEnvFile(
-  { text, file, isRaw = false }: { readonly text: string; readonly file: string; readonly isRaw?: boolean },
+  { path, from, isRaw = false }: { readonly path: string; readonly from: Place; readonly isRaw?: boolean },
   outer: Variables,
-  notes: Notes,
-): Map<string, string> {
-  const values = new Map<string, string>();
+  reader: FileReader,
+): Map<string, Variable> {
+  const values = new Map<string, Variable>();
   const variables: Variables = (name) => outer(name) ?? values.get(name);
-  const lines = text.split("\n");
+  const lines = reader.readText(path, from).split("\n");
+  const file = reader.shown(path);
   for (let index = 0; index < lines.length; index += 1) {
-    const at = { file, line: index + 1 };
+    const at = reader.placeIn(file, index + 1);
+    const expand = (text: string) => expandText(text, variables, at, reader.notes);
+    const literal = (text: string) => ({ text, isSecret: at.isSecret });
     const line = (lines[index] ?? "").trimStart();
     if (line === "" || line.startsWith("#")) continue;
     const [, name, written] = /^(?:export\s+)?([\p{L}\d_.[\]-]+)\s*(?:[=:](.*))?$/su.exec(line) ?? [];
     if (name === undefined) throw new ComposeError(at, "this line is not NAME=value: correct it, or begin it with #");
     if (written === undefined || isRaw) {
-      const value = written ?? outer(name);
+      const value = written === undefined ? outer(name) : literal(written);
       if (value !== undefined) values.set(name, value);
       continue;
     }
     const value = written.trimStart();
     const [quote] = value;
     if (quote !== '"' && quote !== "'") {
-      values.set(name, interpolate(value.split(" #", 1).join().trimEnd(), variables, at, notes));
+      values.set(name, expand(value.split(" #", 1).join().trimEnd()));
       continue;
     }
     const closed = new RegExp(`^((?:[^\\\\${quote}]|\\\\.)*)${quote}`, "s");
@@ -104,7 +143,7 @@ export function parseEnvFile(
     if (rest === undefined) throw new ComposeError(at, `the value of ${name} lacks its closing ${quote}`);
     const inner = [...parts, closed.exec(rest)?.[1]].join("\n");
     const unescaped = () => inner.replaceAll(/\\(.)/g, (whole, letter: string) => escapes[letter] ?? whole);
-    values.set(name, quote === "'" ? inner.replaceAll("\\'", "'") : interpolate(unescaped(), variables, at, notes));
+    values.set(name, quote === "'" ? literal(inner.replaceAll("\\'", "'")) : expand(unescaped()));
   }
   return values;
 }
