@@ -31,7 +31,8 @@ export function parseResolvConf(text: string): ResolvConf {
   return { nameservers: [...new Set(nameservers)], searches: [...new Set(domains)], options };
 }
 
-function isAddress(text: string): boolean {
+/** Whether the text is an IPv4 or IPv6 address. */
+export function isAddress(text: string): boolean {
   return parseAddress(text) !== undefined || isIpv6(text.replace(/%[\w.-]+$/, ""));
 }
 

@@ -92,7 +92,10 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
       await policies.whenApplied(address);
       return mesh.podCidr();
     },
-    (uid, address, hostPorts) => services.forwardHostPorts(uid, address, hostPorts),
+    (uid, pod) => {
+      services.setPod(uid, pod);
+      return services.forwardHostPorts(uid, pod?.address ?? "", pod?.hostPorts ?? []);
+    },
   );
   const stop = async () => {
     await mesh.stop();

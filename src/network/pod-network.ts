@@ -4,6 +4,8 @@ import { planPodLink, podLinkName, podLinkPrefix, renderBridgePort } from "./ren
 
 export interface AttachedPod {
   readonly uid: string;
+  /** Without a namespace, the pod reaches no fixed addresses of Services. */
+  readonly namespace?: string | undefined;
   readonly sandboxPid: number;
   /** The pod's address, such as `10.42.1.7`. */
   readonly address: string;
@@ -26,16 +28,17 @@ export interface PodNetwork {
 
 /**
  * Connects sandboxes to the board's bridge with two processes for each pod. `ownCidr` returns the board's prefix. While
- * that is undefined `attach` throws, and the agent tries again.
+ * that is undefined `attach` throws, and the agent tries again. `setRules` updates the rules of Services for a pod, and
+ * returns the host ports that are reserved for the board.
  */
 export function createPodNetwork(
   links: PodLinks,
   ownCidr: (pod: AttachedPod) => Promise<string | undefined>,
-  forwardHostPorts: (podUid: string, address: string, ports: readonly HostPort[]) => readonly number[],
+  setRules: (podUid: string, pod: AttachedPod | undefined) => readonly number[],
 ): PodNetwork {
   return {
     async attach(pod) {
-      const { uid, sandboxPid, address, hostPorts } = pod;
+      const { uid, sandboxPid, address } = pod;
       const podCidr = await ownCidr(pod);
       if (podCidr === undefined) throw new Error("the board has no range of pod addresses yet");
       const hostLink = podLinkName(uid);
@@ -44,13 +47,13 @@ export function createPodNetwork(
       if (outside.length > 0) await links.batch(outside);
       else if (!links.isOnBridge(hostLink)) await links.batch(renderBridgePort(hostLink));
       if (inside.length > 0) await links.batchInside(sandboxPid, inside);
-      return forwardHostPorts(uid, address, hostPorts);
+      return setRules(uid, pod);
     },
 
     isAttached: (podUid) => links.isOnBridge(podLinkName(podUid)),
 
     async detach(podUid) {
-      forwardHostPorts(podUid, "", []);
+      setRules(podUid, undefined);
       await deleteLinks(links, await links.linksNamed(podLinkName(podUid)));
     },
 

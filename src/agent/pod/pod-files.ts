@@ -61,9 +61,11 @@ export function hostsFile(pod: Pod, address: string | undefined, boardHosts: str
     "ff02::2\tip6-allrouters",
   ];
   const full = qualifiedHostname(pod);
-  if (address !== undefined)
-    lines.push([address, ...(full === undefined ? [] : [full]), shortHostname(pod)].join("\t"));
-  return `${[...lines, ...aliases].join("\n")}\n`;
+  const own =
+    address === undefined ? [] : [[address, ...(full === undefined ? [] : [full]), shortHostname(pod)].join("\t")];
+  // The first line with the host name decides the pod's full name, so a first alias for its own address precedes it.
+  const leading = aliases.slice(0, aliases[0]?.startsWith(`${address}\t`) ? 1 : 0);
+  return `${[...lines, ...leading, ...own, ...aliases.slice(leading.length)].join("\n")}\n`;
 }
 
 export interface NameResolution {

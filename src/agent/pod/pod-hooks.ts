@@ -24,6 +24,9 @@ export interface PodHooks<Context> {
   beginPull?(pull: PodPull): Pick<PullOptions, "chooseBuild" | "fetch"> & Disposable;
   isDownloading?(pod: Pod): boolean;
 
+  /** Returns the pod with the `hostAliases` and DNS settings from which its files in /etc are written. */
+  changeNames?(pod: Pod): Pod | undefined;
+
   /** Decides which containers wait, stop or start at once. Called before each plan, unless the pod is terminating. */
   judge?(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> | undefined;
   /** Returns the container with changed `volumeMounts`, and any additional mounts. Throws `StepError`. */

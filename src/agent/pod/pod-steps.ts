@@ -47,7 +47,7 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
   // Only root may enter, because the volumes below may hold secrets.
   await makeDirectories(context.podsDirectory, 0o700);
   await makeDirectories(join(directory, "volumes"));
-  await writeIfChanged(join(directory, "resolv.conf"), resolvConf(pod, context.board()));
+  await writeIfChanged(join(directory, "resolv.conf"), resolvConf(applyNameHooks(pod, context), context.board()));
   for (const volume of pod.spec.volumes ?? [])
     await prepareVolume(
       pod,
@@ -81,17 +81,13 @@ function findLatestByName<T extends { readonly name: string }>(latest: readonly 
 export async function createSandbox(pod: Pod, attempt: number, context: AgentContext): Promise<string> {
   const uid = pod.metadata.uid ?? "";
   const address = pod.spec.hostNetwork === true ? undefined : assignAddress(uid, context);
-  const directory = podDirectory(uid, context);
   for (const message of describeOmittedEntries(pod)) context.events.record(pod, "Warning", "DNSConfigForming", message);
-  if (hasOwnHosts(pod)) {
-    const boardHosts = pod.spec.hostNetwork === true ? await readFile("/etc/hosts", "utf8").catch(() => "") : "";
-    await writeIfChanged(join(directory, "hosts"), hostsFile(pod, address, boardHosts));
-  }
+  await writeHostsFile(pod, context);
   await applyFsGroup(pod, context.slice(), volumeContext(pod, context), (volume, reason) =>
     context.log.warn("cannot set the pod's fsGroup on a volume", { pod: uid, volume, reason }),
   );
   const { runtime, arch, starts } = context;
-  const spec = sandboxSpec(pod, address, attempt);
+  const spec = sandboxSpec(applyNameHooks(pod, context), address, attempt);
   return starts.run(async () => {
     const id = await runtime.create(spec).catch(async () => {
       // Restore the pause image and retry, because a user may have pruned it with the other unused images.
@@ -101,6 +97,19 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
     await runtime.start(id);
     return id;
   });
+}
+
+/** Writes the pod's `/etc/hosts`. A pod with its own network must have its address already. */
+export async function writeHostsFile(pod: Pod, context: AgentContext): Promise<void> {
+  if (!hasOwnHosts(pod)) return;
+  const uid = pod.metadata.uid ?? "";
+  const boardHosts = pod.spec.hostNetwork === true ? await readFile("/etc/hosts", "utf8").catch(() => "") : "";
+  const text = hostsFile(applyNameHooks(pod, context), context.addresses.addressOf(uid), boardHosts);
+  await writeIfChanged(join(podDirectory(uid, context), "hosts"), text);
+}
+
+function applyNameHooks(pod: Pod, { hooks }: AgentContext): Pod {
+  return hooks.reduce((changed, each) => each.changeNames?.(changed) ?? changed, pod);
 }
 
 function assignAddress(uid: string, context: AgentContext): string {
@@ -116,7 +125,8 @@ export async function attachNetwork(pod: Pod, sandbox: PodContainer, context: Ag
   const { pid: sandboxPid, address } = sandbox;
   const uid = pod.metadata.uid ?? "";
   context.onPodAddressed();
-  const kept = await context.network.attach({ uid, sandboxPid, address, hostPorts: hostPortsOf(pod) });
+  const { namespace } = pod.metadata;
+  const kept = await context.network.attach({ uid, namespace, sandboxPid, address, hostPorts: hostPortsOf(pod) });
   if (kept.length === 0) return;
   const message = `these host ports are reserved for the board and are not routed to the pod: ${kept.join(", ")}`;
   context.events.record(pod, "Warning", "HostPortNotLed", message);
@@ -138,8 +148,10 @@ export async function startContainer(
   const latest = findLatestByName<typeof container>([...initContainers, ...containers], container);
   const variables = buildEnvironment(pod, latest, context.slice(), podFieldValues(pod, context), context.services());
   // Write the hostname file here, because an earlier release may have started the sandbox without it.
-  if (hasOwnHostname(pod))
-    await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
+  if (hasOwnHostname(pod)) {
+    const hostname = podHostname(applyNameHooks(pod, context));
+    await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${hostname}\n`);
+  }
   const start = { pod, container, role: step.role, image, context, signal };
   const { mounts, additions } = await prepareContainer(start, step, variables);
   const spec = containerSpec(pod, step, {

@@ -9,6 +9,7 @@ export interface PodNetwork {
    */
   attach(pod: {
     readonly uid: string;
+    readonly namespace?: string | undefined;
     readonly sandboxPid: number;
     readonly address: string;
     readonly hostPorts: readonly HostPort[];

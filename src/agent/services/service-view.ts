@@ -7,6 +7,7 @@ import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts"
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
+import { findFixedLanAddress, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import {
   endpointAddress,
@@ -209,7 +210,8 @@ function endpointsOfSlice({ endpoints, ports, addressType }: EndpointSlice, self
 
 function toBoardService(service: Service, endpoints: readonly BoardServiceEndpoint[]): BoardService {
   const { metadata, spec, status } = service;
-  const lanAddress = lanAddressOf(service);
+  const lanAddress = lanAddressOf(service) ?? findFixedLanAddress(service);
+  const fixedAddresses = listFixedAddresses(service);
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name,
@@ -219,6 +221,7 @@ function toBoardService(service: Service, endpoints: readonly BoardServiceEndpoi
     externalIPs: spec.externalIPs ?? [],
     loadBalancerIPs: (status.loadBalancer.ingress ?? []).flatMap(({ ip }) => ip ?? []),
     ...(lanAddress !== undefined && { lan: { address: lanAddress, serviceUid: metadata.uid ?? "" } }),
+    ...(fixedAddresses.length > 0 && { fixedAddresses }),
     externalName: spec.type === "ExternalName" ? spec.externalName : undefined,
     ports: (spec.ports ?? []).map(({ name, protocol, port, nodePort }) => ({
       name: name ?? "",

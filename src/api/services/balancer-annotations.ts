@@ -12,9 +12,12 @@ export const requestAnnotations: readonly string[] = [
   "io.cilium/lb-ipam-ips",
 ];
 
+/** On LoadBalancer Services: those with the same value and different ports share one address of the LAN. */
+export const shareAddressAnnotation = "bramble.io/share-address";
+
 /** Annotations that let Services share one address, if they have the same value and different ports. */
 export const sharingAnnotations: readonly string[] = [
-  "bramble.io/share-address",
+  shareAddressAnnotation,
   "metallb.io/allow-shared-ip",
   "metallb.universe.tf/allow-shared-ip",
   "lbipam.cilium.io/sharing-key",

@@ -49,8 +49,10 @@ export interface BoardService {
   readonly externalIPs: readonly string[];
   /** The load balancer's addresses. Every board accepts traffic for them too. */
   readonly loadBalancerIPs: readonly string[];
-  /** The load balancer address that only this Service uses. One board at a time announces it on the LAN. */
+  /** The address that only this Service uses. One board at a time announces it on the LAN. */
   readonly lan?: { readonly address: string; readonly serviceUid: string };
+  /** Addresses at which the pods of the namespace reach the Service's pod, on every port. `lan` may be one of them. */
+  readonly fixedAddresses?: readonly string[];
   /** The DNS name that an ExternalName Service resolves to. */
   readonly externalName: string | undefined;
   readonly ports: readonly BoardServicePort[];

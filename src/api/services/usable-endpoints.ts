@@ -32,6 +32,6 @@ export function usableTargets(
 export const forbiddenTargets: readonly string[] = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4"];
 const forbidden = forbiddenTargets.flatMap((text) => parsePrefix(text) ?? []);
 
-function isAllowedTarget(address: string): boolean {
+export function isAllowedTarget(address: string): boolean {
   return parseAddress(address) !== undefined && !forbidden.some((prefix) => includesAddress(prefix, address));
 }

@@ -3,6 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import { isNode, isService } from "../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
+import { findFixedLanAddress } from "../../api/services/fixed-addresses.ts";
 import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { servicePortKeys } from "../../api/services/service-port-keys.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
@@ -15,6 +16,9 @@ export const requireExternalIpRight = forKind(isService, async (context, request
   const oldPorts = new Set(old && servicePortKeys(old));
   const hasNewPort = servicePortKeys(service).some((port) => !oldPorts.has(port));
   const kept = new Set(hasNewPort ? [] : old?.spec.externalIPs);
+  // A fixed address takes all ports, so it counts as new even if it was an external IP before.
+  const fixed = findFixedLanAddress(service);
+  if (fixed !== undefined && fixed !== (old && findFixedLanAddress(old))) kept.delete(fixed);
   for (const address of service.spec.externalIPs ?? []) {
     const right = { verb: "use", group: "bramble.io", resource: "externalips", name: address };
     if (kept.has(address) || (await hasRight(context, request, right))) continue;

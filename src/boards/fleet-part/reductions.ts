@@ -6,6 +6,7 @@
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
+import { fixedAddressesAnnotation, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
@@ -32,7 +33,7 @@ export function serviceForBoards(service: Service, hooks: readonly SliceHooks[])
     ...(loadBalancer.ingress !== undefined && { status: { loadBalancer, ...(hasLanAddress && { conditions }) } }),
   };
   const keys = hooks.flatMap((each) => each.serviceAnnotations?.(service) ?? []);
-  const annotations = annotationsOf(metadata, (key) => keys.includes(key));
+  const annotations = annotationsOf(metadata, (key) => key === fixedAddressesAnnotation || keys.includes(key));
   const kept = {
     ...(mayGetEvents(service) && { uid: metadata.uid }),
     ...(Object.keys(annotations).length > 0 && { annotations }),
@@ -40,8 +41,10 @@ export function serviceForBoards(service: Service, hooks: readonly SliceHooks[])
   return buildReducedObject("v1", "Service", metadata, kept, content);
 }
 
-/** Whether boards may record events on the Service: about its LAN address, or features that their kernel refuses. */
-function mayGetEvents({ spec: { type, sessionAffinity, externalIPs = [], ports = [] } }: Service): boolean {
+/** Whether boards may record events on the Service: about its addresses, or features that their kernel refuses. */
+function mayGetEvents(service: Service): boolean {
+  if (listFixedAddresses(service).length > 0) return true;
+  const { type, sessionAffinity, externalIPs = [], ports = [] } = service.spec;
   const isExposed = type === "NodePort" || type === "LoadBalancer" || externalIPs.length > 0;
   return isExposed || sessionAffinity === "ClientIP" || ports.some(({ protocol }) => protocol === "SCTP");
 }

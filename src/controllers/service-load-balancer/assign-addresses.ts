@@ -16,13 +16,15 @@ export interface Refusal {
 /**
  * Assigns IP addresses to Services, by uid. A Service keeps its address while it may. If several request the same one,
  * the current holder gets it, or else the oldest. Ingress Services come last, since Ingresses are also served on the
- * boards' own addresses. Those addresses are in `boards`, and are never assigned.
+ * boards' own addresses. Those addresses are in `boards`, and are never assigned. Neither are the `fixed`
+ * addresses of other Services.
  */
 export function assignAddresses(
   services: readonly Service[],
   ranges: readonly AddressRange[],
   boards: ReadonlySet<string>,
   isProxyService: (service: Service) => boolean = () => false,
+  fixed: ReadonlySet<string> = new Set(),
 ): ReadonlyMap<string, Assignment> {
   const assignments = new Map<string, Assignment>();
   const holders = new Map<string, readonly Service[]>();
@@ -32,6 +34,7 @@ export function assignAddresses(
   };
   const whyAddressUnavailable = (service: Service, address: string) => {
     if (boards.has(address)) return "it is a board's own address";
+    if (fixed.has(address)) return "it is the fixed address of another Service";
     if (!includesAddress(ranges, parseAddress(address) ?? -1)) return `it is not in the range ${formatRanges(ranges)}`;
     return holders.get(address)?.flatMap((holder) => sharingConflict(service, holder) ?? [])[0];
   };
@@ -50,7 +53,7 @@ export function assignAddresses(
     if (why === undefined) assignAddress(service, requested);
     else assignments.set(service.metadata.uid ?? "", { kind: "refused", reason });
   }
-  const free = freeAddresses(ranges, (address) => !boards.has(address) && !holders.has(address));
+  const free = freeAddresses(ranges, (address) => !boards.has(address) && !fixed.has(address) && !holders.has(address));
   const findSharedAddress = (service: Service) =>
     sharingKey(service) && holders.keys().find((address) => whyAddressUnavailable(service, address) === undefined);
   for (const service of [...waiting.filter((each) => !isProxyService(each)), ...waiting.filter(isProxyService)]) {

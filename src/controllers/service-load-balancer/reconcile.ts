@@ -8,6 +8,7 @@ import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/disco
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { findFixedLanAddress } from "../../api/services/fixed-addresses.ts";
 import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
@@ -116,8 +117,10 @@ export function serviceLoadBalancerController(
   function assignAddressTo(service: Service, ranges: Parameters<typeof assignAddresses>[1]): Assignment | undefined {
     if (!isBrambleLoadBalancer(service)) return undefined;
     const boards = Array.from(nodes.cache.values()).flatMap((node) => node.status.addresses ?? []);
+    const fixed = Array.from(services.cache.values()).flatMap((each) => findFixedLanAddress(each) ?? []);
     const taken = new Set(boards.map(({ address }) => address));
-    return assignAddresses(loadBalancerServices(), ranges, taken, isProxyService).get(service.metadata.uid ?? "");
+    const assignments = assignAddresses(loadBalancerServices(), ranges, taken, isProxyService, new Set(fixed));
+    return assignments.get(service.metadata.uid ?? "");
   }
 
   const loadBalancerKeys = () => loadBalancerServices().map(objectKey);

@@ -5,10 +5,8 @@
  *     0xb7 | 1 bit: this board's endpoints only | 1 bit: UDP | 6 bits: port index | last 16 bits of the cluster address
  */
 import type { ServiceProtocol } from "../../api/services/board-service.ts";
+import { hostPortsMax, markedPortsMax } from "../../api/services/port-limits.ts";
 import { parseAddress } from "../../lib/ipv4.ts";
-
-/** The largest number of UDP ports of one Service, and of its other ports. */
-export const markedPortsMax = 63;
 
 /** Matches the connections of all Services, as in `ct mark and <mask> == <value>`. */
 export const serviceMark = { mask: "0xff000000", value: "0xb7000000" } as const;
@@ -30,9 +28,6 @@ export function connectionMark({ clusterAddress, protocol, index, isLocal }: Mar
   return `0xb7${formatHex(pool, 2)}${formatHex(clusterAddress % 65_536, 4)}`;
 }
 
-/** The largest number of host ports for one pod. */
-export const hostPortsMax = 256;
-
 /**
  * The mark for the pod's host port with this `index`. Its port index is one that no Service uses. In place of a cluster
  * address, it contains the last byte of the pod's address.
@@ -41,6 +36,14 @@ export function hostPortMark(podAddress: string, protocol: ServiceProtocol, inde
   const clusterAddress = ((parseAddress(podAddress) ?? 0) % 256) * hostPortsMax + index;
   return connectionMark({ clusterAddress, protocol, index: markedPortsMax, isLocal: true });
 }
+
+/** The mark of all connections to fixed addresses. Its port index is that of host ports, which also set the local bit. */
+export const fixedAddressMark = connectionMark({
+  clusterAddress: 0,
+  protocol: "TCP",
+  index: markedPortsMax,
+  isLocal: false,
+});
 
 export function isMarkOfUdp(mark: string): boolean {
   return (Number.parseInt(mark.slice(4, 6), 16) & udpBit) !== 0;

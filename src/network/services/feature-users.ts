@@ -2,6 +2,7 @@
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
 import type { FeatureUser } from "./feature-use.ts";
+import { findFixedAddressProblem, fixedAddressElements } from "./fixed-addresses.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
 import { featuresUsedBy, type ServiceFeature, withoutFeatures } from "./service-features.ts";
@@ -23,6 +24,25 @@ export function serviceFeatureUse(service: BoardService, rules: () => Forwarding
           whyNodePortReserved(port, rules()),
         ])
         .find((why) => why !== undefined),
+  };
+}
+
+/** Describes a Service with fixed addresses. `neighbours` are the addresses of the board's pods in its namespace. */
+export function fixedAddressFeatureUse(
+  service: BoardService,
+  neighbours: readonly string[],
+  rules: () => ForwardingRules,
+): FeatureUser {
+  const { namespace, name, uid = "", fixedAddresses = [], lan } = service;
+  const isUsedHere = neighbours.length > 0 || lan !== undefined;
+  return {
+    subject: { kind: "Service", namespace, name, uid },
+    features: new Set(isUsedHere ? ["fixedAddresses"] : []),
+    isExposed: lan !== undefined,
+    elementsWithout: (refused) =>
+      refused.has("fixedAddresses") ? new Map() : fixedAddressElements(service, neighbours, rules()),
+    whyPartlyServed: () =>
+      fixedAddresses.map((address) => findFixedAddressProblem(address, rules())).find((why) => why !== undefined),
   };
 }
 

@@ -23,6 +23,8 @@ export type StaleFlow =
   | { readonly type: "attempts"; readonly address: string }
   /** UDP flows to a port that began before a Service took that port. An undefined `address` matches any address. */
   | { readonly type: "port"; readonly address: string | undefined; readonly port: string }
+  /** UDP flows through a fixed address to a pod that had it. An undefined `client` matches any client. */
+  | { readonly type: "fixedAddress"; readonly client: string | undefined; readonly pod: string }
   /** UDP flows that do not belong to a Service. */
   | { readonly type: "withoutService" };
 

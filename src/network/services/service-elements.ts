@@ -5,10 +5,11 @@
  */
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardService, BoardServicePort } from "../../api/services/board-service.ts";
+import { markedPortsMax } from "../../api/services/port-limits.ts";
 import { type Target, usableTargets } from "../../api/services/usable-endpoints.ts";
 import { contains, formatAddress, parseAddress, parseNetwork } from "../../lib/ipv4.ts";
 import type { Elements } from "../element-table/ports.ts";
-import { connectionMark, hostPortMark, markedPortsMax } from "./connection-mark.ts";
+import { connectionMark, hostPortMark } from "./connection-mark.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 
 /** Returns a Service's elements; none for headless and ExternalName Services, which have no address. */

@@ -12,6 +12,7 @@ export const serviceFeatures = [
   "affinity",
   "sourceRanges",
   "sctp",
+  "fixedAddresses",
 ] as const;
 export type ServiceFeature = (typeof serviceFeatures)[number];
 export type ServiceFeatures = ReadonlySet<ServiceFeature>;
@@ -28,6 +29,7 @@ export const serviceFeatureEffects: Readonly<Record<ServiceFeature, string>> = {
   affinity: "sessionAffinity has no effect",
   sourceRanges: "load balancers with loadBalancerSourceRanges are closed to all clients",
   sctp: "SCTP ports do not answer",
+  fixedAddresses: "the fixed addresses of Services do not answer",
 };
 
 /** The features that the Service uses, besides the common ones. */

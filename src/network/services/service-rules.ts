@@ -3,7 +3,8 @@
  * process: the next one compares it with the Services and corrects the difference.
  */
 import type { HostPort } from "../../api/kinds/host-ports.ts";
-import type { BoardServiceChange } from "../../api/services/board-service.ts";
+import type { BoardService, BoardServiceChange } from "../../api/services/board-service.ts";
+import { hostPortsMax } from "../../api/services/port-limits.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
@@ -11,9 +12,8 @@ import { type Difference, ElementLedger } from "../element-table/element-ledger.
 import { type Elements, TableMismatch, tryTableChange } from "../element-table/ports.ts";
 import { RulesRefused, refusalFaults } from "../kernel-support/ports.ts";
 import { type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
-import { hostPortsMax } from "./connection-mark.ts";
 import { FeatureUse, type FeatureUseOptions } from "./feature-use.ts";
-import { hostPortFeatureUse, serviceFeatureUse } from "./feature-users.ts";
+import { fixedAddressFeatureUse, hostPortFeatureUse, serviceFeatureUse } from "./feature-users.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";
 import type { Connections, ServiceTable, StaleFlow } from "./ports.ts";
 import type { ServiceFeatures } from "./service-features.ts";
@@ -24,6 +24,11 @@ export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions,
   readonly table: ServiceTable;
   readonly connections: Connections;
   readonly probes: Pick<NetworkProbes, "hasRules">;
+}
+
+export interface PodAddress {
+  readonly namespace?: string | undefined;
+  readonly address: string;
 }
 
 const notUpdated: Fault = {
@@ -40,6 +45,10 @@ export class ServiceRules {
   #forwarding: ForwardingRules;
   readonly #ledger = new ElementLedger();
   readonly #features: FeatureUse;
+  /** The Services with fixed addresses, by key. Their elements depend on the board's pods. */
+  readonly #fixed = new Map<string, BoardService>();
+  /** The board's pods, by uid. */
+  readonly #pods = new Map<string, PodAddress>();
   /** Connections that wait to be closed, one by one. Changes do not wait for that: new connections use the new rules. */
   readonly #stale = new Map<string, StaleFlow>();
   #cutting: Promise<void> | undefined;
@@ -78,18 +87,27 @@ export class ServiceRules {
 
   /** The first change contains all Services; until then the rules of an earlier process stay. Never throws. */
   update({ upserts, removes }: BoardServiceChange): void {
-    for (const key of removes) this.#features.set(key, undefined);
+    for (const key of removes) {
+      this.#fixed.delete(key);
+      this.#features.set(key, undefined);
+    }
     for (const service of upserts) {
       const key = `${service.namespace}/${service.name}`;
-      this.#features.set(
-        key,
-        serviceFeatureUse(service, () => this.#forwarding),
-      );
+      this.#setService(key, service);
       for (const [element, holder] of this.#ledger.findConflicts(key)) {
         this.#options.log.warn("two Services ask for the same address and port", { service: key, holder, element });
       }
     }
     this.#isKnown = true;
+    this.#loop.wake();
+  }
+
+  /** Lets a pod of this board reach the fixed addresses of its namespace. `pod` is undefined if it is gone. */
+  setPod(uid: string, pod: PodAddress | undefined): void {
+    const namespace = (pod ?? this.#pods.get(uid))?.namespace;
+    if (pod === undefined) this.#pods.delete(uid);
+    else this.#pods.set(uid, pod);
+    for (const [key, service] of this.#fixed) if (service.namespace === namespace) this.#setService(key, service);
     this.#loop.wake();
   }
 
@@ -128,6 +146,19 @@ export class ServiceRules {
   async stop(): Promise<void> {
     await this.#loop.stop();
     await this.#cutting;
+  }
+
+  #setService(key: string, service: BoardService): void {
+    const rules = () => this.#forwarding;
+    if (service.fixedAddresses === undefined) {
+      this.#fixed.delete(key);
+      this.#features.set(key, serviceFeatureUse(service, rules));
+      return;
+    }
+    const pods = Array.from(this.#pods.values()).filter(({ namespace }) => namespace === service.namespace);
+    const neighbours = pods.map(({ address }) => address);
+    this.#fixed.set(key, service);
+    this.#features.set(key, fixedAddressFeatureUse(service, neighbours, rules));
   }
 
   async #reconcile(damage: string | undefined): Promise<Outcome> {

@@ -51,5 +51,14 @@ export function staleFlows(
     ...overUdp.map((endpoint): StaleFlow => ({ type: "endpoint", ...endpoint })),
     ...Array.from(attempted, (address): StaleFlow => ({ type: "attempts", address })),
     ...opened,
+    ...listFixedAddressFlows(removed),
   ];
+}
+
+function listFixedAddressFlows(removed: Elements): readonly StaleFlow[] {
+  return Array.from(removed).flatMap(([id, pod]): readonly StaleFlow[] => {
+    const [map, client] = id.split(" ");
+    if (map === "fixed-pods") return [{ type: "fixedAddress", client, pod }];
+    return map === "lan-pods" ? [{ type: "fixedAddress", client: undefined, pod }] : [];
+  });
 }

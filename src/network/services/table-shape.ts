@@ -5,6 +5,7 @@ import { bridgeName, tunnelName } from "../ports.ts";
 import { canaryChain } from "../render/canary.ts";
 import { gatewayOf } from "../render/links.ts";
 import { serviceMark } from "./connection-mark.ts";
+import { fixedAddressChain, fixedAddressLookups, fixedAddressMaps, fixedSourceRule } from "./fixed-addresses.ts";
 import type { ServiceFeature, ServiceFeatures } from "./service-features.ts";
 
 export const serviceTableName = "ip bramble-services";
@@ -48,6 +49,7 @@ const maps: readonly (TableMap & { readonly needs: readonly ServiceFeature[] })[
     type: "type ipv4_addr . ipv4_addr . inet_proto . inet_service; flags interval",
     needs: ["sourceRanges"],
   },
+  ...fixedAddressMaps.map((map) => ({ ...map, needs: ["fixedAddresses" as const] })),
 ];
 
 /** Returns all maps and chains of the Services' table. `chains` names the needed endpoint-selection chains. */
@@ -71,7 +73,7 @@ export function isServiceMap(name: string): boolean {
 
 /** Whether this is the name of a chain that Bramble creates and deletes on demand. */
 export function isServiceChain(name: string): boolean {
-  return /^(lead-outer|input|(pick|slot|keep|remember)-\d+)$/.test(name);
+  return /^(lead-outer|lead-fixed|input|(pick|slot|keep|remember)-\d+)$/.test(name);
 }
 
 function includeIf<T>(isUsed: boolean, ...items: readonly T[]): readonly T[] {
@@ -84,7 +86,10 @@ function portProtocolsMatch(features: ServiceFeatures): string {
 
 /** The chains that find the pool for a packet's destination. */
 function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures): readonly TableChain[] {
+  const hasFixed = features.has("fixedAddresses");
   const lookups = (prefix: string) => [
+    // These rules come first, because NodePorts and host ports would also match an address that the board holds.
+    ...includeIf(hasFixed, ...fixedAddressLookups),
     ...includeIf(features.has("sourceRanges"), `${servicePort} @guarded ip saddr . ${servicePort} != @admitted drop`),
     `ct mark set ${servicePort} map @${prefix}addresses ct mark vmap @pools`,
     ...includeIf(features.has("boardPorts"), `${nodePort} map @${prefix}ports ct mark vmap @pools`),
@@ -95,6 +100,7 @@ function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures):
       name: "refuse",
       rules: features.has("rejection") ? ["meta l4proto tcp reject with tcp reset", "reject"] : ["drop"],
     },
+    ...includeIf(hasFixed, fixedAddressChain),
     { name: "lead", rules: lookups("") },
     // Packets from outside the board. Services with `externalTrafficPolicy: Local` route them only to endpoints on
     // this board.
@@ -125,8 +131,9 @@ function sourceNatChains({ podCidr, podCidrFleet }: ShapeRequest, features: Serv
       name: "postrouting",
       hook: "type nat hook postrouting priority 95",
       rules: [
+        ...includeIf(remembers, `${isService} ct mark vmap @kept`),
+        ...includeIf(features.has("fixedAddresses"), fixedSourceRule),
         `ct mark & ${serviceMark.mask} != ${serviceMark.value} return`,
-        ...includeIf(remembers, "ct mark vmap @kept"),
         // Use source NAT when a pod reaches itself, because it would drop a packet from its own address.
         `ip saddr . ip daddr @selves snat to ${gateway}`,
         `ip saddr 127.0.0.0/8 oifname != "lo" snat to ${gateway}`,

@@ -1,7 +1,7 @@
 /** Ends tracked connections with `conntrack`, which nftables itself cannot do. */
 import { UsageError } from "../../lib/errors.ts";
 import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
-import { serviceMark } from "../../network/services/connection-mark.ts";
+import { fixedAddressMark, serviceMark } from "../../network/services/connection-mark.ts";
 import type { Connections, StaleFlow } from "../../network/services/ports.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 
@@ -44,6 +44,11 @@ function toConntrackFilter(flow: StaleFlow): readonly string[] {
       return [
         ...["--proto", "udp", "--orig-port-dst", flow.port],
         ...(flow.address === undefined ? [] : ["--orig-dst", flow.address]),
+      ];
+    case "fixedAddress":
+      return [
+        ...["--proto", "udp", "--mark", fixedAddressMark, "--reply-src", flow.pod],
+        ...(flow.client === undefined ? [] : ["--orig-src", flow.client]),
       ];
     case "withoutService":
       return ["--proto", "udp", "--mark", `0/${serviceMark.mask}`];

@@ -48,6 +48,11 @@ export const serviceTrials: Trials = {
     await expectRefused(team.tryPatch("Service", "old", { spec: withPorts(80, 443) }), refusal);
     await expectRefused(team.tryPatch("Service", "old", { spec: { externalIPs: ["192.0.2.2"] } }), refusal);
 
+    const headless = { spec: { clusterIP: "None", externalIPs: ["192.0.2.3"] } };
+    await shop.in("team").create("Service", "headless", headless);
+    const fixed = { annotations: { "bramble.io/fixed-addresses": "192.0.2.3" } };
+    await expectRefused(team.tryPatch("Service", "headless", { metadata: fixed }), refusal);
+
     const rule = {
       verbs: ["use"],
       apiGroups: ["bramble.io"],

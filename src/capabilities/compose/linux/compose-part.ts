@@ -1,4 +1,6 @@
 import { extensionPart } from "../../../platform/board/extension-part.ts";
 import { composeExtension } from "../board/agent-extension.ts";
+import { podNamesExtension } from "../board/pod-names-extension.ts";
 
 export const composePart = extensionPart("compose", composeExtension);
+export const podNamesPart = extensionPart("pod-names", podNamesExtension);

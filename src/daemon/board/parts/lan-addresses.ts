@@ -5,10 +5,11 @@ import { podsService } from "../../../agent/agent-services.ts";
 import { lacksNetwork } from "../../../api/rules/scheduling/board-taints.ts";
 import type { BoardService, BoardServiceChange } from "../../../api/services/board-service.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { includesAddress } from "../../../lib/ipv4.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { AddressHolder } from "../../../network/lan-addresses/address-holder.ts";
-import { type LanAddress, planLanAddresses } from "../../../network/lan-addresses/plan.ts";
+import { type LanAddress, type LanLink, planLanAddresses } from "../../../network/lan-addresses/plan.ts";
 import type { Advertisements, Answerer } from "../../../network/lan-addresses/ports.ts";
 import { type BoardPartContext, definePart } from "../../../platform/board/board-part.ts";
 import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
@@ -38,6 +39,8 @@ class LanAddresses {
   readonly #context: BoardPartContext;
   readonly #services = new Map<string, BoardService>();
   readonly #loop: PartLoop;
+  /** The Services that were reported because their fixed address is on none of this board's LANs. */
+  readonly #outsideLan = new WeakSet<BoardService>();
   #holder: AddressHolder | undefined;
   #advertisements: Advertisements | undefined;
 
@@ -76,6 +79,7 @@ class LanAddresses {
     const mayAnswer = own === undefined || (own.metadata.labels?.[excludedLabel] === undefined && !lacksNetwork(own));
     const lan = { self, mayAnswer, links: lanLinks(networkInterfaces()), boards: boardsOfSlice(objects) };
     this.#holder?.update(planLanAddresses(this.#services.values(), lan));
+    this.#reportAddressesOutsideLan(lan.links);
     return { againMs: this.#services.size > 0 ? checkEveryMs : undefined };
   }
 
@@ -106,6 +110,23 @@ class LanAddresses {
     }
   }
 
+  /** Reports fixed addresses of this board's pods for which it cannot answer, because they belong to another LAN. */
+  #reportAddressesOutsideLan(links: readonly LanLink[]): void {
+    const { node, reporter } = this.#context;
+    for (const service of this.#services.values()) {
+      const { namespace, name, lan, fixedAddresses, endpoints } = service;
+      if (lan === undefined || fixedAddresses === undefined || !endpoints.some(({ isLocal }) => isLocal)) continue;
+      if (this.#outsideLan.has(service) || links.some(({ prefix }) => includesAddress(prefix, lan.address))) continue;
+      this.#outsideLan.add(service);
+      reporter.events.recordForSubject(
+        { kind: "Service", namespace, name, uid: lan.serviceUid },
+        "Warning",
+        notAnswered.reason,
+        `${node} runs the pod but cannot answer for ${lan.address}, because it has no address in that network: give it one, or run the pod on a board of that network`,
+      );
+    }
+  }
+
   /** Records that this board now holds an address. The event uses MetalLB's reason, which tools recognize. */
   #reportAddressHeld({ address, service }: LanAddress): void {
     const { node, reporter, log } = this.#context;
@@ -125,7 +146,7 @@ class LanAddresses {
       { kind: "Service", ...service },
       "Warning",
       "AddressInUse",
-      `another machine (${hardwareAddress}) already answers for ${address}: give that machine another address, or remove ${address} from the range`,
+      `another machine (${hardwareAddress}) already answers for ${address}: give that machine another address, or keep Services from using ${address}`,
     );
   }
 }

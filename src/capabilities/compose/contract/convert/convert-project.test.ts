@@ -87,7 +87,8 @@ describe("ports", () => {
   it("are at localhost too if the file is applied on a board", () => {
     const { template, names } = converted(service("ports: [81:80]"), { board: "shed", isOnBoard: true });
     expect(names).toContain("Service a-ports");
-    expect(template("a").spec.containers[0].ports).toEqual([{ containerPort: 80, hostPort: 81, hostIP: "127.0.0.1" }]);
+    expect(template("a").spec.containers[0].ports).toEqual([{ containerPort: 80, hostPort: 81 }]);
+    expect(JSON.stringify(template("a").spec.affinity.nodeAffinity)).toMatch(/^{"preferred.*"shed"/);
   });
 
   it("are at localhost for a service on the board's network", () => {
@@ -188,13 +189,13 @@ deploy:
 volumes:
   - /var/run/docker.sock:/var/run/docker.sock
 networks:
-  lan: {ipv4_address: 10.0.0.2}`)}networks: {lan: }\nvolumes: {old: }`,
+  lan: {ipv6_address: "fd00::2"}`)}networks: {lan: }\nvolumes: {old: }`,
   );
   expect(notes).toEqual([
     "compose.yaml:4: logging has no effect: boards keep and rotate the logs themselves; read them with `bramble logs`",
     expect.stringMatching(/^compose.yaml:7: deploy.update_config.delay has no effect: /),
     expect.stringMatching(/^compose.yaml:9: Docker's socket makes this service root on its board/),
-    expect.stringMatching(/^compose.yaml:11: networks.lan.ipv4_address has no effect: /),
+    expect.stringMatching(/^compose.yaml:11: networks.lan.ipv6_address has no effect: /),
     expect.stringMatching(/^compose.yaml:13: volumes has no effect: no running service uses it/),
   ]);
 });

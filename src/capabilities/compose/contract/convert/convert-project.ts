@@ -8,6 +8,7 @@ import type { SharedVolume } from "../separate-project.ts";
 import { convertContainer } from "./container.ts";
 import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
+import { addFixedAddresses } from "./fixed-addresses.ts";
 import { warnOfWrittenHostPaths } from "./mounts.ts";
 import { addDnsNames, warnOfNetworkSettings } from "./network.ts";
 import { placementFields, placePods } from "./placement.ts";
@@ -53,6 +54,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     const ports = readPorts(pod, conversion);
     pod.meetsAtLocalhost =
       hasHostNetwork && !pod.isGlobal && (pod.isOnHostNetwork || (ports.length > 0 && pod.replicas <= 1));
+    pod.hasPublishedPorts = ports.length > 0;
     pod.namesBoardsOwn = ports.some(({ address }) => address !== undefined);
     return { pod, ports, containers: pod.services.map((service) => convertContainer(service, pod, conversion)) };
   });
@@ -70,6 +72,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     for (const service of pod.services) addIngresses(service, pod, conversion);
     addWorkload(pod, { containers, placement: placementFields(pod, placement, conversion) }, pods, conversion);
   }
+  addFixedAddresses(pods, conversion);
   refuseDuplicateNames(pods);
   refuseDependencyCycle(pods);
   warnOfNetworkSettings(conversion);

@@ -17,6 +17,8 @@ export class DraftPod {
   meetsAtLocalhost = false;
   /** Whether the pod names an address or a device that exists on only one board. */
   namesBoardsOwn = false;
+  /** Whether the pod publishes ports, which clients expect at the board where the file is applied. */
+  hasPublishedPorts = false;
   /** Whether the pod uses a claim in place of a folder of the project. */
   hasFolderClaim = false;
 

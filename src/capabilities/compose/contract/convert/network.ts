@@ -100,7 +100,7 @@ export function warnOfNetworkSettings(conversion: Conversion): void {
         internal,
         `the network ${name} is not internal: block its services' access to the internet with a NetworkPolicy`,
       );
-    if (driver !== undefined && !/^(bridge|overlay)$/.test(driver.text()))
+    if (driver !== undefined && !/^(bridge|overlay|macvlan|ipvlan)$/.test(driver.text()))
       conversion.note(
         driver,
         `the driver ${driver.text()} has no effect: use network_mode: host, or give published ports an address of the LAN`,

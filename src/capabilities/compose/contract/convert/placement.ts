@@ -22,6 +22,8 @@ export interface Placement {
   readonly rules: readonly Rule[];
   /** Whether the pod is tied to one board: by the board's name, or because services reach each other at localhost. */
   readonly isFixed: boolean;
+  /** The board to use if the rules and the data allow it. */
+  readonly preferredBoard?: string | undefined;
 }
 
 const nodeLabels: Readonly<Record<string, string>> = {
@@ -67,12 +69,18 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
           `${first[0]} is a path of the board that first runs the service, which then stays there: choose the board with "node.hostname == BOARD" in deploy.placement.constraints, or with \`bramble apply --board\``,
         );
     }
+    const preferredBoard = !isNamed && group.some(isServerOfOneBoard) ? board : undefined;
     for (const pod of group) {
       if (!isNamed) for (const claim of [...claims].sort()) pod.addClaim(claim);
-      placements.set(pod, { rules: unique, isFixed: isNamed || pod.meetsAtLocalhost });
+      placements.set(pod, { rules: unique, isFixed: isNamed || pod.meetsAtLocalhost, preferredBoard });
     }
   }
   return placements;
+}
+
+/** Whether clients look for the pod at one board. A pod sees a client's address only if it runs on the board that was asked. */
+function isServerOfOneBoard(pod: DraftPod): boolean {
+  return (pod.hasPublishedPorts || pod.isOnHostNetwork) && !pod.isGlobal && pod.replicas <= 1;
 }
 
 function groupPodsSharingBoard(pods: readonly DraftPod[]): DraftPod[][] {
@@ -154,7 +162,12 @@ function readPlacementRules(service: Value, conversion: Conversion): Rule[] {
   ];
 }
 
-export function placementFields(pod: DraftPod, { rules }: Placement, conversion: Conversion): Fields {
+/** Prefers a board without requiring it, so that a service can follow its claims, and outlive the board. */
+function buildBoardPreference(board: string): Fields[] {
+  return [{ weight: 100, preference: { matchExpressions: [{ key: hostnameLabel, operator: "In", values: [board] }] } }];
+}
+
+export function placementFields(pod: DraftPod, { rules, preferredBoard }: Placement, conversion: Conversion): Fields {
   const matchExpressions = omitIfEmpty(
     rules.filter(({ operator }) => operator !== "In").map(({ from: _, ...rule }) => rule),
   );
@@ -177,9 +190,12 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
       Object.fromEntries(rules.flatMap(({ key, operator, values }) => (operator === "In" ? [[key, values?.[0]]] : []))),
     ),
     affinity: omitIfEmpty({
-      nodeAffinity: matchExpressions && {
-        requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
-      },
+      nodeAffinity: omitIfEmpty({
+        requiredDuringSchedulingIgnoredDuringExecution: matchExpressions && {
+          nodeSelectorTerms: [{ matchExpressions }],
+        },
+        preferredDuringSchedulingIgnoredDuringExecution: preferredBoard && buildBoardPreference(preferredBoard),
+      }),
       podAntiAffinity:
         most?.asCount() === 1
           ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: hostnameLabel, labelSelector }] }

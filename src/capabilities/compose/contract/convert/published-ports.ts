@@ -1,8 +1,11 @@
 /** Converts the published ports of Compose services to Services and host ports. */
 
+import { shareAddressAnnotation } from "../../../../api/services/balancer-annotations.ts";
+import { hostPortsMax, markedPortsMax } from "../../../../api/services/port-limits.ts";
 import type { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { isOnlyOnLan } from "./fixed-addresses.ts";
 import { addService } from "./network.ts";
 
 export interface Port {
@@ -16,40 +19,51 @@ export interface Port {
   readonly isHostMode: boolean;
 }
 
+/** Returns the ports that the pod publishes, and warns of those that it cannot. */
 export function readPorts(pod: DraftPod, conversion: Conversion): Port[] {
-  const values = pod.services.flatMap((service) => service.itemsAt("ports"));
-  const ports = values.flatMap((value): Port[] => {
-    const written = value.get("protocol")?.text();
-    const protocol = written === "udp" ? "UDP" : written === "sctp" ? "SCTP" : undefined;
-    const target = value.getRequired("target").asCount();
-    const published = Number.parseInt(value.get("published")?.text() ?? "", 10) || undefined;
-    const address =
-      value
-        .get("host_ip")
-        ?.text()
-        .replace(/^(0\.0\.0\.0|::)$/, "") || undefined;
-    const isHostMode = value.get("mode")?.text() === "host";
-    // Ignored: both keys only describe the port.
-    for (const key of ["name", "app_protocol"]) value.get(key);
-    if (target === 0) throw value.error("the port in the container is 0: write one from 1 to 65535");
-    if (pod.isOnHostNetwork)
-      conversion.note(
-        value,
-        "ports has no effect with network_mode: host, where the program listens directly on the board: remove it",
-      );
-    else if (address?.includes(":"))
-      conversion.note(
-        value,
-        `the port at ${address} is not published, because pods have only IPv4: remove the address`,
-      );
-    else return [{ value, target, published, protocol, address, isHostMode }];
-    return [];
+  const written = pod.services.flatMap((service) => service.itemsAt("ports")).map(readPort);
+  const isLanOnly = isOnlyOnLan(pod, conversion);
+  if (isLanOnly && written[0] !== undefined)
+    conversion.noteChange(
+      written[0].value,
+      `as with Docker, ${pod.main.key} now answers only at its own address on the LAN. To keep its ports at the boards' addresses, add it to the network default`,
+    );
+  const ports = written.filter(({ value, target, published = target, address }) => {
+    if (pod.isOnHostNetwork || isLanOnly) {
+      const place = pod.isOnHostNetwork ? "network_mode: host" : "an address on the LAN";
+      if (published !== target || address !== undefined)
+        conversion.note(
+          value,
+          `ports has no effect with ${place}, where clients reach the program directly at port ${target}: remove it`,
+        );
+      return false;
+    }
+    if (!address?.includes(":")) return true;
+    conversion.note(value, `the port at ${address} is not published, because pods have only IPv4: remove the address`);
+    return false;
   });
   return [
     ...new Map(
       ports.map((port) => [`${port.address} ${port.published ?? `to ${port.target}`} ${port.protocol}`, port]),
     ).values(),
   ];
+}
+
+function readPort(value: Value): Port {
+  const written = value.get("protocol")?.text();
+  const target = value.getRequired("target").asCount();
+  if (target === 0) throw value.error("the port in the container is 0: write one from 1 to 65535");
+  // Ignored: both keys only describe the port.
+  for (const key of ["name", "app_protocol"]) value.get(key);
+  const address = value.get("host_ip")?.text() ?? "";
+  return {
+    value,
+    target,
+    published: Number.parseInt(value.get("published")?.text() ?? "", 10) || undefined,
+    protocol: written === "udp" ? "UDP" : written === "sctp" ? "SCTP" : undefined,
+    address: ["", "0.0.0.0", "::"].includes(address) ? undefined : address,
+    isHostMode: value.get("mode")?.text() === "host",
+  };
 }
 
 /**
@@ -62,57 +76,101 @@ export function publishPorts(
   pod: DraftPod,
   conversion: Conversion,
 ): Fields[] {
-  const groups = Map.groupBy(ports, ({ published, address, isHostMode }) => {
-    if (address !== undefined) return "host";
-    if (published === undefined) return "NodePort";
-    return isHostMode || pod.isGlobal || (isOnOwnBoard && pod.replicas <= 1) ? "host" : "LoadBalancer";
-  });
-  for (const type of ["LoadBalancer", "NodePort"] as const) {
-    const group = groups.get(type);
-    if (group === undefined) continue;
-    const entries = group.map(({ target, published: port = target, protocol }) => ({
-      name: `${(protocol ?? "tcp").toLowerCase()}-${port}`,
-      port,
-      targetPort: target,
-      protocol,
-    }));
-    const isOwn = type === "LoadBalancer";
-    addService(pod, isOwn ? "-ports" : "-any-ports", conversion, {
-      type,
-      allocateLoadBalancerNodePorts: isOwn ? false : undefined,
-      // Docker also forwards to an unhealthy container. With several replicas, prefer the healthy ones.
-      publishNotReadyAddresses: pod.replicas <= 1 || undefined,
-      ports: entries,
-    });
-  }
-  for (const { value, published, protocol, address } of ports) {
-    if (published === 22 && protocol === undefined && address === undefined)
-      conversion.note(value, "port 22 is reserved for the boards' SSH server: publish another one, such as 2222");
-    if (address !== undefined && address !== "127.0.0.1" && conversion.options.board === undefined)
-      conversion.note(
-        value,
-        `the port is published only if the pod's board has the address ${address}: choose that board with "node.hostname == BOARD" in deploy.placement.constraints, or with \`bramble apply --board\``,
-      );
-  }
-  // A user who applies the file on a board will try localhost. Services do not work there, so add host ports.
-  const local = conversion.options.isOnBoard && pod.replicas <= 1 ? (groups.get("LoadBalancer") ?? []) : [];
-  return buildHostPorts(groups.get("host") ?? [], local, conversion);
+  const { board, isOnBoard } = conversion.options;
+  const isSingle = pod.replicas <= 1;
+  const isOnlyHostPort = ({ published, address, isHostMode }: Port) =>
+    address !== undefined || (published !== undefined && (isHostMode || pod.isGlobal || (isOnOwnBoard && isSingle)));
+  const onlyHost = ports.filter(isOnlyHostPort);
+  const balanced = ports.filter((port) => !isOnlyHostPort(port) && port.published !== undefined);
+  // A Service answers neither at localhost nor, if it has an address of its own, at the board's. Host ports do.
+  const wanted = [...onlyHost, ...((isOnBoard || board !== undefined) && isSingle ? balanced : [])];
+  const hostPorts = chooseHostPorts(wanted, conversion);
+  const leftOver = onlyHost.filter((port) => !hostPorts.includes(port) && port.address === undefined);
+  addPortServices("LoadBalancer", [...balanced, ...leftOver], pod, conversion);
+  addPortServices(
+    "NodePort",
+    ports.filter(({ published, address }) => published === undefined && address === undefined),
+    pod,
+    conversion,
+  );
+  if (board !== undefined && isSingle && balanced[0] !== undefined)
+    conversion.noteChange(
+      balanced[0].value,
+      `${pod.main.key} now runs on ${board} unless its claims are elsewhere, so that it sees its clients' addresses there. To keep it on another board, add "node.hostname == BOARD" to deploy.placement.constraints`,
+    );
+  for (const port of ports) warnOfPort(port, conversion);
+  if (isOnBoard && board === undefined && isSingle && balanced[0] !== undefined)
+    conversion.note(
+      balanced[0].value,
+      "the service may run on another board, and then does not answer at localhost here: use sudo, or name this board with --board",
+    );
+  return hostPorts.map(({ target, published = target, address, protocol }) => ({
+    containerPort: target,
+    hostPort: published,
+    hostIP: address,
+    protocol,
+  }));
 }
 
-/** Builds the `hostPort` entries, one per container port and protocol: server-side apply uses those as the key. */
-function buildHostPorts(ports: readonly Port[], local: readonly Port[], conversion: Conversion): Fields[] {
-  const taken = new Map<string, Fields>();
-  for (const port of [...ports, ...local]) {
-    const { value, target, published = target, protocol, address } = port;
+/** Chooses one host port for each container port and protocol, because server-side apply uses those as the key. */
+function chooseHostPorts(ports: readonly Port[], conversion: Conversion): Port[] {
+  const chosen = new Map<string, Port>();
+  for (const port of ports) {
+    const { value, target, protocol, address } = port;
+    const isFull = chosen.size === hostPortsMax;
     const key = `${target} ${protocol}`;
-    const isLocal = local.includes(port);
-    if (!taken.has(key))
-      taken.set(key, { containerPort: target, hostPort: published, hostIP: isLocal ? "127.0.0.1" : address, protocol });
-    else if (!isLocal)
-      conversion.note(
-        value,
-        `port ${target} is published only once on the pod's board, by its first entry: remove this one`,
-      );
+    if (!isFull && !chosen.has(key)) {
+      chosen.set(key, port);
+      continue;
+    }
+    const subject = isFull ? `each port after the first ${hostPortsMax}` : `the second entry for port ${target}`;
+    const remedy = isFull ? "use network_mode: host" : "use the first entry";
+    conversion.note(
+      value,
+      address === undefined
+        ? `${subject} answers at every board's address, but not at localhost: ${remedy} if that is needed`
+        : `${subject} is not published at ${address}: remove the address, or ${remedy}`,
+    );
   }
-  return [...taken.values()];
+  return [...chosen.values()];
+}
+
+function addPortServices(
+  type: "LoadBalancer" | "NodePort",
+  ports: readonly Port[],
+  pod: DraftPod,
+  conversion: Conversion,
+): void {
+  const isBalancer = type === "LoadBalancer";
+  const groups = Map.groupBy(ports, (_, index) => Math.floor(index / markedPortsMax));
+  const isShared = isBalancer && groups.size > 1;
+  for (const [index, group] of groups)
+    addService(
+      pod,
+      `${isBalancer ? "-ports" : "-any-ports"}${index === 0 ? "" : `-${index + 1}`}`,
+      conversion,
+      {
+        type,
+        allocateLoadBalancerNodePorts: isBalancer ? false : undefined,
+        // Docker also forwards to an unhealthy container. With several replicas, prefer the healthy ones.
+        publishNotReadyAddresses: pod.replicas <= 1 || undefined,
+        ports: group.map(({ target, published: port = target, protocol }) => ({
+          name: `${(protocol ?? "tcp").toLowerCase()}-${port}`,
+          port,
+          targetPort: target,
+          protocol,
+        })),
+      },
+      isShared ? { [shareAddressAnnotation]: `${conversion.namespace}.${pod.name}` } : undefined,
+    );
+}
+
+function warnOfPort({ value, published, protocol, address }: Port, conversion: Conversion): void {
+  if (published === 22 && protocol === undefined && address === undefined)
+    conversion.note(value, "port 22 is reserved for the boards' SSH server: publish another one, such as 2222");
+  if (address !== undefined && address !== "127.0.0.1" && conversion.options.board === undefined)
+    conversion.note(
+      value,
+      `the port is published only if the pod's board has the address ${address}: choose that board with "node.hostname == BOARD" in deploy.placement.constraints, or with \`bramble apply --board\``,
+    );
 }

@@ -6,7 +6,7 @@ import type { Conversion } from "./conversion.ts";
 /** The supported keys of a service. Used to suggest a correction for an unknown key. */
 const supportedKeys =
   `annotations build cap_add cap_drop command configs container_name cpus depends_on deploy devices dns
-dns_opt dns_search entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init ipc
+dns_opt dns_search domainname entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init ipc
 label_file labels links mem_limit mem_reservation network_mode networks pid platform ports post_start pre_stop privileged
 profiles pull_policy read_only restart scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls
 tmpfs tty user volumes volumes_from working_dir`.split(/\s+/);
@@ -24,9 +24,12 @@ const remedies: readonly (readonly [string, string])[] = [
   ["device_cgroup_rules", "list each device under devices; it is found again after replugging"],
   ["gpus deploy.resources.reservations.devices", "list the GPU under devices, as /dev/dri"],
   ["runtime", "create a RuntimeClass, and name it in the converted manifest"],
-  ["mac_address networks.mac_address", "use network_mode: host if the LAN must see the service"],
+  [
+    "mac_address networks.mac_address",
+    "a pod's hardware address follows from its IP address, and the LAN sees only the board's; if a licence or a router needs a fixed one, use network_mode: host",
+  ],
+  ["networks.ipv6_address", "pods have only IPv4; use ipv4_address, or network_mode: host"],
   ["networks", "pods get their addresses from their boards, so use the service's name"],
-  ["domainname", "give the program its domain in its own settings"],
   ["external_links", "reach a service of another project as SERVICE.PROJECT"],
   ["develop", "apply the file again after a change"],
   ["pre_start", "make it a service, and depend on that with service_completed_successfully"],

@@ -189,6 +189,7 @@ function buildPodTemplate(
       return mode.text() === "host";
     }).length > 0 || undefined;
   const hostPID = usesHostNamespace("pid");
+  const networkFields = buildNetworkFields(pod, conversion);
   const graces = all("stop_grace_period").map(parseDurationSeconds);
   const annotations = {
     ...Object.fromEntries(
@@ -204,7 +205,7 @@ function buildPodTemplate(
       volumes: omitIfEmpty([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
       restartPolicy,
       ...placement,
-      ...buildNetworkFields(pod, conversion),
+      ...networkFields,
       hostPID,
       hostIPC: usesHostNamespace("ipc"),
       // With a shared PID namespace, the pause process reaps zombie processes, as Docker's `init` does.
