@@ -58,6 +58,8 @@ export type Files = ReadonlyMap<string, Uint8Array>;
 export interface Project {
   readonly manifests: readonly Manifest[];
   readonly notes: readonly Fault[];
+  /** Runs just before the manifests are applied, but not in a dry run. */
+  prepare(): Promise<void>;
   /** Finds the objects that are no longer in the project. Returns a function that deletes those objects and lists them. */
   planRemoval(): Promise<(isDryRun: boolean) => Promise<readonly Manifest[]>>;
 }

@@ -402,6 +402,20 @@ describe("Compose projects in one source", () => {
     await expect.poll(async () => (await fleet.events()).join()).toContain("Its data stays in the claim photos-data");
   });
 
+  it("run a failed one-shot service again at the next revision, and not before", async () => {
+    const jobs = "/apis/batch/v1/namespaces/default/jobs";
+    const getJob = async () => (await fleet.api.get(jobs)).body.items[0];
+    await save({ "shop/compose.yaml": 'services: {migrate: {image: a, restart: "no"}}' });
+    const job = await getJob();
+    const conditions = ["FailureTarget", "Failed"].map((type) => ({ type, status: "True" }));
+    const status = { conditions, startTime: job.metadata.creationTimestamp };
+    await fleet.api.send("PUT", `${jobs}/${job.metadata.name}/status`, { ...job, status });
+    await fleet.round();
+    expect((await getJob()).metadata.uid).toBe(job.metadata.uid);
+    await save({ "a.yaml": configMap("a") });
+    expect((await getJob()).metadata.uid).not.toBe(job.metadata.uid);
+  });
+
   it("have their own folders for global services", async () => {
     const global = (name: string) => ({
       [`${name}/compose.yaml`]: `services: {${name}: {image: a, volumes: [./data:/data], deploy: {mode: global}}}`,

@@ -31,6 +31,8 @@ export interface ContainerFacts {
   readonly unready: ReadonlySet<string>;
   /** The termination messages of ended containers, by container id. */
   readonly terminationMessages: ReadonlyMap<string, string>;
+  /** The containers that an extension does not let start again, by name. If `isDone`, the pod can be Ready without one. */
+  readonly ended?: ReadonlyMap<string, { readonly isDone: boolean }>;
   /** True if no container of the pod will be started again. */
   readonly isOver?: boolean;
   readonly resize: ResizeFacts;
@@ -81,7 +83,10 @@ function computeContainerState(
     return { running: { startedAt: formatTime(newest.startedAtMs ?? newest.createdAtMs) } };
   }
   if (newest?.state === "exited") {
-    const hasEnded = facts.isOver === true || pod.metadata.deletionTimestamp !== undefined;
+    const hasEnded =
+      facts.isOver === true ||
+      facts.ended?.has(container.name) === true ||
+      pod.metadata.deletionTimestamp !== undefined;
     if (hasEnded || !shouldRestart(restartPolicyOf(pod, container, role), newest))
       return terminatedState(newest, facts);
     if (problem !== undefined) return { waiting: problem };

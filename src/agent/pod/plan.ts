@@ -55,8 +55,10 @@ export type ContainerVerdict =
   | { readonly type: "wait"; readonly problem: Problem }
   /** Starts the container next time without the restart back-off. */
   | { readonly type: "startAtOnce" }
-  /** Stops the container. `message` is the text of the event. */
-  | { readonly type: "stop"; readonly message: string; readonly graceSeconds: number };
+  /** Does not start the container again. If `isDone`, the pod can be Ready without it. */
+  | { readonly type: "ended"; readonly isDone: boolean }
+  /** Stops the container. `message` is the text of the event. Containers with the same message stop together. */
+  | { readonly type: "stop"; readonly message: string; readonly graceSeconds: number; readonly cutsNetwork?: true };
 
 /** The extensions' decisions, by container name. */
 export type ContainerVerdicts = ReadonlyMap<string, ContainerVerdict>;
@@ -82,6 +84,8 @@ export type PodStep =
       readonly containers: readonly PodContainer[];
       readonly graceSeconds: number;
       readonly why: StopReason | { readonly message: string };
+      /** Disconnects the pod first. A later step connects it again. */
+      readonly cutsNetwork?: true;
     }
   | { readonly type: "resize"; readonly target: PodContainer; readonly container: Container }
   | { readonly type: "remove"; readonly containers: readonly PodContainer[] }
@@ -119,7 +123,8 @@ export function planPod(view: PodView): PodPlan {
   if (view.eviction !== undefined) return planEviction(view, pod, view.eviction);
   if (hasFinished(pod, observed)) return planFinished(pod, observed, "podFinished");
   if (deadlineMs !== undefined && nowMs >= deadlineMs) return planFinished(pod, observed, "deadlineExceeded");
-  const plan = planLeftovers(observed, pod) ?? planSandbox(view, pod) ?? planContainers(view, pod);
+  const plan =
+    planLeftovers(observed, pod) ?? planRequestedStop(view) ?? planSandbox(view, pod) ?? planContainers(view, pod);
   return plan.type === "wait" ? { ...plan, untilMs: earlierTime(plan.untilMs, deadlineMs) } : plan;
 }
 
@@ -196,6 +201,18 @@ function liveSandbox(observed: ObservedPod): PodContainer | undefined {
   return observed.sandboxes.find(({ state, finishedAtMs }) => state === "running" && finishedAtMs === undefined);
 }
 
+/** Plans a stop that an extension has asked for. It comes before any start. */
+function planRequestedStop({ observed, memory }: PodView): PodPlan | undefined {
+  const requests = observed.containers.flatMap((container) => {
+    const verdict = memory.verdicts?.get(container.name);
+    return container.state === "running" && verdict?.type === "stop" ? [{ container, verdict }] : [];
+  });
+  if (requests[0] === undefined) return undefined;
+  const { message, ...stop } = requests[0].verdict;
+  const containers = requests.filter(({ verdict }) => verdict.message === message).map(({ container }) => container);
+  return { ...stop, containers, why: { message } };
+}
+
 function planSandbox({ observed, memory, nowMs }: PodView, pod: Pod): PodPlan | undefined {
   const live = liveSandbox(observed);
   if (live !== undefined && memory.filesReady && isAttached(pod, live, memory)) return undefined;
@@ -260,15 +277,8 @@ function planContainer(
   const { observed, memory, nowMs, bootId } = view;
   const newest = findLatestContainer(observed, role, container.name);
   const verdict = memory.verdicts?.get(container.name);
-  if (verdict?.type === "wait") return settled;
+  if (verdict?.type === "wait" || verdict?.type === "ended") return settled;
   if (newest?.state === "running") {
-    if (verdict?.type === "stop")
-      return {
-        type: "stop",
-        containers: [newest],
-        graceSeconds: verdict.graceSeconds,
-        why: { message: verdict.message },
-      };
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
     if (memory.unhealthy.has(newest.id)) {
       const isStarting = memory.starting.has(newest.id);

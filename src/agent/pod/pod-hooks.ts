@@ -6,13 +6,14 @@ import type { PodCondition, PodStatus } from "../../api/kinds/pod-status.ts";
 import type { ImageBuild } from "../../api/rules/images/image-build.ts";
 import type { ImageUse } from "../../api/rules/images/pod-images.ts";
 import type { Credentials } from "../ports/images.ts";
-import type { EngineImage, RuntimeMount } from "../ports/runtime.ts";
+import type { EngineImage, ExecSettings, RuntimeMount } from "../ports/runtime.ts";
+import type { HealthCheck } from "../probes/pod-probes.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { ContainerAdditions } from "./container-spec.ts";
 import type { Problem } from "./container-status.ts";
 import type { ImageRequest, PullOptions } from "./image.ts";
 import type { ContainerRole, ObservedPod } from "./observed-pod.ts";
-import type { ContainerVerdicts } from "./plan.ts";
+import type { ContainerVerdict, ContainerVerdicts } from "./plan.ts";
 
 /** Hooks on one pod. `Context` is always `AgentContext`, a type parameter because that type contains the hooks. */
 export interface PodHooks<Context> {
@@ -27,20 +28,45 @@ export interface PodHooks<Context> {
   /** Returns the pod with the `hostAliases` and DNS settings from which its files in /etc are written. */
   changeNames?(pod: Pod): Pod | undefined;
 
+  /** Corrects the engine's view of the pod. Called before each plan. */
+  adjustObserved?(pod: Pod, observed: ObservedPod): Promise<ObservedPod> | undefined;
   /** Decides which containers wait, stop or start at once. Called before each plan, unless the pod is terminating. */
-  judge?(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> | undefined;
+  judge?(pod: Pod, observed: ObservedPod, probes: ProbeResults): Promise<ContainerVerdicts> | undefined;
+  /** Returns the checks that replace readiness probes, by container id. Called before `judge`. */
+  listHealthChecks?(pod: Pod, observed: ObservedPod): Promise<ReadonlyMap<string, HealthCheck>> | undefined;
   /** Returns the container with changed `volumeMounts`, and any additional mounts. Throws `StepError`. */
   changeMounts?(start: StartingContainer<Context>): Promise<ChangedMounts | undefined>;
   /** Called when the container's volumes exist, just before it is created. Throws `StepError`. */
   prepareContainer?(start: StartingContainer<Context>): Promise<ContainerAdditions | undefined>;
 
+  /** Returns the commands that replace the `exec` of a container's hook. They run one after another. */
+  listHookCommands?(pod: Pod, container: Container, hook: HookName): readonly HookCommand[] | undefined;
+  /** Returns the names of the containers that stop only after the pod's other containers. */
+  listLastToStop?(pod: Pod): readonly string[];
+  /** Called before the agent stops a container. It must not reject. */
+  beforeStop?(pod: Pod, container: { readonly id: string; readonly name: string }): Promise<void> | undefined;
+
   /** Called before each computation of the pod's status. */
   podObserved?(pod: Pod, observed: ObservedPod): Promise<void>;
   /** The reason why all containers of the pod wait. It replaces their own problems in the status. */
   waitReason?(uid: string): Problem | undefined;
-  readonly condition?: AddedCondition;
+  readonly conditions?: readonly AddedCondition[];
   /** Called just before the new status is reported. */
   statusChanged?(pod: Pod, status: PodStatus, before: PodStatus): void;
+}
+
+/** The results of the readiness probes, as sets of container ids. */
+export interface ProbeResults {
+  /** The probe fails, or has no result yet. */
+  readonly unready: ReadonlySet<string>;
+  /** The probe has reached its failure threshold. */
+  readonly failing: ReadonlySet<string>;
+}
+
+export type HookName = "postStart" | "preStop";
+
+export interface HookCommand extends ExecSettings {
+  readonly command: readonly string[];
 }
 
 export interface PodPull extends ImageRequest {
@@ -73,6 +99,16 @@ export interface AddedCondition {
   /** Whether a reported condition stays in the status when `of` returns undefined. */
   readonly isLasting: boolean;
   of(pod: Pod): PodCondition | undefined;
+}
+
+/** If several extensions decide about one container, the verdict that comes last in this list wins. */
+const verdictOrder: readonly ContainerVerdict["type"][] = ["startAtOnce", "wait", "ended", "stop"];
+
+export function mergeVerdicts(all: readonly (ContainerVerdicts | undefined)[]): ContainerVerdicts {
+  const entries = all.flatMap((verdicts) => [...(verdicts ?? [])]);
+  return new Map(
+    entries.sort(([, one], [, other]) => verdictOrder.indexOf(one.type) - verdictOrder.indexOf(other.type)),
+  );
 }
 
 /** Calls the hooks in order, and returns the first result. */

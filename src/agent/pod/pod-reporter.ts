@@ -49,7 +49,7 @@ export class PodReporter {
     const before = this.#last ?? pod.status;
     if (isFinishedWithoutContainers(before, found.observed)) return before;
     const { board, clock, report, hooks } = this.#context;
-    const added = hooks.flatMap(({ condition }) => condition ?? []);
+    const added = hooks.flatMap(({ conditions }) => conditions ?? []);
     const { hostAddress, bootId } = board();
     const { sandboxes } = found.observed;
     const live = sandboxes.find(({ state }) => state === "running");

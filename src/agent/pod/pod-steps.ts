@@ -251,11 +251,10 @@ async function runPostStartHook(
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const hook = container.lifecycle?.postStart;
-  if (hook === undefined) return;
   const limits = { timeoutMs: Number.POSITIVE_INFINITY, signal };
-  const { ok, message } = await runHook(hook, pod, { container, containerId }, limits, context);
+  const { ok, message } = await runHook("postStart", pod, { container, containerId }, limits, context);
   if (ok) return;
+  for (const hooks of context.hooks) await hooks.beforeStop?.(pod, { id: containerId, name: container.name });
   await context.runtime.stop(containerId, pod.spec.terminationGracePeriodSeconds);
   throw new StepError("PostStartHookError", message);
 }

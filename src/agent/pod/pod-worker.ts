@@ -14,7 +14,7 @@ import type { Eviction } from "./eviction.ts";
 import { type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
 import { type ContainerVerdicts, type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
 import { PodContainers } from "./pod-containers.ts";
-import { firstHookResult } from "./pod-hooks.ts";
+import { firstHookResult, mergeVerdicts } from "./pod-hooks.ts";
 import { PodInterruptions } from "./pod-interruptions.ts";
 import { PodReporter } from "./pod-reporter.ts";
 import { prepareFiles } from "./pod-steps.ts";
@@ -259,12 +259,12 @@ export class PodWorker {
   /** Compares the pod with its containers and runs one step. Returns false if nothing more can be done for now. */
   async #runNextStep(): Promise<boolean> {
     const { clock, addresses, hooks } = this.#context;
-    const observed = this.#interruptions.markInterrupted(observePod(this.uid, await this.#containers.read()));
+    const observed = await this.#observePod();
     addresses.recordPodAddress(observed);
+    await this.#updateProbes(observed);
     this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
     if (pod !== undefined) this.#lastPod = pod;
-    this.#probes.update(pod, observed);
     const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pendingResizes(pod, observed);
     this.#resizeRefusal = pod === undefined || resizes.length === 0 ? undefined : this.#context.resizeRefusal(pod);
     const plan = planPod(this.#buildPodView(pod, observed, resizes));
@@ -284,11 +284,25 @@ export class PodWorker {
     return this.#isDirty;
   }
 
+  async #observePod(): Promise<ObservedPod> {
+    const observed = this.#interruptions.markInterrupted(observePod(this.uid, await this.#containers.read()));
+    const { pod } = this;
+    return (pod && firstHookResult(this.#context.hooks, (each) => each.adjustObserved?.(pod, observed))) ?? observed;
+  }
+
+  async #updateProbes(observed: ObservedPod): Promise<void> {
+    const { pod } = this;
+    const checks =
+      pod && (await firstHookResult(this.#context.hooks, (each) => each.listHealthChecks?.(pod, observed)));
+    if (!this.#isEnded) this.#probes.update(pod, observed, checks ?? new Map());
+  }
+
   async #collectVerdicts(observed: ObservedPod): Promise<ContainerVerdicts> {
     const { pod } = this;
     if (pod === undefined || isTerminating(pod)) return new Map();
-    const verdicts = await Promise.all(this.#context.hooks.map((hooks) => hooks.judge?.(pod, observed)));
-    return new Map(verdicts.flatMap((each) => [...(each ?? [])]));
+    return mergeVerdicts(
+      await Promise.all(this.#context.hooks.map((each) => each.judge?.(pod, observed, this.#probes))),
+    );
   }
 
   /** The reason why each container waits, by container name. */
@@ -312,7 +326,10 @@ export class PodWorker {
         refusal: this.#resizeRefusal,
       };
       const eviction = this.#eviction;
-      const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction };
+      const ended = new Map(
+        [...this.#verdicts].flatMap(([name, each]) => (each.type === "ended" ? [[name, each]] : [])),
+      );
+      const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction, ended };
       this.#context.onPodSeen(this.uid, this.#reporter.report(pod, { ...facts, isStopping: plan?.type === "stop" }));
     } else if (observed.containers.every(({ state }) => state !== "running")) {
       this.#context.onPodSeen(this.uid, undefined);

@@ -1,12 +1,12 @@
 /** Runs a container's `postStart` and `preStop` hooks. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import type { LifecycleHandler } from "../../api/kinds/probe.ts";
 import { delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { fetchHttpStatus, runProbeAction } from "../probes/probe-action.ts";
 import type { ProbeOutcome } from "../probes/probe-loop.ts";
+import { firstHookResult, type HookCommand, type HookName } from "./pod-hooks.ts";
 import { podFieldValues } from "./pod-mounts.ts";
 
 export interface HookLimits {
@@ -18,15 +18,17 @@ export interface HookLimits {
 
 const well: ProbeOutcome = { ok: true, message: "" };
 
-/** Runs a hook and returns its outcome. Rejects only if `signal` aborts. */
+/** Runs a hook, if the container has it, and returns its outcome. Rejects only if `signal` aborts. */
 export async function runHook(
-  hook: LifecycleHandler,
+  name: HookName,
   pod: Pod,
   { container, containerId }: { readonly container: Container; readonly containerId: string },
   { timeoutMs, signal }: HookLimits,
   context: AgentContext,
 ): Promise<ProbeOutcome> {
-  const { clock, runtime } = context;
+  const hook = container.lifecycle?.[name];
+  if (hook === undefined) return well;
+  const { clock, runtime, hooks } = context;
   const target = { container, containerId, address: podFieldValues(pod, context).podAddress };
   try {
     if (hook.sleep !== undefined) {
@@ -34,8 +36,9 @@ export async function runHook(
       return well;
     }
     if (hook.exec !== undefined) {
-      const { exitCode, output } = await runtime.exec(containerId, hook.exec.command ?? [], timeoutMs, signal);
-      return { ok: exitCode === 0, message: output.trim() || `command ended with ${exitCode}` };
+      const replaced = firstHookResult(hooks, (each) => each.listHookCommands?.(pod, container, name));
+      const commands = replaced ?? [{ command: hook.exec.command ?? [] }];
+      return await runCommands(commands, containerId, { timeoutMs, signal }, context);
     }
     if (hook.httpGet !== undefined) {
       // Any answer counts as success, because the container has received the request.
@@ -47,6 +50,23 @@ export async function runHook(
     return { ok: false, message: messageOf(thrown) };
   }
   return runProbeAction(hook, target, runtime, Math.min(timeoutMs, connectMsMax));
+}
+
+/** Runs the commands one after another, within one time limit, until one fails. */
+async function runCommands(
+  commands: readonly HookCommand[],
+  containerId: string,
+  { timeoutMs, signal }: HookLimits,
+  { clock, runtime }: AgentContext,
+): Promise<ProbeOutcome> {
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  let leftMs = timeoutMs;
+  for (const { command, ...settings } of commands) {
+    const { exitCode, output } = await runtime.exec(containerId, command, leftMs, signal, settings);
+    if (exitCode !== 0) return { ok: false, message: output.trim() || `command ended with ${exitCode}` };
+    leftMs = Math.max(1, Math.round(deadlineMs - clock.monotonicMs()));
+  }
+  return well;
 }
 
 const connectMsMax = 10_000;

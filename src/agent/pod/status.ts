@@ -139,7 +139,7 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   );
   const waitedFor = [
     ...(findings.initContainerStatuses ?? []).filter(({ name }) => sidecars.includes(name)),
-    ...findings.containerStatuses,
+    ...findings.containerStatuses.filter(({ name }) => facts.ended?.get(name)?.isDone !== true),
   ];
   const allReady = findings.phase === "Running" && waitedFor.every(({ ready }) => ready);
   const why =

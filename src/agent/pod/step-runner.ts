@@ -96,6 +96,10 @@ export class StepRunner {
     const context = this.#context;
     switch (step.type) {
       case "stop":
+        if (step.cutsNetwork) {
+          this.#attachedSandbox = undefined;
+          await context.network.detach(this.#uid);
+        }
         await stopContainers(pod ?? lastPod, step, context);
         return this.#containers.markChanged(...step.containers.map(({ id }) => id));
       case "resize": {

@@ -23,8 +23,8 @@ const secondsMin = 2;
 export async function stopContainers(pod: Pod | undefined, step: StopStep, context: AgentContext): Promise<void> {
   for (const { id } of step.containers) await context.paused.whenResumed(id);
   const deadlineMs = context.clock.monotonicMs() + step.graceSeconds * 1000;
-  const sidecars = pod === undefined ? [] : sidecarsOf(pod).map(({ name }) => name);
-  const orderOf = ({ role, name }: PodContainer) => (role === "init" ? sidecars.indexOf(name) : -1);
+  const sidecars = pod === undefined ? [] : listSidecarNames(pod, context);
+  const orderOf = ({ name }: PodContainer) => sidecars.indexOf(name);
   const stop = (container: PodContainer, turn: Promise<unknown>) =>
     stopContainer(pod, container, step, { deadlineMs, turn }, context);
 
@@ -35,6 +35,11 @@ export async function stopContainers(pod: Pod | undefined, step: StopStep, conte
   const last = step.containers.filter((container) => orderOf(container) >= 0).sort((a, b) => orderOf(b) - orderOf(a));
   for (const sidecar of last) ends.push(stop(sidecar, Promise.allSettled([clientsLeft, ...ends])));
   await Promise.all(ends);
+}
+
+/** Lists the pod's sidecars, and the containers that an extension wants to stop like them. */
+function listSidecarNames(pod: Pod, { hooks }: AgentContext): readonly string[] {
+  return [...sidecarsOf(pod).map(({ name }) => name), ...hooks.flatMap((each) => each.listLastToStop?.(pod) ?? [])];
 }
 
 interface Turn {
@@ -53,6 +58,7 @@ async function stopContainer(
   const { runtime, clock, events } = context;
   const message = typeof step.why === "string" ? stopMessages[step.why](container.name) : step.why.message;
   if (pod !== undefined) events.record(pod, "Normal", "Killing", message, container.name);
+  if (pod !== undefined) for (const hooks of context.hooks) await hooks.beforeStop?.(pod, container);
   const spec = pod && containersOf(pod).find(({ name }) => name === container.name);
   if (pod !== undefined && spec !== undefined && step.graceSeconds > 0) {
     await runPreStop(pod, spec, container.id, step.graceSeconds * 1_000, context);
@@ -70,10 +76,8 @@ async function runPreStop(
   graceMs: number,
   context: AgentContext,
 ): Promise<void> {
-  const hook = container.lifecycle?.preStop;
-  if (hook === undefined) return;
   const limits = { timeoutMs: graceMs, signal: undefined };
-  const { ok, message } = await runHook(hook, pod, { container, containerId }, limits, context);
+  const { ok, message } = await runHook("preStop", pod, { container, containerId }, limits, context);
   if (!ok) context.events.record(pod, "Warning", "FailedPreStopHook", `PreStopHook failed: ${message}`, container.name);
 }
 

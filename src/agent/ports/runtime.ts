@@ -152,6 +152,14 @@ export interface RuntimeSession {
   close(): Promise<void>;
 }
 
+/** The settings in which a command differs from its container. */
+export interface ExecSettings {
+  readonly user?: string | undefined;
+  readonly workingDir?: string | undefined;
+  /** Additional variables in the form `NAME=value`. */
+  readonly env?: readonly string[] | undefined;
+}
+
 export interface RuntimeSessionOptions {
   readonly stdin: boolean;
   readonly stdout: boolean;
@@ -209,6 +217,7 @@ export interface Runtime {
     command: readonly string[],
     timeoutMs: number,
     signal?: AbortSignal,
+    settings?: ExecSettings,
   ): Promise<{ exitCode: number; output: string }>;
   openExec(id: string, command: readonly string[], options: RuntimeSessionOptions): Promise<RuntimeSession>;
   /** Attaches to the output and input of the container's first process. */
@@ -254,8 +263,19 @@ export interface EngineImage {
   readonly user: string;
   /** The image's `VOLUME` paths, if any. */
   readonly volumes?: readonly string[];
+  readonly healthCheck?: ImageHealthCheck;
   /** True if the engine itself pulled the image. */
   readonly isFromRegistry?: boolean;
+}
+
+/** An image's `HEALTHCHECK`. A number is 0 if the image does not set it. */
+export interface ImageHealthCheck {
+  readonly command: readonly string[];
+  readonly intervalSeconds: number;
+  readonly timeoutSeconds: number;
+  readonly retries: number;
+  readonly startPeriodSeconds: number;
+  readonly startIntervalSeconds: number;
 }
 
 export interface StoredImage {

@@ -1,10 +1,12 @@
 /** Runs the startup, liveness and readiness probes of a pod's running containers, and keeps their results. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import type { Probe } from "../../api/kinds/probe.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import type { ObservedPod, PodContainer } from "../pod/observed-pod.ts";
 import type { ProbeAction } from "./probe-action.ts";
-import { type ProbeOutcome, startProbeLoop } from "./probe-loop.ts";
+import { type ProbeOutcome, type StartPeriod, startProbeLoop } from "./probe-loop.ts";
 
 export interface PodProbesOptions {
   readonly clock: Clock;
@@ -21,13 +23,23 @@ export interface PodProbesOptions {
 
 export type ProbeKind = "Startup" | "Liveness" | "Readiness";
 
+/** An extension's check, which replaces the readiness probe of a container. */
+export interface HealthCheck {
+  readonly probe: Probe;
+  readonly startPeriod: StartPeriod;
+}
+
 export class PodProbes {
   readonly #options: PodProbesOptions;
   readonly #ends = new Map<string, (() => void)[]>();
+  /** The extensions' checks that are running, by container id. */
+  readonly #checks = new Map<string, HealthCheck>();
   /** Containers whose startup probe has not succeeded yet. */
   readonly starting = new Set<string>();
   /** Containers whose readiness probe fails, or has no result yet. */
   readonly unready = new Set<string>();
+  /** Those of `unready` whose readiness probe has reached its failure threshold. */
+  readonly failing = new Set<string>();
   /** Containers whose liveness or startup probe has failed. */
   readonly unhealthy = new Set<string>();
   /**
@@ -41,17 +53,22 @@ export class PodProbes {
     this.#options = options;
   }
 
-  /** Starts probes for new containers, and stops those of containers that no longer run. */
-  update(pod: Pod | undefined, observed: ObservedPod): void {
+  /** Starts probes for new containers, and stops those of containers that no longer run. `checks` is keyed by container id. */
+  update(pod: Pod | undefined, observed: ObservedPod, checks: ReadonlyMap<string, HealthCheck>): void {
     const running = new Map<string, [PodContainer, Container]>();
     for (const container of observed.containers) {
       const wanted = container.role === "init" ? pod?.spec.initContainers : pod?.spec.containers;
       const spec = wanted?.find(({ name }) => name === container.name);
       if (container.state === "running" && spec !== undefined) running.set(container.id, [container, spec]);
     }
-    for (const id of [...this.#ends.keys()]) if (!running.has(id)) this.#stopProbes(id);
+    for (const id of [...this.#ends.keys()])
+      if (!running.has(id) || !sameJson(checks.get(id), this.#checks.get(id))) this.#stopProbes(id);
     for (const [id, [container, spec]] of running) {
-      if (!this.#ends.has(id)) this.#startProbes(container, spec, wasReportedReady(pod, id));
+      if (this.#ends.has(id)) continue;
+      const check = checks.get(id);
+      if (check !== undefined) this.#checks.set(id, check);
+      const probed = check === undefined ? spec : { ...spec, readinessProbe: check.probe };
+      this.#startProbes(container, probed, wasReportedReady(pod, id));
     }
     this.#hasChecked ||= pod !== undefined;
   }
@@ -88,8 +105,10 @@ export class PodProbes {
       if (!ok) this.unhealthy.add(id);
     });
     this.#startProbeLoop(container, spec, "Readiness", (ok) => {
-      if (ok) this.unready.delete(id);
-      else this.unready.add(id);
+      for (const set of [this.unready, this.failing]) {
+        if (ok) set.delete(id);
+        else set.add(id);
+      }
     });
   }
 
@@ -102,11 +121,13 @@ export class PodProbes {
     const probe = { Startup: spec.startupProbe, Liveness: spec.livenessProbe, Readiness: spec.readinessProbe }[kind];
     if (probe === undefined) return;
     const { clock, ask, onChange, onFailure } = this.#options;
+    const startPeriod = kind === "Readiness" ? this.#checks.get(container.id)?.startPeriod : undefined;
     const end = startProbeLoop({
       probe,
+      startPeriod,
       clock,
       ranMs: this.#uptimeMs(container),
-      sparesStart: kind !== "Readiness",
+      sparesStart: kind !== "Readiness" || startPeriod !== undefined,
       ask: (timeoutMs) => ask(probe, spec, container.id, timeoutMs),
       onFailure: (message) => onFailure(spec.name, kind, message),
       onVerdict: (ok) => {
@@ -128,7 +149,8 @@ export class PodProbes {
   #stopProbes(id: string): void {
     for (const end of this.#ends.get(id) ?? []) end();
     this.#ends.delete(id);
-    for (const set of [this.starting, this.unready, this.unhealthy, this.undecided]) set.delete(id);
+    this.#checks.delete(id);
+    for (const set of [this.starting, this.unready, this.failing, this.unhealthy, this.undecided]) set.delete(id);
   }
 }
 

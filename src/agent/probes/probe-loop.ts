@@ -10,8 +10,15 @@ export interface ProbeOutcome {
   readonly isUnasked?: boolean;
 }
 
+/** The first seconds of a container. Until a probe succeeds, they have their own interval, and failures do not count. */
+export interface StartPeriod {
+  readonly seconds: number;
+  readonly intervalSeconds: number;
+}
+
 export interface ProbeLoopOptions {
   readonly probe: Probe;
+  readonly startPeriod?: StartPeriod | undefined;
   readonly clock: Clock;
   /** How long the container has been running. */
   readonly ranMs: number;
@@ -29,10 +36,12 @@ export interface ProbeLoopOptions {
 
 /** Starts the probes. Returns a function that stops them. */
 export function startProbeLoop(options: ProbeLoopOptions): () => void {
-  const { probe, clock, ranMs, sparesStart, ask, onFailure, onVerdict } = options;
+  const { probe, startPeriod, clock, ranMs, sparesStart, ask, onFailure, onVerdict } = options;
   const periodMs = Math.max(1, probe.periodSeconds) * 1000;
   const timeoutMs = Math.max(1, probe.timeoutSeconds) * 1000;
   const delayMs = (probe.initialDelaySeconds ?? 0) * 1000;
+  const startPeriodEndMs = clock.monotonicMs() - ranMs + (startPeriod?.seconds ?? 0) * 1000;
+  const startIntervalMs = Math.max(1, startPeriod?.intervalSeconds ?? 0) * 1000;
   let ended = false;
   let isSpared = sparesStart && ranMs < delayMs + periodMs;
   let streak = 0;
@@ -44,10 +53,11 @@ export function startProbeLoop(options: ProbeLoopOptions): () => void {
       (thrown: unknown): ProbeOutcome => ({ ok: false, message: String(thrown) }),
     );
     if (ended) return;
-    cancel = clock.after(periodMs, () => void probeOnce());
+    const isStarting = !outcome.ok && last === undefined && clock.monotonicMs() < startPeriodEndMs;
+    cancel = clock.after(isStarting ? startIntervalMs : periodMs, () => void probeOnce());
     // An engine outage must not remove a running container from its Services, or restart it.
     if (outcome.isUnasked === true) return;
-    const isIgnored = isSpared && !outcome.ok;
+    const isIgnored = isStarting || (isSpared && !outcome.ok);
     isSpared = false;
     if (isIgnored) return;
     streak = outcome.ok === last ? streak + 1 : 1;

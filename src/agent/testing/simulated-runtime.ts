@@ -6,6 +6,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { DiskSpace, DiskUse, UsageReading } from "../ports/machine.ts";
 import {
   type ContainerChange,
+  type EngineImage,
   type Runtime,
   type RuntimeContainer,
   type RuntimeContainerSpec,
@@ -37,6 +38,7 @@ export interface SimulatedRuntimeOptions {
   readonly clock: Clock;
   /** Images that exist from the start. `pull` adds others, unless `registry` refuses. */
   readonly images?: readonly string[];
+  readonly describeImage?: (name: string) => Partial<EngineImage>;
   readonly registry?: (reference: string) => boolean;
   /** The exit code of a stopped container; 143 by default, as after SIGTERM. */
   readonly endsWith?: (spec: RuntimeContainerSpec) => number;
@@ -305,10 +307,12 @@ export class SimulatedRuntime implements Runtime {
     return { cpuNs: 0, memoryBytes: this.#options.uses?.(container.seen).memoryBytes ?? 1_048_576 };
   }
 
-  async image(reference: string): Promise<{ id: string; user: string } | undefined> {
+  async image(reference: string): Promise<EngineImage | undefined> {
     this.#check();
     const name = reference.replace(/^sha256:/, "");
-    return this.#images.has(name) ? { id: `sha256:${name}`, user: "" } : undefined;
+    return this.#images.has(name)
+      ? { id: `sha256:${name}`, user: "", ...this.#options.describeImage?.(name) }
+      : undefined;
   }
 
   async pull(reference: string): Promise<void> {

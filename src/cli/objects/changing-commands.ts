@@ -25,8 +25,10 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
     .addOption(outputOption())
     .action(async (flags: Flags & FileFlags & Parameters<typeof applyObjects>[2]) => {
       const session = await open(flags);
-      for (const { objects, pruning } of await input.batches(session, { ...flags, isPreview: flags.dryRun }))
+      for (const { objects, pruning, prepare } of await input.batches(session, { ...flags, isPreview: flags.dryRun })) {
+        await prepare?.(flags.dryRun);
         await applyObjects(session, objects, { ...flags, ...pruning });
+      }
     });
   addManifestOptions(
     program.command("diff").description("show what apply would change; exit with 1 if anything would"),
@@ -39,8 +41,10 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
       withDiffStatus(async () => {
         const session = await open(flags);
         let differs = false;
-        for (const { objects, pruning } of await input.batches(session, { ...flags, isPreview: true }))
+        for (const { objects, pruning, prepare } of await input.batches(session, { ...flags, isPreview: true })) {
+          await prepare?.(true);
           differs = (await diffObjects(session, objects, { ...flags, ...pruning })) || differs;
+        }
         return differs;
       }),
     );

@@ -21,6 +21,8 @@ export interface BatchFlags extends FileFlags, PruneFlags {
 export interface Batch {
   readonly objects: readonly PlainObject[];
   readonly pruning?: Partial<PruneFlags>;
+  /** Runs just before the objects are applied. With `isPreview`, it only prints what it would do. */
+  readonly prepare?: (isPreview: boolean) => Promise<void>;
 }
 
 export interface InputFormat {

@@ -87,6 +87,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
       // The editor reloads the new version. Show the result only after that, or the reload would overwrite new typing.
       const reloads = !isDryRun && edited !== undefined;
       let told: Round | undefined;
+      if (!isDryRun) await project?.prepare();
       await applyInOrder(new Applier(value.api), manifests, options, (results) => {
         told = { isDryRun, results };
         if (!reloads) round.value = told;

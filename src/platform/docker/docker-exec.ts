@@ -2,7 +2,7 @@
 
 import { addAbortSignal } from "node:stream";
 import type { Exec } from "dockerode";
-import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import { type ExecSettings, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { demultiplex } from "./demultiplex.ts";
 import { httpStatusOf } from "./docker-errors.ts";
@@ -20,14 +20,22 @@ export async function runInContainer(
   command: readonly string[],
   timeoutMs: number,
   signal?: AbortSignal,
+  { user, workingDir, env }: ExecSettings = {},
 ) {
   const abort = new AbortController();
   const timer = Number.isFinite(timeoutMs) ? setTimeout(() => abort.abort(), timeoutMs) : undefined;
   const abortSignal = signal === undefined ? abort.signal : AbortSignal.any([abort.signal, signal]);
   let exec: Exec | undefined;
   try {
-    const options = { Cmd: [...command], AttachStdout: true, AttachStderr: true, abortSignal };
-    exec = await starts.create(id, options);
+    exec = await starts.create(id, {
+      Cmd: [...command],
+      ...(user !== undefined && { User: user }),
+      ...(workingDir !== undefined && { WorkingDir: workingDir }),
+      ...(env !== undefined && { Env: [...env] }),
+      AttachStdout: true,
+      AttachStderr: true,
+      abortSignal,
+    });
     // The start is never aborted: if its client disconnects, Podman runs the command but records no pid to kill.
     const starting = exec.start({ hijack: true, stdin: false }).then((stream) => {
       stream.on("error", () => {});

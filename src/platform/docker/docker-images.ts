@@ -4,6 +4,7 @@ import { z } from "zod";
 import { type EngineImage, InvalidImageNameError, type StoredImage } from "../../agent/ports/runtime.ts";
 import { callIgnoringStatuses, httpStatusOf, translateError } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";
+import { parseHealthCheck } from "./image-health-check.ts";
 
 const listedImage = z.object({
   Id: z.string(),
@@ -16,7 +17,7 @@ const listedImage = z.object({
 const inspected = z.object({
   Id: z.string(),
   RepoDigests: z.array(z.string()).catch([]),
-  Config: z.object({ User: z.string().nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() }).nullish(),
+  Config: z.looseObject({ User: z.string().nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() }).nullish(),
   Metadata: z.object({ LastTagTime: z.string() }).catch({ LastTagTime: "" }),
 });
 const usedImages = z.array(z.object({ ImageID: z.string().catch("") }));
@@ -34,12 +35,14 @@ export async function findImage(
 ): Promise<EngineImage | undefined> {
   try {
     const { Id: id, Config: config, RepoDigests } = inspected.parse(await docker.getImage(reference).inspect());
+    const healthCheck = parseHealthCheck(config);
     const isFromRegistry = RepoDigests.length > 0 && !usesContainerdStore(await info());
     const volumes = Object.keys(config?.Volumes ?? {});
     return {
       id,
       user: config?.User ?? "",
       ...(volumes.length > 0 && { volumes }),
+      ...(healthCheck !== undefined && { healthCheck }),
       ...(isFromRegistry && { isFromRegistry }),
     };
   } catch (thrown) {

@@ -173,7 +173,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
       await callIgnoringStatuses([404, 409], () => docker.getContainer(id).remove({ force: true, v: true }));
     },
 
-    exec: (id, command, timeoutMs, signal) => callEngine(() => runInContainer(starts, id, command, timeoutMs, signal)),
+    exec: (...request) => callEngine(() => runInContainer(starts, ...request)),
 
     openExec: (id, command, options) => callEngine(() => openExec(starts, id, command, options)),
 

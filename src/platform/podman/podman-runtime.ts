@@ -27,6 +27,7 @@ import {
   toSpecGenerator,
 } from "./podman-container.ts";
 import { readPodmanDirectory } from "./podman-directory.ts";
+import { createHealthCheckReader } from "./podman-health-check.ts";
 import { findPodmanName, imageNamesForPods, podmanNames } from "./podman-images.ts";
 import { readPodmanLog } from "./podman-logs.ts";
 
@@ -39,6 +40,7 @@ export function podmanRuntime(socketPath: string): Runtime {
   const oomKills = new OomKills();
   const runtime = dockerRuntime(socketPath, oomKills);
   const docker = loadDockerode(socketPath);
+  const readHealthCheck = createHealthCheckReader(docker);
   const abilities = boardAbilities();
   const processLimits = abilities.isProtective ? [] : ownProcessLimits();
   const bootMs = Math.round(Date.now() / 1_000 - uptime()) * 1_000;
@@ -132,7 +134,7 @@ export function podmanRuntime(socketPath: string): Runtime {
       );
     },
 
-    exec: (id, command, timeoutMs, signal) => whileRunning(id, runtime.exec(id, command, timeoutMs, signal)),
+    exec: (id, ...request) => whileRunning(id, runtime.exec(id, ...request)),
 
     openExec: (id, command, options) => whileRunning(id, runtime.openExec(id, command, options)),
 
@@ -151,7 +153,8 @@ export function podmanRuntime(socketPath: string): Runtime {
         const image = await runtime.image(name);
         if (image === undefined) continue;
         const { isFromRegistry: _, ...known } = image;
-        return known;
+        const healthCheck = await readHealthCheck(image.id);
+        return { ...known, ...(healthCheck !== undefined && { healthCheck }) };
       }
       return undefined;
     },

@@ -6,15 +6,19 @@ import { findCondition } from "../../../api/meta/condition.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { copyAnnotation, fillAnnotation, userAnnotation } from "../contract/annotations.ts";
 import { dataLossCondition, imageVolumesAnnotation, imageVolumesKeptCondition } from "../contract/image-volumes.ts";
+import { createLifecycleHooks } from "./lifecycle/lifecycle-hooks.ts";
 import { UnkeptVolumes } from "./unkept-volumes.ts";
 
 const hasAnnotation = ({ metadata }: Pod, annotation: string): boolean =>
   metadata.annotations?.[annotation] !== undefined;
 
-export function composeExtension({ context: { runtime, events } }: ExtensionHost): AgentExtension {
+export function composeExtension({ context }: ExtensionHost): AgentExtension {
+  const { runtime, events } = context;
+  const lifecycle = createLifecycleHooks(context);
   /** The VOLUMEs without claims, keyed by pod uid. */
   const unkept = new Map<string, UnkeptVolumes>();
   return {
+    ...lifecycle.hooks,
     async changeMounts({ pod, container, role, image, context, signal }) {
       if (role !== "app" || !hasAnnotation(pod, imageVolumesAnnotation)) return undefined;
       const { withoutFormerVolumes, imageVolumeMounts } = await import("./image-volume-mounts.ts");
@@ -34,16 +38,22 @@ export function composeExtension({ context: { runtime, events } }: ExtensionHost
       unkept.set(observed.uid, volumes);
       await volumes.update(pod, observed, runtime);
     },
-    condition: {
-      type: imageVolumesKeptCondition,
-      isLasting: true,
-      of: (pod) => dataLossCondition(pod, unkept.get(pod.metadata.uid ?? "")?.all ?? []),
-    },
+    conditions: [
+      lifecycle.condition,
+      {
+        type: imageVolumesKeptCondition,
+        isLasting: true,
+        of: (pod) => dataLossCondition(pod, unkept.get(pod.metadata.uid ?? "")?.all ?? []),
+      },
+    ],
     statusChanged(pod, status, before) {
       const message = findCondition(status.conditions, imageVolumesKeptCondition)?.message;
       if (message !== undefined && message !== findCondition(before.conditions, imageVolumesKeptCondition)?.message)
         events.record(pod, "Warning", "ImageVolumeNotKept", message);
     },
-    podGone: (uid) => void unkept.delete(uid),
+    podGone(uid) {
+      unkept.delete(uid);
+      lifecycle.forget(uid);
+    },
   };
 }

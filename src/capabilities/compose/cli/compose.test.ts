@@ -160,6 +160,29 @@ it("says where the data of an image's VOLUME stays when its service is renamed, 
   }
 });
 
+it("starts an ended server again, but neither a finished script nor anything in a dry run", async () => {
+  changeFiles(home, file(web, "  seed: {image: seed}\n"));
+  await bramble("apply");
+  const pods = "/api/v1/namespaces/shop/pods";
+  await fleet.send("POST", "/api/v1/namespaces/shop/serviceaccounts", { metadata: { name: "default" } });
+  for (const [name, ready] of Object.entries({ web: "False", seed: "True" })) {
+    const metadata = {
+      name,
+      labels: { "app.kubernetes.io/name": name },
+      annotations: { "bramble.io/lifecycle": "{}" },
+    };
+    const { body } = await fleet.send("POST", pods, { metadata, spec: { containers: [{ name, image: name }] } });
+    const state = { terminated: { exitCode: 0 } };
+    const containerStatuses = [{ name, image: name, imageID: "", ready: false, restartCount: 0, state }];
+    const status = { phase: "Running", conditions: [{ type: "Ready", status: ready }], containerStatuses };
+    await fleet.send("PUT", `${pods}/${name}/status`, { ...body, status });
+  }
+  expect((await bramble("diff")).err).toContain("pod/web has failed or ended, and would run again");
+  expect((await fleet.get(pods)).body.items).toHaveLength(2);
+  await bramble("apply");
+  expect((await fleet.get(pods)).body.items).toMatchObject([{ metadata: { name: "seed" } }]);
+});
+
 it("does not restart a service whose data no claim has, unless it is forced to", async () => {
   await bramble("apply");
   const pods = "/api/v1/namespaces/shop/pods";

@@ -19,6 +19,7 @@ import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
 import { readLiveObjects } from "./live-objects.ts";
 import type { ProjectPaths } from "./read-input.ts";
 import { isFileOnDisk, printNotes, readProject } from "./read-project.ts";
+import { deleteFailedRuns } from "./run-again.ts";
 import { refuseDataLoss, warnOfOlderBoards, wouldReplacePods } from "./unkept-data.ts";
 
 interface ProjectFlags extends ComposeFlags {
@@ -65,6 +66,7 @@ export async function prepareProject(
   await announceRestarts(session, objects, live, flags.fieldManager);
   return {
     objects,
+    prepare: (isPreview: boolean) => deleteFailedRuns(session, converted.namespace, objects, isPreview),
     pruning: { prune: true, all: false, selector: converted.selector, onlyKinds: [...projectKinds.keys()] },
   };
 }

@@ -7,8 +7,10 @@ import type { Files, Project } from "../../../dashboard/extension.tsx";
 import { type KubeApi, RefusedError } from "../../../dashboard/link/kube-api.ts";
 import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
 import { ServedKinds } from "../../../dashboard/link/served-kinds.ts";
+import { appNameLabel } from "../contract/annotations.ts";
 import { convertProject } from "../contract/convert/convert-project.ts";
 import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
+import { mustRunAgain, restartedKinds } from "../contract/failed-services.ts";
 import { projectKinds } from "../contract/is-compose.ts";
 import { loadProject } from "../contract/load/load-project.ts";
 import { ComposeError, formatNote, type Note } from "../contract/notes.ts";
@@ -65,7 +67,12 @@ export async function convertPastedProject(
       const own = await listObjects(api, projectKinds, namespace, { labelSelector: selector });
       return (isDryRun: boolean) => pruneRemovedServices(api, manifests, own, isDryRun);
     };
-    return { manifests, notes: notes.map(toLineMessage), planRemoval };
+    const prepare = async () => {
+      const applied = objects.map(({ object }) => object);
+      for (const each of await listObjects(api, restartedKinds, namespace, { labelSelector: appNameLabel }))
+        if (mustRunAgain(each.live, applied)) await deleteObject(api, each);
+    };
+    return { manifests, notes: notes.map(toLineMessage), prepare, planRemoval };
   } catch (error) {
     if (!(error instanceof ComposeError)) throw error;
     const { line, message } = toLineMessage(error.note);
@@ -116,9 +123,11 @@ async function pruneRemovedServices(
     ({ live }) => !findManifest(manifests, live) && !live.metadata.annotations?.[sourceAnnotation],
   );
   const { remove } = planPrune(left, new Set());
-  for (const { live, path } of isDryRun ? [] : remove) {
-    const options = { propagationPolicy: "Background", preconditions: { uid: live.metadata.uid } };
-    await api.request({ method: "DELETE", path, body: { apiVersion: "v1", kind: "DeleteOptions", ...options } });
-  }
+  for (const each of isDryRun ? [] : remove) await deleteObject(api, each);
   return remove.map(({ live }) => ({ ...live, name: live.metadata.name ?? "", body: live, line: 1, lineOf: () => 1 }));
+}
+
+async function deleteObject(api: KubeApi, { live, path }: LiveObject): Promise<void> {
+  const options = { propagationPolicy: "Background", preconditions: { uid: live.metadata.uid } };
+  await api.request({ method: "DELETE", path, body: { apiVersion: "v1", kind: "DeleteOptions", ...options } });
 }

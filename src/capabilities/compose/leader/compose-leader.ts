@@ -3,12 +3,17 @@ import type { ControllerExtension } from "../../../controllers/controller-extens
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { ComposeServices } from "./image-volumes/compose-services.ts";
 import { imageVolumesController } from "./image-volumes/reconcile.ts";
+import { lifecycleController, withLifecycle } from "./lifecycle.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
 export function composeLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
   const services = new ComposeServices(context);
   return {
-    controllers: [imageVolumesController(context, services)],
-    hooks: { podCreator: services },
+    controllers: [imageVolumesController(context, services), lifecycleController(context, services)],
+    hooks: {
+      podCreator: {
+        createPod: (pod, create, signal) => services.createPod(withLifecycle(pod, services), create, signal),
+      },
+    },
     scheduling: startsAfterPlugin(context),
   };
 }

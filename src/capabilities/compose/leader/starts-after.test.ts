@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { makePod } from "../../../client/testing/objects.ts";
+import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import { describeUnmetDependency } from "./starts-after.ts";
 
 const pod = (metadata: Partial<Pod["metadata"]>, status: Partial<Pod["status"]> = {}): Pod => {
@@ -23,4 +24,41 @@ it.each([
 ])("waiting for db=%s, case %#", (state, others, waits) => {
   const waiting = pod({ annotations: { "bramble.io/starts-after": `db=${state}` } });
   expect(describeUnmetDependency(waiting, (app) => (app === "default/db" ? others : [])) !== undefined).toBe(waits);
+});
+
+const ended = (exitCode: number) => ({
+  phase: "Running" as const,
+  containerStatuses: [
+    {
+      name: "setup",
+      image: "",
+      imageID: "",
+      ready: false,
+      restartCount: 0,
+      lastState: {},
+      state: { terminated: { exitCode } },
+    },
+  ],
+});
+
+it.each([
+  ["db=completed", { phase: "Failed" }],
+  ["db/setup=completed", ended(1)],
+  ["db=healthy", { phase: "Running", conditions: [{ type: "bramble.io/Healthy", status: "False" }] }],
+] satisfies [string, Partial<Pod["status"]>][])(
+  "%s names a failed pod, or goes on if it is optional",
+  (item, status) => {
+    const describe = (optional: string[], other: Pod) => {
+      const annotations = { "bramble.io/starts-after": item, ...lifecycleAnnotation.entry({ optional }) };
+      return describeUnmetDependency(pod({ annotations }), () => [other]);
+    };
+    expect(describe([], pod({}, status))).toContain("Its pod a has failed");
+    expect(describe(["db", "db/setup"], pod({}, status))).toBeUndefined();
+    expect(describe(["db", "db/setup"], pod({}, { phase: "Running" }))).toContain("waiting until db");
+  },
+);
+
+it("waits only for the named container of a shared pod", () => {
+  const waiting = pod({ annotations: { "bramble.io/starts-after": "db/setup=completed" } });
+  expect(describeUnmetDependency(waiting, () => [pod({}, ended(0))])).toBeUndefined();
 });

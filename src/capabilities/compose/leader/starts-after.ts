@@ -2,14 +2,16 @@
 
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
+import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { watch } from "../../../client/define-controller.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { isPending } from "../../../scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
+import { isFailing } from "../../../telemetry/topics/pod-trouble.ts";
 import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
+import { dependencyStates, healthyCondition, lifecycleAnnotation } from "../contract/lifecycle.ts";
 
 export function startsAfterPlugin({ informers }: ControllerContext): SchedulerPlugin {
   const pods = informers.for(podResource);
@@ -26,10 +28,20 @@ export function startsAfterPlugin({ informers }: ControllerContext): SchedulerPl
   };
 }
 
-function parseDependencies({ metadata }: Pod) {
+interface Dependency {
+  /** `app`, or `app/container` for the completion of one container. */
+  readonly name: string;
+  readonly state: string;
+  readonly container: string | undefined;
+  /** `<namespace>/<app>` */
+  readonly key: string;
+}
+
+function parseDependencies({ metadata }: Pod): readonly Dependency[] {
   return annotationItems(metadata, startsAfterAnnotation).map((item) => {
     const [name = "", state = "started"] = item.split("=");
-    return { name, state, key: `${metadata.namespace}/${name}` };
+    const [app, container] = name.split("/");
+    return { name, state, container, key: `${metadata.namespace}/${app}` };
   });
 }
 
@@ -46,21 +58,42 @@ function appKeys({ metadata }: Pod): readonly string[] {
 
 /** Returns a message about the first unmet dependency, or undefined if all are met. */
 export function describeUnmetDependency(pod: Pod, podsOfApp: (key: string) => readonly Pod[]): string | undefined {
-  for (const { name, state, key } of parseDependencies(pod)) {
-    const pods = podsOfApp(key).filter((other) => !isTerminating(other));
-    const creationTime = (other: Pod) => other.metadata.creationTimestamp ?? "";
-    // Only the newest pod counts as completed, because an older one may have run another version.
-    const isLatest = (one: Pod) => pods.every((other) => creationTime(other) <= creationTime(one));
-    const hasState = (other: Pod) => {
-      const { phase, conditions } = other.status;
-      if (state === "healthy") return isConditionTrue(conditions, "Ready");
-      if (state === "completed") return phase === "Succeeded" && isLatest(other);
-      return phase !== "Pending";
-    };
-    if (!["started", "healthy", "completed"].includes(state))
+  for (const dependency of parseDependencies(pod)) {
+    const { name, state, key } = dependency;
+    if (!dependencyStates.some((known) => known === state))
       return `${startsAfterAnnotation} has the state ${toOneLine(state, 40)}: write started, healthy or completed.`;
-    if (!pods.some(hasState))
-      return `waiting until ${toOneLine(name, 63)} ${state === "healthy" ? "is" : "has"} ${state} (${startsAfterAnnotation}).`;
+    const pods = podsOfApp(key).filter((other) => !isTerminating(other));
+    const latest = listLatestPods(pods);
+    // Only the newest pod counts as completed, because an older one may have run another version.
+    if ((state === "completed" ? latest : pods).some((other) => hasState(other, dependency))) continue;
+    const failed = latest.find((other) => hasFailed(other, dependency));
+    if (failed !== undefined && lifecycleAnnotation.read(pod).value?.optional?.includes(name)) continue;
+    const waiting = `waiting until ${toOneLine(name, 127)} ${state === "healthy" ? "is" : "has"} ${state} (${startsAfterAnnotation}).`;
+    if (failed === undefined) return waiting;
+    return `${waiting} Its pod ${failed.metadata.name} has failed: read its log, remove the cause, and apply the file again.`;
   }
   return undefined;
+}
+
+function listLatestPods(pods: readonly Pod[]): readonly Pod[] {
+  const creationTime = (pod: Pod) => pod.metadata.creationTimestamp ?? "";
+  return pods.filter((one) => pods.every((other) => creationTime(other) <= creationTime(one)));
+}
+
+function hasState(pod: Pod, { state, container }: Dependency): boolean {
+  if (state === "healthy") return isConditionTrue(pod.status.conditions, "Ready");
+  if (state === "started") return pod.status.phase !== "Pending";
+  if (container === undefined) return pod.status.phase === "Succeeded";
+  return listExitCodes(pod, container).includes(0);
+}
+
+function hasFailed(pod: Pod, { state, container }: Dependency): boolean {
+  if (isFailing(pod) || listExitCodes(pod, container).some((code) => code !== 0)) return true;
+  return state === "healthy" && findCondition(pod.status.conditions, healthyCondition)?.status === "False";
+}
+
+/** Lists the exit codes of the pod's ended containers, or only that of `container`. */
+function listExitCodes({ status }: Pod, container: string | undefined): readonly number[] {
+  const statuses = (status.containerStatuses ?? []).filter(({ name }) => name === (container ?? name));
+  return statuses.flatMap(({ state }) => state.terminated?.exitCode ?? []);
 }

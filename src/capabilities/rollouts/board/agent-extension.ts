@@ -54,11 +54,13 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     mustWait: (pod, other) =>
       (isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === pod.workload,
     waitReason: (uid) => rollouts?.localRollback.prefetchProblem(uid),
-    condition: {
-      type: nextVersionCondition,
-      isLasting: false,
-      of: (pod) => rollouts?.nextVersions.nextVersionConditionFor(pod.metadata.uid ?? ""),
-    },
+    conditions: [
+      {
+        type: nextVersionCondition,
+        isLasting: false,
+        of: (pod) => rollouts?.nextVersions.nextVersionConditionFor(pod.metadata.uid ?? ""),
+      },
+    ],
     neededImages: () =>
       rollouts ? [...rollouts.nextVersions.neededImages, ...rollouts.localRollback.neededImages] : [],
     sliceChanged(view) {

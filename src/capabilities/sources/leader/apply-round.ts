@@ -9,6 +9,7 @@ import { objectKey } from "../../../client/object-cache.ts";
 import { isConflict } from "../../../client/refusal.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { isFailedComposeJob } from "../../compose/contract/failed-services.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
 import { isOfHeldProject, planHeldObject } from "./hold-projects.ts";
 import { type Holding, type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
@@ -82,13 +83,17 @@ async function locateManifest({ source, objects }: RoundOptions, { object, name 
 async function applyObject(options: RoundOptions, manifest: PlacedObject, located: Located, progress: Progress) {
   const { ref } = located;
   for (let attempts = 1; ; attempts += 1) {
-    const live = await options.objects.find(located);
+    let live = await options.objects.find(located);
     refuseIfOwnedByOtherSource(options, ref, live);
-    const wanted = isOfHeldProject(options.holding, manifest.object)
-      ? planHeldObject(manifest.object, live, hasApplied(options.source, ref))
-      : manifest.object;
+    const isHeld = isOfHeldProject(options.holding, manifest.object);
+    const wanted = isHeld ? planHeldObject(manifest.object, live, hasApplied(options.source, ref)) : manifest.object;
     if (wanted === undefined) return;
     const configuration = toApplyConfiguration(wanted, ref.namespace, objectKey(options.source));
+    // A new revision counts as another apply of a Compose file, which runs a failed one-shot service again.
+    if (live !== undefined && !options.isRepair && !isHeld && isFailedComposeJob(live)) {
+      await options.objects.remove(located, live);
+      live = undefined;
+    }
     const why = rollbackReason(configuration, live);
     try {
       const object = why === undefined ? await applyIfChanged(options, manifest, located, configuration, live) : live;

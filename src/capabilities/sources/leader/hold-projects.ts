@@ -7,6 +7,7 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import { templateAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { listOutdatedWorkloads, rulesAnnotation } from "../../compose/contract/earlier-rules.ts";
+import { lifecycleAnnotation } from "../../compose/contract/lifecycle.ts";
 import { projectNameFromKey } from "../../compose/contract/separate-project.ts";
 import { readProjectLabel } from "../../compose/contract/workload-data.ts";
 import type { EarlierProject, ManifestSource } from "../contract/manifest-source.ts";
@@ -74,6 +75,10 @@ export function planHeldObject(
   wasApplied: boolean,
 ): PlainObject | undefined {
   if (live === undefined ? !wasApplied : !(isWorkload(object) && hasSamePods(object, live))) return undefined;
-  const { [rulesAnnotation]: _, ...annotations } = object.metadata.annotations ?? {};
+  const {
+    [rulesAnnotation]: _rules,
+    [lifecycleAnnotation.key]: _lifecycle,
+    ...annotations
+  } = object.metadata.annotations ?? {};
   return { ...object, metadata: { ...object.metadata, annotations } };
 }

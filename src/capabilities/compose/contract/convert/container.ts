@@ -1,20 +1,20 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
-import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
 import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
 import { baseName, resolvePath } from "../project-files.ts";
-import { parseByteSize, parseDurationSeconds } from "../units.ts";
+import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { encodeBase64 } from "./file-volumes.ts";
+import { convertHealthCheck } from "./health-check.ts";
+import { convertHooksAndSignal } from "./hooks.ts";
 import { convertImage } from "./image.ts";
 import { convertMounts } from "./mounts.ts";
 import { containerSecurityContext } from "./security.ts";
 
 export function convertContainer(service: Value, pod: DraftPod, conversion: Conversion): Fields {
-  const stopSignal = service.get("stop_signal")?.text().toUpperCase();
   return {
     name: toKubernetesName(service.key),
     ...convertImage(service, pod, conversion),
@@ -22,30 +22,13 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     workingDir: service.get("working_dir")?.text() || undefined,
     ...convertEnvironment(service, pod, conversion),
     volumeMounts: omitIfEmpty(convertMounts(service, pod, conversion)),
-    readinessProbe: convertHealthcheck(service.get("healthcheck")),
+    readinessProbe: convertHealthCheck(service, pod, conversion),
     resources: convertResources(service, pod, conversion),
     securityContext: containerSecurityContext(service, pod, conversion),
-    lifecycle: omitIfEmpty({
-      postStart: convertHooks(service.itemsAt("post_start")),
-      preStop: convertHooks(service.itemsAt("pre_stop")),
-      stopSignal: stopSignal && toSignalName(stopSignal),
-    }),
+    lifecycle: convertHooksAndSignal(service, pod),
     stdin: service.get("stdin_open")?.asBoolean() || undefined,
     tty: service.get("tty")?.asBoolean() || undefined,
   };
-}
-
-function toSignalName(signal: string): string {
-  const numbered: Readonly<Record<string, string>> = {
-    1: "HUP",
-    2: "INT",
-    3: "QUIT",
-    9: "KILL",
-    10: "USR1",
-    12: "USR2",
-    15: "TERM",
-  };
-  return `SIG${numbered[signal] ?? signal.replace(/^SIG/, "")}`;
 }
 
 /** Escapes `$`, because Kubernetes would expand `$(NAME)` and read `$$` as `$`. */
@@ -104,38 +87,6 @@ function encodeSecretData(texts: Readonly<Record<string, string>>): Fields {
   return Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, encodeBase64(new TextEncoder().encode(text))]),
   );
-}
-
-/** Converts a health check to a readiness probe only, because Docker does not restart unhealthy containers. */
-function convertHealthcheck(check: Value | undefined): Fields | undefined {
-  if (check === undefined) return undefined;
-  const [kind, ...words] = check.itemsAt("test").map((word) => word.text());
-  if (check.get("disable")?.asBoolean() || kind === "NONE") return void check.toPlainData();
-  if (kind === undefined) return undefined;
-  if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)
-    throw check.getRequired("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
-  // `start_period` is ignored: a pod is not ready before its first successful probe anyway.
-  check.get("start_period");
-  const [interval, timeout] = ["interval", "timeout"]
-    .map((key) => check.get(key))
-    .map((time) => time && parseDurationSeconds(time));
-  return {
-    exec: { command: kind === "CMD" ? words : ["/bin/sh", "-c", words.join(" ")] },
-    periodSeconds: interval || 30,
-    timeoutSeconds: timeout || 30,
-    failureThreshold: check.get("retries")?.asCount() || 3,
-  };
-}
-
-function convertHooks(hooks: readonly Value[]): Fields | undefined {
-  const commands = hooks.map((hook) =>
-    hook
-      .getRequired("command")
-      .items()
-      .map((word) => word.text()),
-  );
-  if (commands.length <= 1) return commands[0] && { exec: { command: commands[0] } };
-  return { exec: { command: ["/bin/sh", "-c", commands.map((words) => quoteForShell(...words)).join(" && ")] } };
 }
 
 function convertResources(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {

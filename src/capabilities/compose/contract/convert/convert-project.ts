@@ -15,7 +15,7 @@ import { placementFields, placePods } from "./placement.ts";
 import { publishPorts, readPorts } from "./published-ports.ts";
 import { addIngresses, isRedundantTraefik } from "./traefik.ts";
 import { warnOfUnreadKeys } from "./without-effect.ts";
-import { addWorkload, refuseDependencyCycle } from "./workload.ts";
+import { addWorkloads, type PodFields } from "./workload.ts";
 
 export interface Converted {
   readonly namespace: string;
@@ -59,6 +59,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     return { pod, ports, containers: pod.services.map((service) => convertContainer(service, pod, conversion)) };
   });
   const placements = placePods(pods, conversion);
+  const fieldsByPod = new Map<DraftPod, PodFields>();
   for (const {
     pod,
     ports,
@@ -70,11 +71,11 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
       ...others,
     ];
     for (const service of pod.services) addIngresses(service, pod, conversion);
-    addWorkload(pod, { containers, placement: placementFields(pod, placement, conversion) }, pods, conversion);
+    fieldsByPod.set(pod, { containers, placement: placementFields(pod, placement, conversion) });
   }
   addFixedAddresses(pods, conversion);
   refuseDuplicateNames(pods);
-  refuseDependencyCycle(pods);
+  addWorkloads(fieldsByPod, conversion);
   warnOfNetworkSettings(conversion);
   warnOfWrittenHostPaths(conversion);
   warnOfUnreadKeys(conversion);

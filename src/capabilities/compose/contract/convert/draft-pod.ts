@@ -1,6 +1,7 @@
 /** A pod under construction: one service, and the services that share its network. */
+import type { ContainerLifecycle } from "../lifecycle.ts";
 import type { Value } from "../value.ts";
-import { type Fields, toKubernetesName } from "./conversion.ts";
+import { type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 
 export class DraftPod {
   readonly name: string;
@@ -13,6 +14,8 @@ export class DraftPod {
   readonly dataPaths = new Map<string, Value>();
   /** The contents of the pod's ConfigMaps and Secrets. When they change, the pod must be replaced. */
   readonly contents: unknown[] = [];
+  /** The settings for the lifecycle annotation, by container name. */
+  readonly lifecycles = new Map<string, ContainerLifecycle>();
   /** Whether a host-network service reaches other services at localhost, so that their pods must share a board. */
   meetsAtLocalhost = false;
   /** Whether the pod names an address or a device that exists on only one board. */
@@ -55,6 +58,11 @@ export class DraftPod {
   addClaim(claimName: string): string {
     this.claims.add(claimName);
     return this.addVolume(claimName, { persistentVolumeClaim: { claimName } });
+  }
+
+  addToLifecycle(service: Value, settings: ContainerLifecycle): void {
+    const name = toKubernetesName(service.key);
+    if (omitIfEmpty(settings) !== undefined) this.lifecycles.set(name, { ...this.lifecycles.get(name), ...settings });
   }
 
   addToAnnotation(key: string, item: string): void {

@@ -90,8 +90,10 @@ export function toLongForm(service: Value, context: FileContext): void {
   normalizeKeys(service.get("healthcheck"), ["test"], (test) =>
     test.isList ? test : test.withData(["CMD-SHELL", test]),
   );
-  for (const hook of [...service.itemsAt("post_start"), ...service.itemsAt("pre_stop")])
+  for (const hook of [...service.itemsAt("post_start"), ...service.itemsAt("pre_stop")]) {
     normalizeKeys(hook, ["command"], (command) => normalizeCommand(command, context.notes));
+    normalizeKeys(hook, ["environment"], normalizeKeyValues);
+  }
 }
 
 function normalizeKeys(parent: Value | undefined, keys: readonly string[], long: (value: Value) => Value): void {

@@ -17,6 +17,13 @@ export function loaded(given: string | TestFiles, request: Partial<ProjectReques
   return loadProject({ files, paths: ["/srv/home/compose.yaml"], workingFolder: "/srv/home", ...request });
 }
 
+/** The metadata and spec of the pod that the leader creates for the file's last workload. */
+export function convertToPod(file: string) {
+  const { metadata, spec } = converted(file).all.findLast((each) => each.spec?.template !== undefined);
+  const annotations = { ...spec.template.metadata.annotations, ...metadata.annotations };
+  return { metadata: { annotations }, spec: spec.template.spec };
+}
+
 export function converted(given: string | TestFiles, options: ConvertOptions = {}) {
   const { objects, notes, changes, selector } = convertProject(loaded(given), options);
   const all = objects.map(({ object }) => JSON.parse(JSON.stringify(object)));

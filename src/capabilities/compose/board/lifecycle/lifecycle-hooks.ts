@@ -1,0 +1,48 @@
+/** The agent's hooks for pods with the lifecycle annotation. Most of their code is loaded for the first such pod. */
+
+import type { AgentContext } from "../../../../agent/agent-context.ts";
+import type { AgentExtension } from "../../../../agent/extension.ts";
+import type { AddedCondition } from "../../../../agent/pod/pod-hooks.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { findContainerLifecycle, healthyCondition, lifecycleAnnotation } from "../../contract/lifecycle.ts";
+import type { PodLifecycle } from "./pod-lifecycle.ts";
+
+export function createLifecycleHooks(context: AgentContext) {
+  const byUid = new Map<string, PodLifecycle>();
+
+  async function openLifecycle({ metadata: { uid = "" } }: Pod): Promise<PodLifecycle> {
+    const { PodLifecycle } = await import("./pod-lifecycle.ts");
+    const lifecycle = byUid.get(uid) ?? new PodLifecycle(uid, context);
+    byUid.set(uid, lifecycle);
+    return lifecycle;
+  }
+
+  function findLifecycle(pod: Pod): Promise<PodLifecycle> | undefined {
+    return pod.metadata.annotations?.[lifecycleAnnotation.key] === undefined ? undefined : openLifecycle(pod);
+  }
+
+  const hooks: AgentExtension = {
+    adjustObserved: (pod, observed) => findLifecycle(pod)?.then((own) => own.markInterruptedJob(pod, observed)),
+    listHealthChecks: (pod, observed) => findLifecycle(pod)?.then((own) => own.listHealthChecks(pod, observed)),
+    judge: (pod, observed, probes) => findLifecycle(pod)?.then((own) => own.decideVerdicts(pod, observed, probes)),
+    beforeStop: (pod, { name, id }) =>
+      isTerminating(pod) ? undefined : findLifecycle(pod)?.then((own) => own.recordStop(pod, name, id)),
+    listLastToStop: (pod) =>
+      Object.values(lifecycleAnnotation.read(pod).value?.containers ?? {}).flatMap((each) => each.networkOwner ?? []),
+    listHookCommands(pod, { name, securityContext }, hook) {
+      const commands = findContainerLifecycle(lifecycleAnnotation.read(pod).value, name)[hook];
+      // Pod Security relies on `runAsNonRoot`, and a user's name could stand for root.
+      const mustNotBeRoot = securityContext?.runAsNonRoot ?? pod.spec.securityContext.runAsNonRoot;
+      if (mustNotBeRoot && commands?.some(({ user }) => user !== undefined))
+        throw new Error("the container has runAsNonRoot, so its hook cannot change the user: remove the hook's user");
+      return commands;
+    },
+  };
+  const condition: AddedCondition = {
+    type: healthyCondition,
+    isLasting: false,
+    of: ({ metadata }) => byUid.get(metadata.uid ?? "")?.condition,
+  };
+  return { hooks, condition, forget: (uid: string) => byUid.delete(uid) };
+}

@@ -1,0 +1,229 @@
+/** Compose services on a real agent with a simulated engine: restarts, order and health checks. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { label } from "../../../../agent/pod/observed-pod.ts";
+import { type AgentBench, agentBench } from "../../../../agent/testing/agent-bench.ts";
+import { nodeObject, podObject } from "../../../../agent/testing/test-board.ts";
+import { eventually } from "../../../../lib/testing/eventually.ts";
+import { healthyCondition } from "../../contract/lifecycle.ts";
+import { convertToPod } from "../../contract/testing/converted.ts";
+
+const healthCheck = {
+  command: ["check"],
+  intervalSeconds: 600,
+  timeoutSeconds: 0,
+  retries: 1,
+  startPeriodSeconds: 0,
+  startIntervalSeconds: 0,
+};
+
+let bench: AgentBench;
+let isHealthy: boolean;
+/** Each command and each stop of a container, with whether the pod had its network then. */
+let history: string[];
+
+beforeEach(async () => {
+  isHealthy = false;
+  history = [];
+  const record = (text: string) => history.push(bench.board.network.attached.size > 0 ? text : `${text} offline`);
+  bench = await agentBench({
+    images: ["plain", "checked"],
+    describeImage: (name) => (name === "checked" ? { healthCheck } : {}),
+    exec(_, command) {
+      record(command.join(" "));
+      return { exitCode: isHealthy ? 0 : 1, output: "" };
+    },
+    // Like most servers, these answer SIGTERM with the status 0.
+    endsWith({ labels }) {
+      record(`stop ${labels[label.container]}`);
+      return 0;
+    },
+  });
+  bench.board.voter.put(nodeObject);
+  await bench.board.startAgent();
+  bench.board.voter.connect();
+});
+afterEach(() => bench.board.remove());
+
+function apply(services: string): void {
+  const { metadata, spec } = convertToPod(`services: {${services}}`);
+  bench.board.voter.put(podObject("pod", spec, metadata));
+}
+
+const findRunning = (name: string) => bench.running().find(({ labels }) => labels[label.container] === name);
+const findStatus = (name: string) => bench.statusOf("pod")?.containerStatuses?.find((each) => each.name === name);
+const untilRuns = (name: string) => bench.advanceUntil(`${name} runs`, () => findRunning(name) !== undefined);
+const untilCondition = (type: string, status: string | undefined) =>
+  bench.advanceUntil(`${type} is ${status}`, () => bench.conditionsOf("pod")[type] === status);
+
+async function exit(name: string, exitCode: number): Promise<void> {
+  await untilRuns(name);
+  bench.engine.exit(findRunning(name)?.id ?? "", exitCode);
+}
+
+/** Lets more time pass than any back-off takes. */
+async function waitTenMinutes(): Promise<void> {
+  const untilMs = bench.clock.nowMs() + 600_000;
+  await eventually("ten minutes have passed", () => {
+    bench.clock.advance(30_000);
+    return bench.clock.nowMs() > untilMs;
+  });
+}
+
+async function restartBoard(how: "reboot" | "power cut"): Promise<void> {
+  const { board, engine } = bench;
+  if (how === "reboot") await board.shutDownPods();
+  await board.stopAgent();
+  engine.losePower();
+  engine.comeBack();
+  board.facts = { ...board.facts, bootId: `${board.facts.bootId}+` };
+  await board.startAgent();
+  board.voter.connect();
+  await bench.advanceUntil("the pod has a sandbox", () => bench.running().length > 0);
+}
+
+describe("restart", () => {
+  it("does not repeat a script that has succeeded, even after a reboot, and its pod is Ready", async () => {
+    apply("a: {image: plain}");
+    await exit("a", 1);
+    await exit("a", 0);
+    await waitTenMinutes();
+    await restartBoard("reboot");
+    await waitTenMinutes();
+    expect(findRunning("a")).toBeUndefined();
+    expect(findStatus("a")).toMatchObject({ restartCount: 1, state: { terminated: { reason: "Completed" } } });
+    expect(bench.conditionsOf("pod")["Ready"]).toBe("True");
+  });
+
+  it.each([
+    ['"no"', [1]],
+    ["on-failure", [1, 1, 1, 0]],
+    ["on-failure:2", [1, 1, 1]],
+  ])("%s leaves a server ended after the statuses %j, and not Ready", async (policy, exitCodes) => {
+    apply(`a: {image: plain, expose: [80], restart: ${policy}}`);
+    for (const exitCode of exitCodes) await exit("a", exitCode);
+    await waitTenMinutes();
+    expect(findRunning("a")).toBeUndefined();
+    expect(findStatus("a")).toMatchObject({ restartCount: exitCodes.length - 1, state: { terminated: {} } });
+    expect(bench.conditionsOf("pod")["Ready"]).toBe("False");
+  });
+
+  it("unless-stopped starts a service again after the status 0", async () => {
+    apply("a: {image: plain, restart: unless-stopped}");
+    await exit("a", 0);
+    await untilRuns("a");
+  });
+
+  it.each(["", 'restart: "no", expose: [80]', "restart: on-failure"])(
+    "with {%s}, a service that ran comes back with its board",
+    async (keys) => {
+      apply(`a: {image: plain, ${keys}}`);
+      for (const how of ["reboot", "power cut"] as const) {
+        await untilRuns("a");
+        await restartBoard(how);
+      }
+      await untilRuns("a");
+    },
+  );
+});
+
+describe("an image's HEALTHCHECK", () => {
+  it("decides whether the pod is Ready, with the service's timings", async () => {
+    apply("a: {image: checked, healthcheck: {interval: 2s, retries: 2}}");
+    await untilCondition(healthyCondition, "False");
+    expect(bench.conditionsOf("pod")["Ready"]).toBe("False");
+    isHealthy = true;
+    await untilCondition("Ready", "True");
+    expect(bench.conditionsOf("pod")[healthyCondition]).toBeUndefined();
+    expect(bench.restarts("pod")).toBe(0);
+  });
+
+  it("runs at start_interval until it first passes, and no failure counts until then", async () => {
+    apply("a: {image: checked, healthcheck: {start_period: 9m, start_interval: 1s}}");
+    await bench.advanceUntil("it has run five times", () => history.length >= 5);
+    expect(bench.conditionsOf("pod")[healthyCondition]).toBeUndefined();
+    isHealthy = true;
+    await untilCondition("Ready", "True");
+    const count = history.length;
+    bench.clock.advance(60_000);
+    expect(history).toHaveLength(count);
+  });
+
+  it("can be disabled, without a restart", async () => {
+    apply("a: {image: checked, healthcheck: {interval: 1s}}");
+    await untilCondition(healthyCondition, "False");
+    apply("a: {image: checked, healthcheck: {disable: true}}");
+    await untilCondition("Ready", "True");
+    expect(bench.restarts("pod")).toBe(0);
+  });
+});
+
+describe("services behind a VPN", () => {
+  const vpn = "vpn: {image: checked, restart: always, healthcheck: {interval: 1s, retries: 5}}";
+  const client = (name: string, dependency = "vpn: {condition: service_healthy}") =>
+    `${name}: {image: plain, network_mode: "service:vpn", depends_on: {${dependency}}}`;
+
+  async function expectWaitForTunnel(): Promise<void> {
+    await untilRuns("vpn");
+    await waitTenMinutes();
+    expect([findRunning("a"), findRunning("b")]).toEqual([undefined, undefined]);
+    isHealthy = true;
+    await untilRuns("a");
+    await untilRuns("b");
+    isHealthy = false;
+  }
+
+  it("wait for it at their first start, after its crash and after a power cut, and never run without it", async () => {
+    const listStops = () => history.splice(0).filter((line) => line.startsWith("stop"));
+    apply(`${vpn}, ${client("a")}, ${client("b")}`);
+    await bench.advanceUntil(
+      "a waits",
+      () => findStatus("a")?.state.waiting?.message === "waiting until vpn is healthy",
+    );
+    await expectWaitForTunnel();
+    await exit("vpn", 1);
+    await expectWaitForTunnel();
+    expect(listStops().sort()).toEqual(["stop a offline", "stop b offline"]);
+    expect(bench.board.network.attached.size).toBe(1);
+    await restartBoard("power cut");
+    await expectWaitForTunnel();
+    await bench.board.shutDownPods();
+    expect(listStops().slice(2, 3)).toEqual(["stop vpn"]);
+  });
+
+  it("start without a healthy VPN only if it is not required", async () => {
+    apply(`${vpn}, ${client("a")}, ${client("b", "vpn: {condition: service_healthy, required: false}")}`);
+    await untilRuns("b");
+    expect(history.length).toBeGreaterThanOrEqual(5);
+    expect(findRunning("a")).toBeUndefined();
+  });
+
+  it("wait for one another's completion", async () => {
+    isHealthy = true;
+    apply(`${vpn}, ${client("a")}, ${client("b", "a: {condition: service_completed_successfully}")}`);
+    await untilRuns("a");
+    await waitTenMinutes();
+    expect(findRunning("b")).toBeUndefined();
+    await exit("a", 0);
+    await untilCondition("Ready", "True");
+    expect(findRunning("b")).toBeDefined();
+  });
+});
+
+it("restarts a service whose post_start hook has failed, and runs the hooks in order", async () => {
+  apply("a: {image: plain, post_start: [{command: one}, {command: two}]}");
+  await bench.advanceUntil("it is stopped", () => history.includes("stop a"));
+  isHealthy = true;
+  await bench.advanceUntil("both hooks have run", () => history.includes("two"));
+  expect(history.slice(-3)).toEqual(["stop a", "one", "two"]);
+});
+
+it("does not let a hook change the user of a container with runAsNonRoot", async () => {
+  const { metadata, spec } = convertToPod(
+    "services: {a: {image: plain, user: '5', post_start: [{command: id, user: root}]}}",
+  );
+  bench.board.voter.put(podObject("pod", { ...spec, securityContext: { runAsNonRoot: true } }, metadata));
+  await bench.advanceUntil("it is refused", () =>
+    /cannot change the user/.test(findStatus("a")?.state.waiting?.message ?? ""),
+  );
+  expect(history).not.toContain("id");
+});

@@ -1,0 +1,48 @@
+/** Finds the services that an apply starts again, as `docker compose up` does: it deletes their Jobs or pods first. */
+import { z } from "zod";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { appNameLabel } from "./annotations.ts";
+import { imageVolumesKeptCondition, startedWithoutClaims } from "./image-volumes.ts";
+import { lifecycleAnnotation } from "./lifecycle.ts";
+import { readProjectLabel } from "./workload-data.ts";
+
+/** The kinds that `mustRunAgain` may choose, with their API versions. */
+export const restartedKinds: ReadonlyMap<string, string> = new Map([
+  ["Job", "batch/v1"],
+  ["Pod", "v1"],
+]);
+
+const statusSchema = z
+  .object({
+    phase: z.string().optional(),
+    conditions: z.array(z.object({ type: z.string(), status: z.string(), reason: z.string().optional() })).optional(),
+    containerStatuses: z.array(z.object({ state: z.object({ terminated: z.unknown().optional() }) })).optional(),
+  })
+  .catch({});
+
+/** Whether `live` is a Compose service's Job that has used up its attempts. */
+export function isFailedComposeJob(live: PlainObject): boolean {
+  if (live.kind !== "Job" || readProjectLabel(live) === undefined) return false;
+  const { conditions = [] } = statusSchema.parse(live["status"]);
+  return conditions.some(({ type, status }) => (type === "Failed" || type === "FailureTarget") && status === "True");
+}
+
+/** Whether the pod is not Ready because a container has ended. Excludes a pod that has the only copy of some data. */
+function isEndedPod(live: PlainObject): boolean {
+  if (live.kind !== "Pod" || live.metadata["deletionTimestamp"] !== undefined) return false;
+  if (live.metadata.annotations?.[lifecycleAnnotation.key] === undefined) return false;
+  const { phase, conditions = [], containerStatuses = [] } = statusSchema.parse(live["status"]);
+  if (conditions.some(({ type, reason }) => type === imageVolumesKeptCondition && reason === startedWithoutClaims))
+    return false;
+  const isReady = conditions.some(({ type, status }) => type === "Ready" && status === "True");
+  return phase === "Running" && !isReady && containerStatuses.some(({ state }) => state.terminated !== undefined);
+}
+
+/** Whether `live`, an object of the project's namespace, must be deleted before `objects` are applied. */
+export function mustRunAgain(live: PlainObject, objects: readonly PlainObject[]): boolean {
+  const { name, labels } = live.metadata;
+  if (isFailedComposeJob(live)) return objects.some(({ kind, metadata }) => kind === "Job" && metadata.name === name);
+  const isOwner = ({ kind, metadata }: PlainObject) =>
+    (kind === "Deployment" || kind === "DaemonSet") && metadata.name === labels?.[appNameLabel];
+  return isEndedPod(live) && objects.some(isOwner);
+}
