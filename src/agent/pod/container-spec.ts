@@ -115,6 +115,8 @@ export interface ContainerAdditions {
   readonly groups?: readonly string[];
   /** Replaces the `USER` of the image. */
   readonly user?: string | undefined;
+  /** Changes the finished spec, for settings that a pod has no fields for. */
+  readonly changeSpec?: (spec: RuntimeContainerSpec) => RuntimeContainerSpec;
 }
 
 /** Converts one of the pod's own containers. Throws `StepError` if the security context cannot be applied. */
@@ -132,7 +134,7 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
   const command = container.command?.map((argument) => expandVariables(argument, variables));
   const devices = [...context.devices, ...additions.flatMap((added) => added.devices ?? [])];
   const security = containerSecurity(pod, container, context.seccompProfile);
-  return {
+  const spec: RuntimeContainerSpec = {
     name: engineContainerName(pod, container.name, attempt),
     image: image.name,
     labels: {
@@ -172,6 +174,7 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
     ...(shim !== undefined && { shim }),
     security: { ...security, groups: [...security.groups, ...additions.flatMap(({ groups = [] }) => groups)] },
   };
+  return additions.reduce((changed, { changeSpec }) => changeSpec?.(changed) ?? changed, spec);
 }
 
 function podLabels(pod: Pod, role: ContainerRole): Record<string, string> {

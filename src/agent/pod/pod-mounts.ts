@@ -116,6 +116,7 @@ export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSig
   return {
     images: volumeImageSource(pod, context, signal ?? new AbortController().signal),
     mounts,
+    engine: context.runtime.engine,
     tokens,
     cloneRepository,
     signal,

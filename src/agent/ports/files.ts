@@ -13,11 +13,11 @@ export interface NfsShare {
 export interface Mounts {
   /**
    * Mounts a file system in memory at the existing `directory`, unless one is mounted there. For data that must not
-   * reach the disk. `mode` is octal text, `0700`.
+   * reach the disk. `mode` is octal text, `0700`. `options` are further ones for mount(8), and take precedence.
    */
   mountMemory(
     directory: string,
-    options: { readonly sizeBytes: number | undefined; readonly mode: string },
+    settings: { readonly sizeBytes: number | undefined; readonly mode: string; readonly options?: readonly string[] },
   ): Promise<void>;
   /**
    * Rejects if `path` is on the file system of a server that does not answer. A call on such a path would hold a thread of

@@ -89,6 +89,12 @@ export interface RuntimeContainerSpec {
   readonly pid: "own" | "host" | { readonly sandbox: string };
   readonly mounts: readonly RuntimeMount[];
   readonly devices?: readonly RuntimeDevice[];
+  /** Further devices that the container may open: `c 189:* rwm`. */
+  readonly deviceRules?: readonly string[] | undefined;
+  /** Further namespaces that the container shares with the board. */
+  readonly hostNamespaces?: readonly ("uts" | "cgroup")[] | undefined;
+  /** Limits of each process, such as `nofile`; -1 is no limit. */
+  readonly ulimits?: readonly { readonly name: string; readonly soft: number; readonly hard: number }[] | undefined;
   /** The size at which a log file is replaced; the engine keeps two. */
   readonly logFileBytesMax?: number;
   /** The signal that stops the container: `SIGINT`. By default the image's own signal, or else SIGTERM. */
@@ -102,6 +108,11 @@ export interface RuntimeContainerSpec {
     readonly cpuMilli?: number;
     readonly cpuShares?: number;
     readonly memoryBytes?: number;
+    /** The limit of memory and swap together; -1 for unlimited swap. By default a limited container does not swap. */
+    readonly memoryAndSwapBytes?: number | undefined;
+    readonly pidsMax?: number | undefined;
+    /** The CPUs that the container may use: `0-2,4`. */
+    readonly cpuset?: string | undefined;
     /** -1000 to 1000. When memory runs out, the kernel first ends the process with the highest value. */
     readonly oomScoreAdjust?: number;
   };

@@ -1,6 +1,7 @@
 /** Checks and creates paths of the board according to `hostPath.type`. */
 import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
+import { type EngineName, engines } from "../../lib/engines.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Mounts } from "../ports/files.ts";
 import { makeDirectory, makeFile } from "./make-path.ts";
@@ -26,6 +27,13 @@ export async function prepareHostPath(
   const isRight = checks[type];
   if (isRight === undefined) throw failedMountError(`hostPath ${path}: there is no type ${type}`);
   if (!isRight(found)) throw failedMountError(`${source} type check failed: ${path} is not a ${typeNames[type]}`);
+}
+
+/** Returns the path to mount. On a board with Podman and without Docker, Podman's socket stands for Docker's. */
+export async function resolveHostPath(path: string, engine: EngineName | undefined): Promise<string> {
+  if (engine !== "podman" || !/^(\/var)?\/run\/docker\.sock$/.test(path)) return path;
+  const found = await stat(path).catch(() => undefined);
+  return found?.isSocket() ? path : engines.podman.socket;
 }
 
 /** Throws `StepError` (`FailedMount`) if `path` is on a network file system whose server does not answer. */

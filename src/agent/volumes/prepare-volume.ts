@@ -4,13 +4,14 @@ import { join } from "node:path";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume, VolumeProjection } from "../../api/kinds/volume.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
+import type { EngineName } from "../../lib/engines.ts";
 import type { PodPlace } from "../pod/downward-api.ts";
 import type { CloneRepository, Mounts } from "../ports/files.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { PodTokens } from "../tokens/pod-tokens.ts";
 import { type ClaimDriver, claimVolumeOf } from "./claim-driver.ts";
 import { prepareGitVolume } from "./git-volume.ts";
-import { prepareHostPath } from "./host-path.ts";
+import { prepareHostPath, resolveHostPath } from "./host-path.ts";
 import { type ImageSource, prepareImageVolume } from "./image-volume.ts";
 import { makeDirectory } from "./make-path.ts";
 import { mountNfsVolume } from "./nfs-volume.ts";
@@ -20,6 +21,7 @@ import { failedMountError, volumeFiles } from "./volume-files.ts";
 export interface VolumeContext {
   readonly claims?: Pick<ClaimDriver, "volumeOf"> | undefined;
   readonly mounts: Mounts;
+  readonly engine?: EngineName;
   /** Aborts a running file copy or download. */
   readonly signal?: AbortSignal | undefined;
   readonly tokens: Pick<PodTokens, "tokenFor">;
@@ -58,8 +60,9 @@ export async function prepareVolume(
   }
   if (volume.emptyDir !== undefined) return prepareEmptyDir(directory, volume.emptyDir, context);
   if (volume.hostPath !== undefined) {
-    await prepareHostPath(volume.hostPath.path, volume.hostPath.type, context.mounts);
-    return volume.hostPath.path;
+    const path = await resolveHostPath(volume.hostPath.path, context.engine);
+    await prepareHostPath(path, volume.hostPath.type, context.mounts);
+    return path;
   }
   const claimed = claimVolumeOf(pod, volume, slice, context.claims);
   if (claimed !== undefined) return claimed.prepare(directory, context.signal);

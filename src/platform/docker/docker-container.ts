@@ -62,6 +62,7 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
           CgroupPermissions: readOnly ? "r" : "rwm",
         })),
       }),
+      ...toEngineSettings(spec),
       Sysctls: containerSysctls(spec, abilities),
       ...(spec.runtime !== undefined && { Runtime: spec.runtime }),
       ...(spec.group !== undefined && { CgroupParent: spec.group }),
@@ -86,6 +87,17 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
   };
 }
 
+function toEngineSettings({ ulimits, deviceRules, hostNamespaces = [], resources }: RuntimeContainerSpec) {
+  return {
+    ...(ulimits && { Ulimits: ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard })) }),
+    ...(deviceRules && { DeviceCgroupRules: [...deviceRules] }),
+    ...(resources.pidsMax !== undefined && { PidsLimit: resources.pidsMax }),
+    ...(resources.cpuset !== undefined && { CpusetCpus: resources.cpuset }),
+    ...(hostNamespaces.includes("uts") && { UTSMode: "host" }),
+    ...(hostNamespaces.includes("cgroup") && { CgroupnsMode: "host" }),
+  };
+}
+
 export function containerSysctls(spec: RuntimeContainerSpec, { hasIpv6 }: EngineAbilities): Record<string, string> {
   return { ...(spec.network === "own" && hasIpv6 && ipv4Only), ...spec.sysctls };
 }
@@ -99,7 +111,12 @@ export function oomScoreOf({ resources }: RuntimeContainerSpec, { isProtective }
 type BindOptions = NonNullable<MountSettings["BindOptions"]>;
 
 /** Converts CPU and memory resources to the engine's limits, for a new container or a running one. */
-export function toLimits({ cpuMilli, cpuShares, memoryBytes }: RuntimeContainerSpec["resources"]) {
+export function toLimits({
+  cpuMilli,
+  cpuShares,
+  memoryBytes,
+  memoryAndSwapBytes = 0,
+}: RuntimeContainerSpec["resources"]) {
   return {
     // Uses a quota, because the engine refuses a `NanoCpus` above the board's number of CPUs.
     ...(cpuMilli !== undefined && {
@@ -109,7 +126,7 @@ export function toLimits({ cpuMilli, cpuShares, memoryBytes }: RuntimeContainerS
     ...(cpuShares !== undefined && { CpuShares: cpuShares }),
     ...(memoryBytes !== undefined && {
       Memory: Math.max(memoryBytesMin, memoryBytes),
-      MemorySwap: Math.max(memoryBytesMin, memoryBytes),
+      MemorySwap: memoryAndSwapBytes < 0 ? -1 : Math.max(memoryBytesMin, memoryBytes, memoryAndSwapBytes),
     }),
   };
 }

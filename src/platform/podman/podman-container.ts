@@ -85,11 +85,14 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     netns: namespace(spec.network, "net", "none"),
     ipcns: namespace(spec.ipc, "ipc", "shareable"),
     pidns: namespace(spec.pid, "pid", "private"),
+    ...(spec.hostNamespaces?.includes("uts") && { utsns: { nsmode: "host" }, hostname: undefined }),
+    ...(spec.hostNamespaces?.includes("cgroup") && { cgroupns: { nsmode: "host" } }),
     use_image_hosts: !isOnBoard,
     use_image_resolve_conf: !isOnBoard,
     sysctl: { ...(spec.network === "own" && dockerSysctls), ...containerSysctls(spec, context) },
     mounts: withSharedMemory(spec.mounts, joined(spec.ipc)).map(toMount),
     devices: spec.devices?.map(toDevice),
+    device_cgroup_rule: spec.deviceRules?.map(toDeviceRule),
     oci_runtime: spec.runtime,
     cgroup_parent: spec.group,
     // conmon stays in the service's group, so that it does not count towards the limits of a pod.
@@ -97,7 +100,7 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     // Twice the size, because conmon keeps one log file where Docker keeps two.
     log_configuration: { driver: "k8s-file", size: 2 * (spec.logFileBytesMax ?? logFileBytesMax) },
     resource_limits: toResources(spec.resources),
-    r_limits: context.processLimits,
+    r_limits: toProcessLimits(spec, context),
     oom_score_adj: oomScoreOf(spec, context) ?? 0,
     privileged: security.privileged,
     read_only_filesystem: security.readOnlyRootFilesystem,
@@ -124,7 +127,29 @@ export function toResources(resources: RuntimeContainerSpec["resources"]): objec
     Memory: limit,
     MemorySwap: swap,
   } = toLimits(resources);
-  return { cpu: { period, quota, shares }, ...(limit !== undefined && { memory: { limit, swap } }) };
+  return {
+    cpu: { period, quota, shares, cpus: resources.cpuset },
+    ...(limit !== undefined && { memory: { limit, swap } }),
+    ...(resources.pidsMax !== undefined && { pids: { limit: resources.pidsMax } }),
+  };
+}
+
+/** The kernel's value for no limit, which is too large for a JavaScript number. TypeScript lacks `JSON.rawJSON`. */
+const unlimited = (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON("18446744073709551615");
+
+function toProcessLimits({ ulimits = [] }: RuntimeContainerSpec, { processLimits }: CreateContext): object[] {
+  const toLimit = (value: number) => (value < 0 ? unlimited : value);
+  return [
+    ...processLimits.filter(({ type }) => !ulimits.some(({ name }) => name === type)),
+    ...ulimits.map(({ name, soft, hard }) => ({ type: name, soft: toLimit(soft), hard: toLimit(hard) })),
+  ];
+}
+
+/** Converts a rule such as `c 189:* rwm`. An absent number matches all devices. */
+function toDeviceRule(rule: string): object {
+  const [type, major, minor, access] = rule.split(/[ :]/);
+  const toNumber = (text: string | undefined) => (text === "*" ? undefined : Number(text));
+  return { allow: true, type, major: toNumber(major), minor: toNumber(minor), access };
 }
 
 /** Converts capabilities. One that is both added and dropped is added, as in Docker; Podman would refuse it. */

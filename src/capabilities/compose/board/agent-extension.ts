@@ -1,10 +1,19 @@
-/** Adds Compose's annotations to the agent: the user of a container, the `VOLUME`s of its image, and the contents of claims. */
+/** Adds Compose's annotations to the agent: the user, settings and mounts of a container, and the contents of claims. */
 
+import type { AgentContext } from "../../../agent/agent-context.ts";
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
+import type { ChangedMounts, StartingContainer } from "../../../agent/pod/pod-hooks.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { ownValue } from "../../../lib/own-value.ts";
-import { copyAnnotation, fillAnnotation, userAnnotation } from "../contract/annotations.ts";
+import {
+  copyAnnotation,
+  engineSettingsKey,
+  fileAccessKey,
+  fillAnnotation,
+  tmpfsOptionsKey,
+  userAnnotation,
+} from "../contract/annotations.ts";
 import { dataLossCondition, imageVolumesAnnotation, imageVolumesKeptCondition } from "../contract/image-volumes.ts";
 import { createLifecycleHooks } from "./lifecycle/lifecycle-hooks.ts";
 import { UnkeptVolumes } from "./unkept-volumes.ts";
@@ -19,18 +28,24 @@ export function composeExtension({ context }: ExtensionHost): AgentExtension {
   const unkept = new Map<string, UnkeptVolumes>();
   return {
     ...lifecycle.hooks,
-    async changeMounts({ pod, container, role, image, context, signal }) {
-      if (role !== "app" || !hasAnnotation(pod, imageVolumesAnnotation)) return undefined;
-      const { withoutFormerVolumes, imageVolumeMounts } = await import("./image-volume-mounts.ts");
-      const changed = withoutFormerVolumes(container, image);
-      return { container: changed, mounts: await imageVolumeMounts(pod, changed, image, context, signal) };
+    async changeMounts(start) {
+      const { pod, context } = start;
+      // Copy before the mounts are prepared, because a mount of a single file needs that file.
+      if (hasAnnotation(pod, copyAnnotation))
+        await (await import("./claim-contents.ts")).copyIntoClaims(pod, start.container, context);
+      const changed = await changeImageVolumeMounts(start);
+      if (!hasAnnotation(pod, fileAccessKey) && !hasAnnotation(pod, tmpfsOptionsKey)) return changed;
+      const { addPrivateMounts } = await import("./private-mounts.ts");
+      const { container, mounts } = await addPrivateMounts(pod, changed.container, context);
+      return { container, mounts: [...changed.mounts, ...mounts] };
     },
     async prepareContainer({ pod, container, image, context, signal }) {
-      if (hasAnnotation(pod, fillAnnotation) || hasAnnotation(pod, copyAnnotation)) {
-        const { addClaimContents } = await import("./claim-contents.ts");
-        await addClaimContents(pod, container, image.id, context, signal);
-      }
-      return { user: ownValue(pod.metadata.annotations, userAnnotation(container.name)) };
+      if (hasAnnotation(pod, fillAnnotation))
+        await (await import("./claim-contents.ts")).fillClaims(pod, container, image.id, context, signal);
+      const additions = hasAnnotation(pod, engineSettingsKey(container.name))
+        ? (await import("./engine-settings.ts")).readEngineAdditions(pod, container.name)
+        : {};
+      return { ...additions, user: ownValue(pod.metadata.annotations, userAnnotation(container.name)) };
     },
     async podObserved(pod, observed) {
       if (!hasAnnotation(pod, imageVolumesAnnotation)) return;
@@ -56,4 +71,12 @@ export function composeExtension({ context }: ExtensionHost): AgentExtension {
       lifecycle.forget(uid);
     },
   };
+}
+
+async function changeImageVolumeMounts(start: StartingContainer<AgentContext>): Promise<ChangedMounts> {
+  const { pod, container, role, image, context, signal } = start;
+  if (role !== "app" || !hasAnnotation(pod, imageVolumesAnnotation)) return { container, mounts: [] };
+  const { withoutFormerVolumes, imageVolumeMounts } = await import("./image-volume-mounts.ts");
+  const changed = withoutFormerVolumes(container, image);
+  return { container: changed, mounts: await imageVolumeMounts(pod, changed, image, context, signal) };
 }

@@ -7,25 +7,17 @@ import { configError } from "../../../agent/pod/step-error.ts";
 import { prepareVolume } from "../../../agent/volumes/prepare-volume.ts";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
+import { ownValue } from "../../../lib/own-value.ts";
 import { annotationItems, copyAnnotation, fillAnnotation } from "../contract/annotations.ts";
+import { fileAccessAnnotation } from "../contract/mount-settings.ts";
 import { copyFiles } from "./copy-files.ts";
 import { fillVolume } from "./fill-volume.ts";
+import { readValidAnnotation } from "./valid-annotation.ts";
 
-/** Fills the container's claims, whose directories must exist already. Throws `StepError`. */
-export async function addClaimContents(
-  pod: Pod,
-  container: Container,
-  imageId: string,
-  context: AgentContext,
-  signal: AbortSignal,
-): Promise<void> {
-  await fillClaims(pod, container, imageId, context, signal);
-  await copyIntoClaims(pod, container, context);
-}
-
-/** Fills the empty claims that the pod's annotation names. */
-async function fillClaims(
+/** Fills the empty claims that the pod's annotation names. Their directories must exist. Throws `StepError`. */
+export async function fillClaims(
   pod: Pod,
   container: Container,
   imageId: string,
@@ -43,22 +35,26 @@ async function fillClaims(
   }
 }
 
-/** Copies files into the container's claims, as the pod's annotation specifies. */
-async function copyIntoClaims(pod: Pod, container: Container, context: AgentContext): Promise<void> {
+/** Copies files into the container's claims, as the pod's annotation specifies. Throws `StepError`. */
+export async function copyIntoClaims(pod: Pod, container: Container, context: AgentContext): Promise<void> {
   for (const item of annotationItems(pod.metadata, copyAnnotation)) {
     const [source, target] = item.split("=").map((name) => pod.spec.volumes?.find((one) => one.name === name));
-    if (
-      !source ||
-      !(source.configMap ?? source.secret) ||
-      !target?.persistentVolumeClaim ||
-      target.persistentVolumeClaim.readOnly
-    )
+    if (!source || !isFileVolume(source) || !target?.persistentVolumeClaim || target.persistentVolumeClaim.readOnly)
       throw configError(
         `${copyAnnotation} must name a volume with a ConfigMap or Secret, "=", and one with a writable claim`,
       );
     if (!container.volumeMounts?.some(({ name }) => name === target.name)) continue;
-    const prepared = (volume: typeof source) =>
-      prepareVolume(pod, volume, context.slice(), podFieldValues(pod, context), volumeContext(pod, context));
-    await copyFiles(await prepared(source), await prepared(target));
+    const access = ownValue(readValidAnnotation(pod, fileAccessAnnotation), source.name);
+    const files = await prepareNamedVolume(pod, source, context);
+    await copyFiles(files, await prepareNamedVolume(pod, target, context), { access });
   }
+}
+
+export function isFileVolume({ configMap, secret, projected }: Volume): boolean {
+  return (configMap ?? secret ?? projected) !== undefined;
+}
+
+/** Creates or updates a volume of the pod, and returns its path on the board. */
+export function prepareNamedVolume(pod: Pod, volume: Volume, context: AgentContext): Promise<string> {
+  return prepareVolume(pod, volume, context.slice(), podFieldValues(pod, context), volumeContext(pod, context));
 }

@@ -11,7 +11,7 @@ import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-comma
 let home: string;
 let fleet: TestApi;
 
-const web = "  web: {image: web, ports: [80:80], volumes: [./data:/data], logging: {driver: none}}\n";
+const web = "  web: {image: web, ports: [80:80], volumes: [./data:/data], logging: {driver: syslog}}\n";
 const db = "  db: {image: db, volumes: [db:/db], devices: [/dev/ttyUSB0], environment: [PASSWORD=$PASSWORD_OF_DB]}\n";
 const file = (...services: string[]) => ({
   "compose.yaml": `name: shop\nservices:\n${services.join("")}volumes: {db: }\n`,
@@ -35,7 +35,7 @@ afterEach(() => rmSync(home, { recursive: true }));
 it("applies with notes, changes only what has changed, and removes services but no claim", async () => {
   expect(await bramble("apply")).toMatchObject({
     code: 0,
-    err: expect.stringContaining("compose.yaml:3: logging has no effect"),
+    err: expect.stringContaining("compose.yaml:3: the logging driver syslog has no effect"),
   });
   expect(changes((await bramble("apply")).out)).toEqual([]);
   changeFiles(home, { ".env": "PASSWORD_OF_DB=2" });

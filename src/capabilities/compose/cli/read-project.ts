@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { cwd, env } from "node:process";
+import { cwd, env, platform } from "node:process";
 import type { DecryptNow } from "../../../api-machinery/sops/file-decrypter.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { createLocalDecrypter } from "../../../cli/objects/local-decrypter.ts";
@@ -68,7 +68,7 @@ function withSystemPaths(build: Build): Build {
 }
 
 export function printNotes({ notes }: Converted, io: CliContext): void {
-  for (const note of notes) io.err(`Warning: ${formatNote(note)}\n`);
+  for (const note of notes) io.err(`${note.isAdvice ? "Note" : "Warning"}: ${formatNote(note)}\n`);
 }
 
 export function isFileOnDisk(path: string): boolean {
@@ -80,7 +80,10 @@ function filesOnDisk(inputPath: string, input: Uint8Array | undefined): ProjectF
     stat(path) {
       if (path === inputPath && input !== undefined) return { type: "file", size: input.length };
       const found = statSync(toSystemPath(path), { throwIfNoEntry: false });
-      return found && { type: found.isFile() ? "file" : found.isDirectory() ? "folder" : "other", size: found.size };
+      if (found === undefined) return undefined;
+      const type = found.isFile() ? "file" : found.isDirectory() ? "folder" : "other";
+      const owner = platform === "linux" ? `${found.uid}:${found.gid}` : undefined;
+      return { type, size: found.size, access: platform === "win32" ? undefined : { mode: found.mode & 0o777, owner } };
     },
     read: (path) => (path === inputPath && input !== undefined ? input : readFileSync(toSystemPath(path))),
     list: (path) => readdirSync(toSystemPath(path)),

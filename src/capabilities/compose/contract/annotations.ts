@@ -34,6 +34,17 @@ export function userAnnotation(container: string): string {
   return `user.bramble.io/${container}`;
 }
 
+/** On a pod: the container's `ulimits`, device rules and other settings of the engine, as JSON. */
+export function engineSettingsKey(container: string): string {
+  return `engine.bramble.io/${container}`;
+}
+
+/** On a pod: the owners of files and the modes of folders, for each named volume of a ConfigMap or Secret, as JSON. */
+export const fileAccessKey = "bramble.io/file-access";
+
+/** On a pod: mount options for each named `emptyDir` in memory, as JSON. Each container starts with an empty one. */
+export const tmpfsOptionsKey = "bramble.io/tmpfs-options";
+
 /** The items of a comma-separated annotation. */
 export function annotationItems({ annotations }: Annotated, key: string): readonly string[] {
   return (ownValue(annotations, key) ?? "").split(",").flatMap((item) => item.trim() || []);

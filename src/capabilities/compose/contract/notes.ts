@@ -13,6 +13,8 @@ export interface Place {
 /** A setting that has no effect, or a different effect than with Docker Compose. */
 export interface Note extends Place {
   readonly text: string;
+  /** Whether the note is only advice, about something that is the same with Docker Compose. */
+  readonly isAdvice?: boolean;
 }
 
 export function formatNote({ file, line, text }: Note): string {
@@ -32,8 +34,8 @@ export class ComposeError extends UsageError {
 export class Notes {
   readonly #notes = new Map<string, Note>();
 
-  add(at: Place, text: string): void {
-    const note = { file: at.file, line: at.line, text };
+  add(at: Place, text: string, kind: Pick<Note, "isAdvice"> = {}): void {
+    const note = { file: at.file, line: at.line, text, ...kind };
     this.#notes.set(formatNote(note), note);
   }
 

@@ -1,10 +1,24 @@
 /** The files of a project, as the command line, the dashboard and a ManifestSource each provide them. */
 import { isWithin } from "../../../lib/is-within.ts";
 
+export interface PathAccess {
+  /** The permission bits, such as `0o644`. */
+  readonly mode: number;
+  /** `UID:GID`; undefined on a system whose users do not exist on Linux. */
+  readonly owner?: string | undefined;
+}
+
+interface PathStat {
+  readonly type: "file" | "folder" | "other";
+  readonly size: number;
+  /** Undefined for files from git, Windows or a browser. */
+  readonly access?: PathAccess | undefined;
+}
+
 /** Read access to files. Paths are absolute and normalized, with `/`. Methods throw if a path may not be read. */
 export interface ProjectFiles {
   /** Returns undefined if the path does not exist. The type `other` is a socket, a device or a pipe. */
-  stat(path: string): { readonly type: "file" | "folder" | "other"; readonly size: number } | undefined;
+  stat(path: string): PathStat | undefined;
   read(path: string): Uint8Array;
   list(path: string): readonly string[];
 }

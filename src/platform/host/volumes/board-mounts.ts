@@ -14,13 +14,14 @@ import { hasNfsClient, nfsFailure, nfsSource } from "./nfs-share.ts";
 const fstat = promisify(fstatCallback);
 
 export const boardMounts: Mounts = {
-  async mountMemory(directory, { sizeBytes, mode }) {
+  async mountMemory(directory, { sizeBytes, mode, options = [] }) {
     // Compare device numbers: both directories are the agent's, so `stat` cannot hang. Reading the mount table is
     // slower, since it grows with each container.
     const [around, own] = await Promise.all([stat(dirname(directory)), stat(directory)]);
     if (own.dev !== around.dev) return;
     const size = sizeBytes === undefined ? "" : `,size=${sizeBytes}`;
-    await runInShell(["mount", "-t", "tmpfs", "-o", `mode=${mode},nosuid,nodev${size}`, "tmpfs", directory]);
+    const all = [`mode=${mode},nosuid,nodev${size}`, ...options];
+    await runInShell(["mount", "-t", "tmpfs", "-o", all.join(","), "tmpfs", directory]);
   },
 
   async requireAnswer(path) {

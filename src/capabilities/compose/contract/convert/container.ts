@@ -7,6 +7,7 @@ import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { addEngineSettings } from "./engine-keys.ts";
 import { encodeBase64 } from "./file-volumes.ts";
 import { convertHealthCheck } from "./health-check.ts";
 import { convertHooksAndSignal } from "./hooks.ts";
@@ -15,7 +16,7 @@ import { convertMounts } from "./mounts.ts";
 import { containerSecurityContext } from "./security.ts";
 
 export function convertContainer(service: Value, pod: DraftPod, conversion: Conversion): Fields {
-  return {
+  const container = {
     name: toKubernetesName(service.key),
     ...convertImage(service, pod, conversion),
     ...convertCommand(service, conversion),
@@ -29,6 +30,8 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     stdin: service.get("stdin_open")?.asBoolean() || undefined,
     tty: service.get("tty")?.asBoolean() || undefined,
   };
+  addEngineSettings(service, pod, conversion);
+  return container;
 }
 
 /** Escapes `$`, because Kubernetes would expand `$(NAME)` and read `$$` as `$`. */
@@ -95,7 +98,7 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
   const bytes = (value: Value | undefined) => Math.max(0, value === undefined ? 0 : parseByteSize(value));
   const toMillicores = (value: Value | undefined) => Math.max(0, Math.ceil((value?.asNumber() ?? 0) * 1_000));
   const memoryMax = bytes(read("limits", "memory", "mem_limit"));
-  const cpuMax = toMillicores(read("limits", "cpus", "cpus"));
+  const cpuMax = toMillicores(read("limits", "cpus", "cpus")) || readCpuQuota(service);
   const memory = Math.min(
     bytes(read("reservations", "memory", "mem_reservation")),
     memoryMax || Number.POSITIVE_INFINITY,
@@ -114,6 +117,12 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
       memory: memory + memoryMax > 0 ? formatByteQuantity(memory) : undefined,
     }),
   });
+}
+
+/** Converts `cpu_quota` and `cpu_period` to thousandths of a CPU; 0 is no limit. */
+function readCpuQuota(service: Value): number {
+  const periodUs = service.get("cpu_period")?.asCount() || 100_000;
+  return Math.max(0, Math.ceil(((service.get("cpu_quota")?.asNumber() ?? 0) * 1_000) / periodUs));
 }
 
 /** Adds a Device object for an entry of `devices`, and returns its name. */

@@ -192,11 +192,10 @@ networks:
   lan: {ipv6_address: "fd00::2"}`)}networks: {lan: }\nvolumes: {old: }`,
   );
   expect(notes).toEqual([
-    "compose.yaml:4: logging has no effect: boards keep and rotate the logs themselves; read them with `bramble logs`",
+    "compose.yaml:4: the logging driver syslog has no effect: boards keep the logs in files, which `bramble logs` reads",
     expect.stringMatching(/^compose.yaml:7: deploy.update_config.delay has no effect: /),
     expect.stringMatching(/^compose.yaml:9: Docker's socket makes this service root on its board/),
     expect.stringMatching(/^compose.yaml:11: networks.lan.ipv6_address has no effect: /),
-    expect.stringMatching(/^compose.yaml:13: volumes has no effect: no running service uses it/),
   ]);
 });
 

@@ -70,10 +70,10 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
       { ...main, ports: omitIfEmpty(publishPorts(ports, placement.isFixed, pod, conversion)) },
       ...others,
     ];
-    for (const service of pod.services) addIngresses(service, pod, conversion);
     fieldsByPod.set(pod, { containers, placement: placementFields(pod, placement, conversion) });
   }
   addFixedAddresses(pods, conversion);
+  addIngresses(pods, conversion);
   refuseDuplicateNames(pods);
   addWorkloads(fieldsByPod, conversion);
   warnOfNetworkSettings(conversion);
@@ -101,7 +101,7 @@ function servicesWithoutTraefik(conversion: Conversion) {
     service.toPlainData();
     conversion.note(
       service,
-      `the service ${service.key} is left out, because the boards' own proxy serves the hosts of Traefik's labels: remove it`,
+      `the service ${service.key} is left out, because the boards' own proxy serves the hosts of Traefik's labels, without Traefik's own settings and certificates: remove it`,
     );
     return false;
   });

@@ -65,6 +65,11 @@ export class DraftPod {
     if (omitIfEmpty(settings) !== undefined) this.lifecycles.set(name, { ...this.lifecycles.get(name), ...settings });
   }
 
+  /** Adds an entry to an annotation that holds a JSON object. */
+  addToJsonAnnotation(key: string, name: string, value: unknown): void {
+    this.annotations.set(key, JSON.stringify({ ...JSON.parse(this.annotations.get(key) ?? "{}"), [name]: value }));
+  }
+
   addToAnnotation(key: string, item: string): void {
     this.annotations.set(key, [...new Set([...(this.annotations.get(key)?.split(",") ?? []), item])].join(","));
   }

@@ -1,84 +1,81 @@
 /** Files of the project as ConfigMaps and Secrets: bind mounts, `configs` and `secrets`. */
 import { configKey } from "../../../../api/validation/names.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
+import { fileAccessKey } from "../annotations.ts";
 import { fileBytesMax } from "../load/read-file.ts";
-import { baseName, resolvePath } from "../project-files.ts";
+import { type FileAccess, filePartSuffix } from "../mount-settings.ts";
+import { baseName, type PathAccess, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { chooseOwner, readSentFile, type SentFile, type SentFiles } from "./sent-files.ts";
 
-export interface ProjectFile {
-  /** The file's path within its volume. */
-  readonly path: string;
-  readonly bytes: Uint8Array;
-  readonly mode?: number | undefined;
-}
-
-const entriesMax = 500;
-/** Files that tools on the user's computer leave behind. */
-const ignoredNames = [".git", ".gitkeep", ".gitignore", ".DS_Store", "Thumbs.db"];
-
-/** All files below a folder; undefined if they do not fit into a ConfigMap. */
-export function readSmallFolder(
-  folder: string,
-  mount: Value,
-  { project: { reader } }: Conversion,
-): ProjectFile[] | undefined {
-  const found: string[] = [];
-  let entries = 0;
-  let bytes = 0;
-  const folders = [""];
-  for (const below of folders) {
-    for (const name of reader
-      .list(resolvePath(folder, below), mount.at)
-      .filter((each) => !ignoredNames.includes(each))) {
-      const stat = reader.stat(`${folder}/${below}${name}`, mount.at);
-      if (stat?.type === "folder") folders.push(`${below}${name}/`);
-      if (stat?.type === "file") found.push(`${below}${name}`);
-      bytes += stat?.type === "file" ? stat.size : 0;
-      entries += 1;
-      if (entries > entriesMax || bytes > fileBytesMax) return undefined;
-    }
-  }
-  return found.map((path) => projectFile(path, reader.readBytes(`${folder}/${path}`, mount.at)));
-}
-
-/** Marks scripts and programs as executable by content: file modes differ between git, Windows and a browser. */
-export function projectFile(path: string, bytes: Uint8Array): ProjectFile {
-  const start = new TextDecoder().decode(bytes.subarray(0, 4));
-  return {
-    path,
-    bytes,
-    mode: start.startsWith("#!") || start === "\x7fELF" || path.endsWith(".sh") ? 0o755 : undefined,
-  };
-}
-
-interface FileVolume {
+interface FileVolume extends SentFiles {
   readonly kind: "ConfigMap" | "Secret";
   /** The path in the project, or the name under `configs` or `secrets`. */
   readonly source: string;
-  readonly files: readonly ProjectFile[];
   /** The volume's subfolder that holds the files. */
   readonly below?: string | undefined;
+  /** Whether the files are copied into a claim, where the service may change them. */
+  readonly isCopied?: boolean;
+  /** The services that use the files. */
+  readonly users: readonly Value[];
 }
 
 /** Returns the name of the pod's volume. If any file was encrypted or seems to hold a credential, the whole volume is a Secret. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
-  const { source, files, below } = volume;
-  const texts = files.map(({ bytes }) => decodePlainUtf8(bytes));
+  const { source, files } = volume;
   const hasKeys = files.some(
-    ({ path }, index) => /(^|[/.])env$|secret|passw/i.test(path) || texts[index]?.includes("PRIVATE KEY-----"),
+    ({ path, bytes }) =>
+      /(^|[/.])env$|secret|passw/i.test(path) || decodePlainUtf8(bytes)?.includes("PRIVATE KEY-----"),
   );
   const wasEncrypted = files.some(({ bytes }) => conversion.project.reader.isDecrypted(bytes));
   const kind = hasKeys || wasEncrypted ? "Secret" : volume.kind;
-  const configKeyForPath = (path: string) =>
-    configKey(path) === undefined
-      ? path
-      : `${hashName(path)}-${baseName(path)
-          .replaceAll(/[^\w.-]/g, "_")
-          .slice(-60)}`;
-  const entries = files.map(({ path, bytes }, index) => {
-    const text = kind === "ConfigMap" ? texts[index] : undefined;
+  const groups = splitLargeFile(files);
+  const objects = groups.map((group, index) => {
+    const name = toKubernetesName(`${pod.name}-${source}${groups.length > 1 ? `-part-${index}` : ""}`);
+    const content = encodeFiles(group, kind);
+    conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
+    pod.contents.push(content);
+    return { name, items: listItems(group, volume) };
+  });
+  const name = pod.addVolume(source, toVolumeSource(objects, kind));
+  const access = describeAccess(volume, groups.length > 1);
+  if (access !== undefined) pod.addToJsonAnnotation(fileAccessKey, name, access);
+  if (hasPrivatePath(volume))
+    conversion.noteChange(
+      mount,
+      `${source} now keeps its owner and mode, so not every user of the container can read it: use chmod if the service must`,
+    );
+  return name;
+}
+
+function hasPrivatePath({ files, folders }: SentFiles): boolean {
+  return [...files, ...folders].some(({ mode = 0o644 }) => (mode & 0o004) === 0);
+}
+
+/** Returns the files of each ConfigMap or Secret. Only a single file can be too large for one. */
+function splitLargeFile(files: readonly SentFile[]): (readonly SentFile[])[] {
+  const large = files.find(({ bytes }) => bytes.length > fileBytesMax);
+  if (large === undefined) return [files];
+  return Array.from({ length: Math.ceil(large.bytes.length / fileBytesMax) }, (_, index) => [
+    {
+      ...large,
+      path: `${large.path}${filePartSuffix}${index}`,
+      bytes: large.bytes.subarray(index * fileBytesMax, (index + 1) * fileBytesMax),
+    },
+  ]);
+}
+
+function configKeyForPath(path: string): string {
+  if (configKey(path) === undefined) return path;
+  const name = baseName(path).replaceAll(/[^\w.-]/g, "_");
+  return `${hashName(path)}-${name.slice(-60)}`;
+}
+
+function encodeFiles(files: readonly SentFile[], kind: FileVolume["kind"]): Fields {
+  const entries = files.map(({ path, bytes }) => {
+    const text = kind === "ConfigMap" ? decodePlainUtf8(bytes) : undefined;
     return {
       isBinary: kind === "ConfigMap" && text === undefined,
       entry: [configKeyForPath(path), text ?? encodeBase64(bytes)],
@@ -86,23 +83,51 @@ export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, c
   });
   const dataOf = (isBinary: boolean) =>
     omitIfEmpty(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
-  const content = { data: dataOf(false), binaryData: dataOf(true) };
-  const name = toKubernetesName(`${pod.name}-${source}`);
-  conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
-  pod.contents.push(content);
-  const isPlain =
-    below === undefined && files.every(({ path, mode }) => configKeyForPath(path) === path && mode === undefined);
-  const items = isPlain
-    ? undefined
-    : files.map(({ path, mode }) => ({
-        key: configKeyForPath(path),
-        path: below === undefined ? path : `${below}/${path}`,
-        mode,
-      }));
-  return pod.addVolume(
-    source,
-    kind === "Secret" ? { secret: { secretName: name, items } } : { configMap: { name, items } },
-  );
+  return { data: dataOf(false), binaryData: dataOf(true) };
+}
+
+function pathInVolume(path: string, { below }: FileVolume): string {
+  return [below, path].filter(Boolean).join("/") || ".";
+}
+
+/** Returns undefined if the keys and the default mode say everything. */
+function listItems(files: readonly SentFile[], volume: FileVolume): Fields[] | undefined {
+  const items = files.map(({ path, mode }) => ({
+    key: configKeyForPath(path),
+    path: pathInVolume(path, volume),
+    mode: mode === 0o644 ? undefined : mode,
+  }));
+  return items.every(({ key, path, mode }) => key === path && mode === undefined) ? undefined : items;
+}
+
+function toVolumeSource(objects: readonly Fields[], kind: FileVolume["kind"]): Fields {
+  const [first, second] = objects;
+  if (second !== undefined)
+    return {
+      projected: { sources: objects.map((each) => (kind === "Secret" ? { secret: each } : { configMap: each })) },
+    };
+  return kind === "Secret"
+    ? { secret: { secretName: first?.["name"], items: first?.["items"] } }
+    : { configMap: first };
+}
+
+/** Returns undefined if a plain volume of Kubernetes shows the files as they should be. */
+function describeAccess(volume: FileVolume, hasParts: boolean): FileAccess | undefined {
+  const { files, isCopied, users } = volume;
+  const defaultOwner = isCopied || hasPrivatePath(volume) ? chooseOwner(users) : "0:0";
+  // Without its owner, a folder's mode could lock the service out. So only a private folder keeps it then.
+  const folders = volume.folders.filter(({ owner, mode }) => owner !== undefined || (mode & 0o005) !== 0o005);
+  const owners = [...folders, ...files].map(({ path, owner = defaultOwner }) => ({ path, owner }));
+  const owner = owners[0]?.owner ?? defaultOwner;
+  const others = owners.filter((each) => each.owner !== owner);
+  if (owner === "0:0" && others.length + folders.length === 0 && !hasParts && !isCopied) return undefined;
+  return {
+    owner,
+    owners: omitIfEmpty(Object.fromEntries(others.map((each) => [pathInVolume(each.path, volume), each.owner]))),
+    folders: omitIfEmpty(
+      Object.fromEntries(folders.map(({ path, mode }) => [pathInVolume(path, volume), mode.toString(8)])),
+    ),
+  };
 }
 
 /** The mount of an item of a service's `secrets` or `configs`. */
@@ -112,7 +137,7 @@ export function secretOrConfigMount(
   pod: DraftPod,
   conversion: Conversion,
 ): Fields {
-  const { model, reader, variables } = conversion.project;
+  const { model } = conversion.project;
   const source = grant.getRequired("source").text();
   const declared = model.getRequired(section).get(source) ?? grant.withData({}, source);
   const mountPath = resolvePath(section === "secrets" ? "/run/secrets" : "/", grant.get("target")?.text() ?? source);
@@ -130,35 +155,60 @@ export function secretOrConfigMount(
       ),
     );
   }
+  const { isSecret, ...file } = readGrantedFile(declared, grant, path, conversion);
+  const volume: FileVolume = {
+    kind: isSecret ? "Secret" : kind,
+    source: `${kind === "Secret" ? "secret" : "config"} ${source}`,
+    files: [file],
+    folders: [],
+    users: pod.services,
+  };
+  return mountOfVolume(addFileVolume(volume, grant, pod, conversion));
+}
+
+interface GrantedFile extends SentFile {
+  /** Whether the text comes from an encrypted file or a Secret. */
+  readonly isSecret?: boolean;
+}
+
+/** As with Docker Compose, a file keeps its own owner and mode. Where it has none, `uid`, `gid` and `mode` set them. */
+function readGrantedFile(declared: Value, grant: Value, path: string, conversion: Conversion): GrantedFile {
   const file = declared.get("file");
+  if (file !== undefined) {
+    const sent = readSentFile(file.text(), path, file, conversion);
+    return sent.owner === undefined ? { ...sent, ...readGrantedAccess(grant) } : sent;
+  }
   const variable = declared.get("environment");
   const content = declared.get("content");
   const { text, isSecret = false } =
-    (variable === undefined ? { text: content?.text(), isSecret: content?.at.isSecret } : variables(variable.text())) ??
-    {};
-  if (file === undefined && text === undefined)
+    (variable === undefined
+      ? { text: content?.text(), isSecret: content?.at.isSecret }
+      : conversion.project.variables(variable.text())) ?? {};
+  if (text === undefined)
     throw (
       variable?.error(`the variable ${variable.text()} is not set: set it in .env`) ??
-      declared.error(`${source} needs file, environment or content`)
+      declared.error(`${declared.key} needs file, environment or content`)
     );
-  const bytes = file === undefined ? new TextEncoder().encode(text ?? "") : reader.readBytes(file.text(), file.at);
-  const files = [{ path, bytes, mode: worldReadableMode(grant) ?? projectFile(path, bytes).mode }];
-  return mountOfVolume(
-    addFileVolume(
-      { kind: isSecret ? "Secret" : kind, source: `${kind === "Secret" ? "secret" : "config"} ${source}`, files },
-      grant,
-      pod,
-      conversion,
-    ),
-  );
+  return {
+    path,
+    bytes: new TextEncoder().encode(text),
+    isSecret,
+    mode: 0o444,
+    owner: "0:0",
+    ...readGrantedAccess(grant),
+  };
 }
 
-/** Returns the requested mode only if everyone may read the file, because mounted files belong to root. */
-function worldReadableMode(grant: Value): number | undefined {
-  const written = grant.map().get("mode");
-  if (written === undefined) return undefined;
-  const mode = typeof written.data === "number" ? written.data : Number.parseInt(written.text(), 8);
-  return mode <= 0o777 && (mode & 0o004) !== 0 && grant.get("mode") ? mode : undefined;
+function readGrantedAccess(grant: Value): Partial<PathAccess> {
+  const [uid, gid] = ["uid", "gid"].map((key) => grant.get(key)?.asCount());
+  const written = grant.get("mode");
+  const mode = typeof written?.data === "number" ? written.data : Number(`0o${written?.text().replace(/^0o/, "")}`);
+  if (written !== undefined && !(Number.isInteger(mode) && mode >= 0))
+    throw written.error(`mode is ${written.quotedText()}: write an octal number such as 0440`);
+  return {
+    ...(written !== undefined && { mode: mode & 0o777 }),
+    ...((uid ?? gid) !== undefined && { owner: `${uid ?? 0}:${gid ?? 0}` }),
+  };
 }
 
 /** The name in the fleet of an external volume, secret or config. */

@@ -4,10 +4,12 @@ import { composeClaimSpec, copyAnnotation, fillAnnotation, perBoardFolder } from
 import { baseName, relativePath, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, formatByteQuantity, toKubernetesName } from "./conversion.ts";
+import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { needsDecryptedCopy } from "./encrypted-mounts.ts";
-import { addFileVolume, projectFile, readExternalName, readSmallFolder, secretOrConfigMount } from "./file-volumes.ts";
+import { addFileVolume, readExternalName, secretOrConfigMount } from "./file-volumes.ts";
+import { addMemoryVolume, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
+import { readSentFile, readSmallFolder } from "./sent-files.ts";
 
 interface Mount {
   readonly value: Value;
@@ -27,22 +29,12 @@ export function isEngineSocket(path: string): boolean {
 
 export function convertMounts(service: Value, pod: DraftPod, conversion: Conversion): Fields[] {
   const shm = service.get("shm_size");
-  const mounts = [
+  const mounts: Fields[] = [
     ...collectServiceVolumes(service, conversion).map(({ value, owner, isReadOnly }) => {
       const readOnly = value.get("read_only")?.asBoolean() || isReadOnly || undefined;
       return convertMount({ value, mountPath: value.getRequired("target").text(), readOnly, pod, conversion }, owner);
     }),
-    ...service.itemsAt("tmpfs").map((tmpfs) => {
-      const [path = "", options = ""] = tmpfs.text().split(":");
-      const [, size] = /(?:^|,)size=(\d+[kmg]?)b?(?:,|$)/i.exec(options) ?? [];
-      const others = options.split(",").filter((option) => !/^(|rw|exec|mode=1?777|size=\d+[kmg]?b?)$/i.test(option));
-      if (others.length > 0)
-        conversion.note(
-          tmpfs,
-          `the tmpfs options ${others.join(",")} have no effect: remove them; any user can write there`,
-        );
-      return addMemoryVolume(resolvePath("/", path), size === undefined ? 0 : parseByteSize(tmpfs, size), pod);
-    }),
+    ...service.itemsAt("tmpfs").map((item) => convertTmpfsItem(item, pod, conversion)),
     ...(shm === undefined ? [] : [addMemoryVolume("/dev/shm", parseByteSize(shm), pod)]),
     ...(["secrets", "configs"] as const).flatMap((key) =>
       service.itemsAt(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
@@ -101,17 +93,7 @@ function convertMount(mount: Mount, owner: Value): Fields {
   }
   if (type !== "tmpfs")
     throw value.error(`a mount of type ${type} is not possible on a board: use volume, bind, tmpfs or image`);
-  const size = value.get("tmpfs", "size");
-  return addMemoryVolume(mountPath, size === undefined ? 0 : parseByteSize(size), pod);
-}
-
-function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod): Fields {
-  let name = toKubernetesName(mountPath);
-  while (pod.volumes.has(name)) name = toKubernetesName(`${name}-memory`);
-  pod.volumes.set(name, {
-    emptyDir: { medium: "Memory", sizeLimit: bytes > 0 ? formatByteQuantity(bytes) : undefined },
-  });
-  return { name, mountPath };
+  return convertTmpfsVolume(value, pod, mount.conversion);
 }
 
 function convertVolumeMount(mount: Mount, owner: Value): Fields {
@@ -254,12 +236,6 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
       value,
       "Docker's socket makes this service root on its board. It sees only that board's containers, and Bramble undoes changes to them: remove the service if it updates or restarts containers",
     );
-  else if (
-    path.startsWith("/dev/") &&
-    !/^\/dev\/(shm|log|u?random|null)/.test(path) &&
-    !pod.services.some((service) => service.get("privileged")?.asBoolean())
-  )
-    conversion.note(value, `a mount does not let the container open ${path}: list it under devices`);
   if (!systemPath.test(path)) pod.dataPaths.set(path, value);
   if (!systemPath.test(path) && !readOnly && !isEngineSocket(path)) conversion.writtenPaths.set(path, value);
   if (value.get("bind", "create_host_path")?.asBoolean() === false)
@@ -287,17 +263,17 @@ export function warnOfWrittenHostPaths(conversion: Conversion): void {
   const [first] = conversion.writtenPaths.values();
   if (first === undefined) return;
   const shown = paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
-  conversion.note(
-    first,
+  conversion.project.notes.add(
+    first.at,
     `the data in ${shown} is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths of a BackupSchedule, or use named volumes`,
+    { isAdvice: true },
   );
 }
 
 /** Mounts a path from another machine than the pod's board: files become a ConfigMap, and data goes in a claim. */
 function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
-  const { value, mountPath, readOnly, pod, conversion } = mount;
-  const { reader } = conversion.project;
-  const type = reader.stat(source, value.at)?.type;
+  const { value, conversion } = mount;
+  const type = conversion.project.reader.stat(source, value.at)?.type;
   if (type === undefined) {
     if (/\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritableByAnyService(source, conversion))
       conversion.note(
@@ -307,56 +283,98 @@ function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
     return mountDataFolder(mount, shown).fields;
   }
   value.get("bind", "create_host_path");
-  const isFile = type !== "folder";
-  const files = isFile
-    ? [projectFile(baseName(source), reader.readBytes(source, value.at))]
-    : readSmallFolder(source, value, conversion);
-  const volume = { kind: "ConfigMap", source: shown === "." ? "files" : shown, files: files ?? [] } as const;
+  return type === "folder" ? mountProjectFolder(mount, source, shown) : mountProjectFile(mount, source, shown);
+}
+
+function mountProjectFile(mount: Mount, source: string, shown: string): Fields {
+  const { value, mountPath, pod, conversion } = mount;
+  const name = baseName(source);
+  const files = [readSentFile(source, name, value, conversion)];
+  const volume = {
+    kind: "ConfigMap",
+    source: shown,
+    files,
+    folders: [],
+    users: listUsers(source, conversion),
+  } as const;
+  // A claim would keep all replicas on one board, and most mounts without `:ro` are never written.
+  if (pod.isGlobal || pod.replicas > 1 || !isWritableByAnyService(source, conversion)) {
+    warnIfWritable(mount, shown);
+    return { name: addFileVolume(volume, value, pod, conversion), mountPath, subPath: name, readOnly: true };
+  }
+  const isInFolder = /^(\.\.\/)*(?!\.\.\/)[^/]+\//.test(shown);
+  const { fields, claim, subPath = name } = mountDataFolder(mount, shown, isInFolder ? "folder" : "file");
+  const below = subPath.slice(0, -name.length - 1) || undefined;
+  const sent = addFileVolume({ ...volume, below, isCopied: true }, value, pod, conversion);
+  pod.addToAnnotation(copyAnnotation, `${sent}=${pod.addClaim(claim)}`);
+  conversion.noteChange(
+    value,
+    `${shown} is now writable, in the claim ${claim}, which keeps the service on one board: add :ro to keep it read-only`,
+  );
+  return { ...fields, subPath };
+}
+
+function mountProjectFolder(mount: Mount, source: string, shown: string): Fields {
+  const { value, mountPath, pod, conversion } = mount;
+  const sent = readSmallFolder(source, value, conversion);
+  const users = listUsers(source, conversion);
+  const volume = sent && ({ kind: "ConfigMap", source: shown === "." ? "files" : shown, users, ...sent } as const);
   // A mount inside a read-only folder fails unless its mount point exists.
   const hasInner = pod.services.some((service) =>
     service.itemsAt("volumes").some((other) => other.getRequired("target").text().startsWith(`${mountPath}/`)),
   );
-  if (files?.length && (isFile || pod.isGlobal || !(hasInner || isWritableByAnyService(source, conversion)))) {
-    if (!readOnly)
-      conversion.note(
-        value,
-        `${shown} is read-only for the service: add :ro, or if the service must change it, mount its folder`,
-      );
-    const name = addFileVolume(volume, value, pod, conversion);
-    return { name, mountPath, subPath: isFile ? baseName(source) : undefined, readOnly: true };
+  if (volume?.files.length && (pod.isGlobal || !(hasInner || isWritableByAnyService(source, conversion)))) {
+    warnIfWritable(mount, shown);
+    return { name: addFileVolume(volume, value, pod, conversion), mountPath, readOnly: true };
   }
   const { fields, claim, subPath } = mountDataFolder(mount, shown);
-  if (files === undefined) {
+  if (volume === undefined) {
     const top = subPath === undefined ? source : source.slice(0, -subPath.length - 1);
     conversion.note(
       value,
       `${shown} has more than 1 MB or 500 files, so it is not sent. To fill its claim: ${restoreCommand(top, claim, conversion.namespace)}`,
     );
-  } else if (files.length > 0) {
-    const name = addFileVolume({ ...volume, below: subPath }, value, pod, conversion);
+  } else if (volume.files.length > 0) {
+    const name = addFileVolume({ ...volume, below: subPath, isCopied: true }, value, pod, conversion);
     pod.addToAnnotation(copyAnnotation, `${name}=${pod.addClaim(claim)}`);
+    conversion.noteChange(
+      value,
+      `new and changed files of ${shown} are no longer writable for every user: give them to the service's user if it must change them`,
+    );
   }
   return fields;
 }
 
-function isWritableByAnyService(folder: string, { project }: Conversion): boolean {
+function warnIfWritable({ value, readOnly, conversion }: Mount, shown: string): void {
+  if (!readOnly)
+    conversion.note(value, `${shown} is read-only, because the service may run on several boards: add :ro`);
+}
+
+/** Lists a service's bind mounts that contain `path` or lie within it. */
+function listOverlappingMounts(path: string, service: Value): Value[] {
+  return service.itemsAt("volumes").filter((mount) => {
+    const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.getRequired("source").text()) : "/";
+    return source !== "/" && (isWithin(path, source) || isWithin(source, path));
+  });
+}
+
+function listUsers(path: string, { project }: Conversion): Value[] {
+  return project.services.filter((service) => listOverlappingMounts(path, service).length > 0);
+}
+
+function isWritableByAnyService(path: string, { project }: Conversion): boolean {
   return project.services.some((service) =>
-    service.itemsAt("volumes").some((mount) => {
-      const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.getRequired("source").text()) : "/";
-      return (
-        source !== "/" && !mount.get("read_only")?.asBoolean() && (isWithin(folder, source) || isWithin(source, folder))
-      );
-    }),
+    listOverlappingMounts(path, service).some((mount) => !mount.get("read_only")?.asBoolean()),
   );
 }
 
 /** One claim for each folder beside the Compose file, so that `./app` and `./app/data` see the same files. */
-function mountDataFolder(mount: Mount, shown: string) {
+function mountDataFolder(mount: Mount, shown: string, kind: "folder" | "file" = "folder") {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
-  const claim = toKubernetesName(top === "." ? "folder" : `folder-${top.replaceAll("..", "up")}`);
+  const claim = toKubernetesName(top === "." ? "folder" : `${kind}-${top.replaceAll("..", "up")}`);
   if (pod.isGlobal) return { claim, subPath, fields: { ...mountPerBoardFolder(mount, claim), subPath } };
   pod.hasFolderClaim = true;
-  addClaim(claim, `the folder ${top}`, value, conversion);
+  addClaim(claim, `the ${kind} ${top}`, value, conversion);
   return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };
 }

@@ -2,6 +2,7 @@
 
 import { ownValue } from "../../../../lib/own-value.ts";
 import { userAnnotation } from "../annotations.ts";
+import type { EngineSettings } from "../engine-settings.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
@@ -24,17 +25,43 @@ const fixedGroups: Readonly<Record<string, number>> = {
 export function containerSecurityContext(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
   const capabilities = (key: string) =>
     omitIfEmpty(service.itemsAt(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
-  const privileged = service.get("privileged")?.asBoolean() || undefined;
-  const add = capabilities("cap_add");
-  const isAdmin = privileged === true || add?.includes("SYS_ADMIN") === true;
-  const options = service.itemsAt("security_opt").map((option) => convertSecurityOption(option, isAdmin, conversion));
+  const options = service.itemsAt("security_opt").map((option) => convertSecurityOption(option, conversion));
   return omitIfEmpty({
     ...convertUser(service, pod),
-    privileged,
+    privileged: service.get("privileged")?.asBoolean() || undefined,
+    allowPrivilegeEscalation: forbidsNewPrivileges(service) && !isAdmin(service) ? false : undefined,
     readOnlyRootFilesystem: service.get("read_only")?.asBoolean() || undefined,
-    capabilities: omitIfEmpty({ add, drop: capabilities("cap_drop") }),
+    capabilities: omitIfEmpty({ add: capabilities("cap_add"), drop: capabilities("cap_drop") }),
     ...Object.assign({}, ...options),
   });
+}
+
+/** The security settings that a pod's fields cannot express. */
+export function readEngineSecurity(service: Value): EngineSettings {
+  const names = service.itemsAt("group_add").filter((group) => findGroupId(group) === undefined);
+  const invalid = names.find((group) => !/^[\w.-]+$/.test(group.text()));
+  if (invalid !== undefined)
+    throw invalid.error(`group_add has ${invalid.quotedText()}: write a group's name or number`);
+  return {
+    groups: omitIfEmpty(names.map((group) => group.text())),
+    // Kubernetes refuses `allowPrivilegeEscalation: false` for such a container.
+    noNewPrivileges: (forbidsNewPrivileges(service) && isAdmin(service)) || undefined,
+  };
+}
+
+function isAdmin(service: Value): boolean {
+  return (
+    service.get("privileged")?.asBoolean() === true ||
+    service.itemsAt("cap_add").some((name) => /^(CAP_)?SYS_ADMIN$/i.test(name.text()))
+  );
+}
+
+function forbidsNewPrivileges(service: Value): boolean {
+  return service.itemsAt("security_opt").some((option) => /^no-new-privileges([:=](true|t|1))?$/i.test(option.text()));
+}
+
+function findGroupId(group: Value): number | undefined {
+  return /^\d{1,9}$/.test(group.text()) ? group.asCount() : ownValue(fixedGroups, group.text());
 }
 
 function convertUser(service: Value, pod: DraftPod): Fields {
@@ -48,17 +75,15 @@ function convertUser(service: Value, pod: DraftPod): Fields {
   return {};
 }
 
-function convertSecurityOption(option: Value, isAdmin: boolean, conversion: Conversion): Fields {
+function convertSecurityOption(option: Value, conversion: Conversion): Fields {
   const [, name, value = "true"] = /^([^:=]*)(?:[:=](.*))?$/s.exec(option.text()) ?? [];
-  if (name === "no-new-privileges" && value !== "true") return {};
-  if (name === "no-new-privileges" && !isAdmin) return { allowPrivilegeEscalation: false };
+  if (name === "no-new-privileges" || (name === "label" && value === "disable")) return {};
   if (name === "seccomp" && value === "unconfined") return { seccompProfile: { type: "Unconfined" } };
   if (name === "apparmor")
     return {
       appArmorProfile: value === "unconfined" ? { type: "Unconfined" } : { type: "Localhost", localhostProfile: value },
     };
   const remedies: Readonly<Record<string, string>> = {
-    "no-new-privileges": "Kubernetes does not combine it with privileged or SYS_ADMIN; remove one of them",
     seccomp: "put the profile into seccomp/ of the boards' data directory, and name it in the converted manifest",
     label: "boards run without SELinux, so remove it",
   };
@@ -72,15 +97,7 @@ function convertSecurityOption(option: Value, isAdmin: boolean, conversion: Conv
 export function podSecurityContext(pod: DraftPod, conversion: Conversion): Fields | undefined {
   const groups = pod.services
     .flatMap((service) => service.itemsAt("group_add"))
-    .flatMap((group) => {
-      const id = /^\d{1,9}$/.test(group.text()) ? group.asCount() : ownValue(fixedGroups, group.text());
-      if (id === undefined)
-        conversion.note(
-          group,
-          `the group ${group.quotedText()} is left out: write its number. The groups of devices are added anyway`,
-        );
-      return id ?? [];
-    });
+    .flatMap((group) => findGroupId(group) ?? []);
   const sysctls = new Map(pod.services.flatMap((service) => service.get("sysctls")?.entries() ?? []));
   return omitIfEmpty({
     supplementalGroups: omitIfEmpty([...new Set(groups)]),

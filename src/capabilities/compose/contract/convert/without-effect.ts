@@ -9,21 +9,15 @@ const supportedKeys =
 dns_opt dns_search domainname entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init ipc
 label_file labels links mem_limit mem_reservation network_mode networks pid platform ports post_start pre_stop privileged
 profiles pull_policy read_only restart scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls
-tmpfs tty user volumes volumes_from working_dir`.split(/\s+/);
+tmpfs tty user volumes volumes_from working_dir cgroup cpu_period cpu_quota cpu_shares cpuset device_cgroup_rules logging
+memswap_limit oom_score_adj pids_limit runtime ulimits uts`.split(/\s+/);
 
 /** Unsupported service keys, with advice. Together with `supportedKeys`, these are all keys of the specification. */
 const remedies: readonly (readonly [string, string])[] = [
-  ["logging", "boards keep and rotate the logs themselves; read them with `bramble logs`"],
-  ["ulimits", "containers get the engine's limits; set default-ulimits in the board's /etc/docker/daemon.json"],
-  ["cpu_count cpu_percent cpu_quota cpu_period cpu_rt_period cpu_rt_runtime cpuset", "limit the CPU with cpus"],
-  ["cpu_shares", "give the service its share with deploy.resources.reservations.cpus"],
-  [
-    "memswap_limit mem_swappiness oom_kill_disable oom_score_adj",
-    "protect the service with mem_reservation, or limit it with mem_limit",
-  ],
-  ["device_cgroup_rules", "list each device under devices; it is found again after replugging"],
+  ["logging", "boards apply only max-size and max-file, so remove it"],
+  ["cpu_rt_period cpu_rt_runtime", "allow real-time priorities with the ulimit rtprio and the capability SYS_NICE"],
+  ["mem_swappiness oom_kill_disable", "Docker ignores it too with cgroup v2; use memswap_limit or oom_score_adj"],
   ["gpus deploy.resources.reservations.devices", "list the GPU under devices, as /dev/dri"],
-  ["runtime", "create a RuntimeClass, and name it in the converted manifest"],
   [
     "mac_address networks.mac_address",
     "a pod's hardware address follows from its IP address, and the LAN sees only the board's; if a licence or a router needs a fixed one, use network_mode: host",
@@ -34,7 +28,7 @@ const remedies: readonly (readonly [string, string])[] = [
   ["develop", "apply the file again after a change"],
   ["pre_start", "make it a service, and depend on that with service_completed_successfully"],
   ["post_start.privileged pre_stop.privileged", "a hook has its container's privileges; give the service cap_add"],
-  ["secrets configs", "the file belongs to root, and every user of the container can read it; remove the key"],
+  ["secrets configs", "the file keeps its own owner and mode, as with Docker Compose; use chown and chmod"],
   ["deploy.update_config deploy.rollback_config", "give the converted workload a rollout policy"],
   ["deploy.endpoint_mode", "a service's name always resolves to its pods, so remove it"],
   ["deploy.restart_policy", "boards wait from 10 s to 5 min between restarts; remove the key"],
@@ -42,10 +36,13 @@ const remedies: readonly (readonly [string, string])[] = [
   ["use_api_socket", "mount /var/run/docker.sock if the service must control its board's engine"],
   ["models provider", "run it as a service with an image"],
   [
-    "attach blkio_config cgroup cgroup_parent credential_spec isolation pids_limit deploy.resources.limits.pids pull_refresh_after storage_opt userns_mode uts",
+    "blkio_config cgroup_parent credential_spec pull_refresh_after storage_opt userns_mode",
     "pods have no such setting, so remove it",
   ],
 ];
+
+/** Keys that do not change a container with Docker on Linux either. */
+const needlessKeys = ["profiles", "attach", "cpu_count", "cpu_percent", "isolation"];
 
 const outerRemedies = new Map([
   ["networks", "all pods share one network, so remove it"],
@@ -54,11 +51,13 @@ const outerRemedies = new Map([
 
 export function warnOfUnreadKeys(conversion: Conversion): void {
   const { model, services } = conversion.project;
-  const known = [...supportedKeys, ...remedies.flatMap(([paths]) => paths.split(" "))].filter(
+  const known = [...supportedKeys, ...needlessKeys, ...remedies.flatMap(([paths]) => paths.split(" "))].filter(
     (path) => !path.includes("."),
   );
   for (const service of services) {
-    service.get("profiles");
+    for (const key of needlessKeys) service.get(key);
+    // Pods use the board's users anyway.
+    if (service.map().get("userns_mode")?.data === "host") service.get("userns_mode");
     for (const { path, value } of service.unreadKeys()) {
       if (!path.includes(".") && !known.includes(path)) throw unknownKeyError(value, nearestWord(path, known));
       const general = path.replace(/^networks\.[^.]+/, "networks");
@@ -71,13 +70,13 @@ export function warnOfUnreadKeys(conversion: Conversion): void {
   }
   model.get("name");
   for (const { path, value } of model.unreadKeys()) {
-    const [section = "", name, key] = path.split(".");
-    const isUnused = key === undefined && ["volumes", "secrets", "configs"].includes(section);
-    if (isUnused && name === undefined && value.map().size === 0) continue;
+    const [section = "", , key] = path.split(".");
+    // Docker Compose also says nothing about declarations that no running service uses.
+    if (key === undefined && ["services", "volumes", "secrets", "configs"].includes(section)) continue;
     const remedy =
       outerRemedies.get(section) ??
       (key === "name" ? "objects are named after the key above it, so remove it" : "remove it");
-    conversion.note(value, `${path} has no effect: ${isUnused ? "no running service uses it, so " : ""}${remedy}`);
+    conversion.note(value, `${path} has no effect: ${remedy}`);
   }
 }
 

@@ -59,14 +59,14 @@ export class FileReader {
   }
 
   /** Reads a file, and decrypts it if SOPS has encrypted it. */
-  readBytes(path: string, from: Place): Uint8Array {
+  readBytes(path: string, from: Place, bytesMax = fileBytesMax): Uint8Array {
     const found = this.stat(path, from);
     const refuse = (why: string) => new ComposeError(from, `${this.shown(path)} ${why}`);
     if (found === undefined) throw refuse("does not exist: create it, or correct the path");
     if (found.type !== "file") throw refuse("is not a file: correct the path");
-    if (found.size > fileBytesMax)
+    if (found.size > bytesMax)
       throw refuse(
-        "is larger than 1 MB, the limit for a file that is sent: apply the project on a board, or use a volume",
+        `is larger than ${bytesMax / 1e6} MB, the limit for a file that is sent: apply the project on a board, or use a volume`,
       );
     const bytes = this.#wrapReadErrors(path, from, () => this.files.read(path));
     if (!isSopsFile(bytes)) return bytes;
