@@ -10,10 +10,11 @@ import { roleResource } from "../api/kinds/rbac/role.ts";
 import { priorityClassResource } from "../api/kinds/scheduling/priority-class.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { AnyResource, Resource } from "../api/resource.ts";
+import { voterRolesAnnotation } from "../api/rules/voter-roles.ts";
 import type { ApiPlugin, FirstObject, StartingFleet } from "./api-plugin.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 
-const namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
+const namespaces = ["default", "kube-public", "kube-node-lease"];
 
 /** The role that lets extensions read the ConfigMap by which they authenticate the API server. */
 const extensionReader = {
@@ -47,6 +48,10 @@ export async function ensureBootstrapObjects(
   // Runs before the namespaces are created, so that the next leader still sees a new fleet if this one fails.
   for (const plugin of plugins)
     for (const object of (await plugin.firstObjects?.(fleet)) ?? []) await createIfMissing(api, object, signal);
+  // In an existing fleet, a new label could start pods that have been waiting for it.
+  const annotations = fleet.isNew ? { [voterRolesAnnotation]: "control-plane" } : undefined;
+  const system = { metadata: { name: "kube-system", annotations } };
+  await createIfMissing(api, { resource: namespaceResource, body: system }, signal);
   for (const name of namespaces)
     await createIfMissing(api, { resource: namespaceResource, body: { metadata: { name } } }, signal);
   for (const [name, value, description] of systemPriorities)

@@ -54,6 +54,23 @@ describe("a fleet of three boards", () => {
     });
   });
 
+  it("runs a DaemonSet for the control plane on the voters, and gives them the roles that a person asks for", async () => {
+    fleet = await SmallFleet.start(["b1", "b2"]);
+    const role = "node-role.kubernetes.io/control-plane";
+    await fleet.client.create(daemonSetResource, { ...makeDaemonSet("hello"), metadata: set });
+    await fleet.client.mergePatch(daemonSetResource, set, { spec: { template: { spec: { nodeSelector: { [role]: "" } } } } });
+    const runsOnlyOn = (boards: string) => async () => (await pods()).map(({ spec }) => spec.nodeName).join() === boards;
+    await fleet.until("one pod, on the voter", runsOnlyOn("b1"));
+    const labelsOf = async (name: string) => (await fleet.client.get(nodeResource, { name })).metadata.labels ?? {};
+    const annotations = { "bramble.io/voter-roles": "control-plane=true, master" };
+    await fleet.client.mergePatch(namespaceResource, { name: "kube-system" }, { metadata: { annotations } });
+    await fleet.until("the new value", async () => (await labelsOf("b1"))[role] === "true");
+    expect(await labelsOf("b1")).toHaveProperty(["node-role.kubernetes.io/master"], "");
+    const labels = { "node-role.kubernetes.io/voter": "", [role]: "true" };
+    await fleet.client.mergePatch(nodeResource, { name: "b2" }, { metadata: { labels } });
+    await fleet.until("a former voter without roles", async () => (await labelsOf("b2"))[role] === undefined);
+  });
+
   it("rolls a new template out board by board", async () => {
     await startWithDaemonSet();
     let readyMin = 3;

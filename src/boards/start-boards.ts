@@ -129,7 +129,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   });
   reportPresence(links, presence, clock, signal);
   const forgetVoters = options.onVotersChange(() => slices.scheduleUpdate(undefined));
-  const labelling = maintainVoterLabel({ ...options, voters }, source.nodeInformer, signal);
+  const labelling = maintainVoterLabel({ ...options, voters }, signal);
 
   await Promise.all([informers.run(signal), labelling]);
   forgetVoters();

@@ -2,6 +2,7 @@
 import { ownValue } from "../../lib/own-value.ts";
 import { isConfigMap, isService } from "../kinds/kind-guards.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
+import { voterRolesAnnotation, voterRolesNamespace, voterRoleWarnings } from "../rules/voter-roles.ts";
 import { requestAnnotations, sharingAnnotations } from "../services/balancer-annotations.ts";
 import { fleetNamesMap } from "../services/cluster-dns.ts";
 
@@ -25,6 +26,7 @@ export function otherClusterWarnings(object: ApiObject): readonly string[] {
   const { namespace, name, annotations = {}, labels = {} } = object.metadata;
   const instead = isConfigMap(object) ? ownValue(configMaps, `${namespace}/${name}`) : undefined;
   if (instead !== undefined) return [`Bramble does not read this ConfigMap: ${instead}`];
+  if (object.kind === "Namespace" && name === voterRolesNamespace) return voterRoleWarnings(object.metadata);
   if (!isService(object)) return [];
   const vain = Object.keys({ ...annotations, ...labels })
     .filter((key) => ofBalancers.test(key) && !requestAnnotations.includes(key) && !sharingAnnotations.includes(key))
@@ -37,14 +39,15 @@ export function otherClusterWarnings(object: ApiObject): readonly string[] {
   ];
 }
 
-const voters = "boards that keep the fleet's state have the label node-role.kubernetes.io/voter";
+const giveToVoters = (role: string) =>
+  `select node-role.kubernetes.io/voter, or give the voters this role: kubectl annotate --overwrite namespace ${voterRolesNamespace} ${voterRolesAnnotation}=${role}`;
 const byHand = "label the boards that you mean: kubectl label node BOARD KEY=VALUE";
 
 /** Node labels that other Kubernetes distributions set and Bramble does not, each with advice for the user. */
 export const missingNodeLabels: Readonly<Record<string, string>> = {
-  "node-role.kubernetes.io/control-plane": voters,
-  "node-role.kubernetes.io/master": voters,
-  "node-role.kubernetes.io/etcd": voters,
+  "node-role.kubernetes.io/control-plane": giveToVoters("control-plane"),
+  "node-role.kubernetes.io/master": giveToVoters("control-plane,master"),
+  "node-role.kubernetes.io/etcd": giveToVoters("control-plane,etcd"),
   "node-role.kubernetes.io/worker": `every board runs pods, so leave it out, or ${byHand}`,
   "node.kubernetes.io/instance-type": `leave it out, or ${byHand}`,
   "beta.kubernetes.io/instance-type": `leave it out, or ${byHand}`,

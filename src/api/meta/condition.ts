@@ -24,7 +24,8 @@ export const conditionSchema = define(
 
 export interface Condition {
   type: string;
-  status: ConditionStatus;
+  /** A `ConditionStatus`, except in a CustomResourceDefinition, which may have any text. */
+  status: string;
   lastTransitionTime?: string | undefined;
 }
 

@@ -73,9 +73,21 @@ it("a workload is warned of a well-known label until a board has it", async () =
   const labels = { "node-role.kubernetes.io/control-plane": "true" };
   const spec = { restartPolicy: "Never", nodeSelector: labels, containers: [{ name: "a", image: "a:1" }] };
   const job = () => warningsOf("/apis/batch/v1/namespaces/default/jobs", { metadata, spec: { template: { spec } } });
-  expect(await job()).toEqual([expect.stringContaining("node-role.kubernetes.io/voter")]);
+  const withoutValue = { "node-role.kubernetes.io/control-plane": "" };
+  await server.send("POST", "/api/v1/nodes", { metadata: { name: "b0", labels: withoutValue } });
+  expect(await job()).toEqual([expect.stringMatching(/kube-system bramble.io\/voter-roles=control-plane=true$/)]);
   await server.send("POST", "/api/v1/nodes", { metadata: { name: "b1", labels } });
   expect(await job()).toEqual([]);
+});
+
+it("a new leader gives the voters of an existing fleet no new role, and a misspelt role is named", async () => {
+  const path = "/api/v1/namespaces/kube-system";
+  const annotate = (roles: string | null) =>
+    server.send("PATCH", path, { metadata: { annotations: { "bramble.io/voter-roles": roles } } }, "application/merge-patch+json");
+  expect((await annotate("controlplane")).warnings).toEqual([expect.stringContaining('"controlplane" has no effect')]);
+  await annotate(null);
+  await ensureBootstrapObjects(server.api.asTransport(administrator), apiPlugins);
+  expect((await server.get(path)).body.metadata.annotations ?? {}).toEqual({});
 });
 
 it("settings of CoreDNS and MetalLB name their counterparts", async () => {

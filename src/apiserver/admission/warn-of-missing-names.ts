@@ -46,13 +46,19 @@ async function buildMissingNameWarnings(
   const missing = classNames.filter((name) => storageClassNamed(name, classes) === undefined);
   const volumes = (await read(persistentVolumeResource, missing)).filter(isVolume);
   return [
-    ...labels
-      .filter((label) => nodes.every(({ metadata }) => metadata.labels?.[label] === undefined))
-      .map((label) => `pods wait, because no board has the label ${label}: ${missingNodeLabels[label]}`),
+    ...labels.flatMap((label) => describeMissingLabel(label, nodes) ?? []),
     ...missing
       .filter((name) => volumes.every(({ spec }) => spec.storageClassName !== name))
       .map(missingStorageClassMessage),
   ];
+}
+
+/** `required` is a label's key, and ends in `=true` if the pods ask for k3s's value of a role. */
+function describeMissingLabel(required: string, nodes: readonly ApiObject[]): string | undefined {
+  const [label = "", value] = required.split("=");
+  const found = nodes.flatMap(({ metadata }) => metadata.labels?.[label] ?? []);
+  if (value === undefined ? found.length > 0 : found.includes(value)) return undefined;
+  return `pods wait, because no board has the label ${required}: ${missingNodeLabels[label]}${value ? `=${value}` : ""}`;
 }
 
 function specOf(object: ApiObject): WorkloadSpec {
@@ -66,8 +72,11 @@ function requiredMissingLabels(object: ApiObject): readonly string[] {
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
   const required = terms
     .flatMap(({ matchExpressions }) => matchExpressions ?? [])
-    .flatMap(({ key, operator }) => (operator === "In" || operator === "Exists" ? key : []));
-  return [...Object.keys(nodeSelector ?? {}), ...required].filter((label) => Object.hasOwn(missingNodeLabels, label));
+    .filter(({ operator }) => operator === "In" || operator === "Exists")
+    .map(({ key, values = [] }) => [key, values.join()] as const);
+  return [...Object.entries(nodeSelector ?? {}), ...required]
+    .filter(([key]) => Object.hasOwn(missingNodeLabels, key))
+    .map(([key, value]) => (value === "true" && /\/(control-plane|master|etcd)$/.test(key) ? `${key}=true` : key));
 }
 
 function storageClasses(object: ApiObject): readonly string[] {

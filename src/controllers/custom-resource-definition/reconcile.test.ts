@@ -187,6 +187,18 @@ describe("custom kinds", () => {
     expect(changed.body.metadata.generation).toBe(1);
   });
 
+  it("have a definition that returns conditions as they were sent", async () => {
+    const api = await server();
+    await established(api);
+    const { body } = await api.get(own);
+    const conditions = [...body.status.conditions, { message: "updated" }, { type: "Mine", status: "Maybe" }];
+    await api.send("PUT", `${own}/status`, { ...body, status: { ...body.status, conditions } });
+    expect((await api.get(own)).body.status.conditions.slice(-2)).toEqual([
+      { type: "", status: "", message: "updated" },
+      { type: "Mine", status: "Maybe" },
+    ]);
+  });
+
   it("go with their definition, their objects first", async () => {
     const api = await server();
     await established(api);

@@ -2,7 +2,6 @@ import { z } from "zod";
 import { definitionWarnings } from "../../custom/definition-warnings.ts";
 import { validateSubmittedVersion } from "../../custom/validate-submitted-version.ts";
 import { defineResource } from "../../define-resource.ts";
-import { conditionStatusSchema } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix, int64, mapList, text, textList } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
@@ -26,7 +25,7 @@ export const customResourceDefinitionStatusSchema = define(
       define(`${prefix}.CustomResourceDefinitionCondition`, "A condition of the definition.", {
         // Lenient, because Kubernetes does not validate these conditions.
         type: z.string().default(""),
-        status: conditionStatusSchema.catch("Unknown"),
+        status: z.string().default(""),
         lastTransitionTime: time,
         reason: text,
         message: text,
