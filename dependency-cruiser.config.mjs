@@ -104,7 +104,7 @@ const noSideBut = (side, allowed) => ({
 const packages = {
   // Patterns of custom kinds come from strangers: RE2 is linear in time.
   api: "zod|re2js",
-  "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js",
+  "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js|age-encryption",
   protocol: "zod",
   apiserver: "zod|yaml|jose|ws",
   agent: "zod|tar-stream",

@@ -58,8 +58,11 @@ describe("a fleet of three boards", () => {
     fleet = await SmallFleet.start(["b1", "b2"]);
     const role = "node-role.kubernetes.io/control-plane";
     await fleet.client.create(daemonSetResource, { ...makeDaemonSet("hello"), metadata: set });
-    await fleet.client.mergePatch(daemonSetResource, set, { spec: { template: { spec: { nodeSelector: { [role]: "" } } } } });
-    const runsOnlyOn = (boards: string) => async () => (await pods()).map(({ spec }) => spec.nodeName).join() === boards;
+    await fleet.client.mergePatch(daemonSetResource, set, {
+      spec: { template: { spec: { nodeSelector: { [role]: "" } } } },
+    });
+    const runsOnlyOn = (boards: string) => async () =>
+      (await pods()).map(({ spec }) => spec.nodeName).join() === boards;
     await fleet.until("one pod, on the voter", runsOnlyOn("b1"));
     const labelsOf = async (name: string) => (await fleet.client.get(nodeResource, { name })).metadata.labels ?? {};
     const annotations = { "bramble.io/voter-roles": "control-plane=true, master" };

@@ -34,7 +34,7 @@ export async function maintainVoterLabel(options: VoterLabelOptions, signal: Abo
 
   async function reconcile(name: string): Promise<Outcome> {
     // A former voter loses all its roles in one write, so the list of roles must be known.
-    await informers.whenSynced(signal);
+    await namespaces.whenSynced(signal);
     const node = nodes.cache.get(name);
     if (node === undefined || !isMislabelled(node)) return done;
     const { uid, resourceVersion } = node.metadata;

@@ -305,8 +305,8 @@ describe("the author of a source", () => {
     await grant("actor");
     expect(await create({ git })).toBe("allowed");
     expect(await create({ git: { ...git, secretName: "key" } })).toContain("needs the right to get secrets");
-    expect(await create({ git, decryption: { secretName: "age" } })).toContain('the right to get secrets "age"');
-    expect(await create({ git, variablesFrom: [{ secretName: "env" }] })).toContain('the right to get secrets "env"');
+    expect(await create({ git, decryption: { secretName: "age" } })).toContain("the source decrypts files");
+    expect(await create({ git, variablesFrom: [{ secretName: "env" }] })).toContain("the source gives the values");
     await grant("cluster-admin");
     expect(await create({ git: { ...git, secretName: "key" } })).toBe("allowed");
     expect(await create({ folder: "/srv/fleet" })).toContain("needs the right to get folders.bramble.io");

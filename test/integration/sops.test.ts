@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { administrator, type Loose } from "../../src/apiserver/testing/test-api.ts";
+import { readAgeKeys } from "../../src/capabilities/compose/linux/age-keys.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
 import { changeFiles, type FileChanges } from "../support/git-server.ts";
 import { ageKey, otherAgeKey, readEncrypted, readPlain, sopsFixtures } from "../support/sops-files.ts";
@@ -39,7 +40,9 @@ async function expectNoLeak(message: string): Promise<void> {
 function bramble(line: string, board?: string) {
   const connect = async () => connectionTo(fleet.api.api.asTransport(administrator));
   const boardOfFleet = async () => (board ? { name: board, isRoot: true, namespace: "default" } : undefined);
-  return brambleCommand(`${line} -n default -f ${fleet.home}`, { actions: { connect, boardOfFleet } });
+  return brambleCommand(`${line} -n default -f ${fleet.home}`, {
+    actions: { connect, boardOfFleet, readAgeKeys: async () => readAgeKeys() },
+  });
 }
 
 const service = (fields: string, rest = "") => ({

@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { type ParserLimits, parserProcess } from "../../src/capabilities/sources/linux/parser-process.ts";
 import type { SourceParser } from "../../src/capabilities/sources/linux/source-content.ts";
 import { changeFiles, type FileChanges } from "../support/git-server.ts";
+import { ageKey, readEncrypted } from "../support/sops-files.ts";
 import { configMap, openSourceFleet } from "../support/source-fleet.ts";
 
 const program = [process.execPath, join(import.meta.dirname, "../../src/daemon/main.ts")] as const;
@@ -33,6 +34,15 @@ it("the process finds the objects and the mistakes, and is started only after a 
   expect(await fleet.round()).toMatch(/^InvalidManifest: shop\/.env:1: this line is not NAME=value/);
   await fleet.round();
   expect(starts).toBe(2);
+}, 120_000);
+
+it("the process decrypts with the keys of the source's Secret", async () => {
+  using fleet = await openWithFiles(parserProcess(program), { "db.yaml": readEncrypted("secret.yaml") });
+  const secrets = "/api/v1/namespaces/default/secrets";
+  await fleet.create(secrets, { metadata: { name: "age" }, stringData: { "age.agekey": ageKey } });
+  await fleet.change({ spec: { decryption: { secretName: "age" } } });
+  expect(await fleet.round()).toMatch(/^Synced/);
+  expect((await fleet.api.get(`${secrets}/db`)).body.data.pin).toBe(btoa("0123"));
 }, 120_000);
 
 /** Eight projects whose syntax trees are as large as 250 kB allow. */

@@ -1,4 +1,5 @@
 /** Decrypts the values that SOPS has encrypted with one data key, and verifies their MAC. */
+import { RE2JS } from "re2js";
 import { bytesOfBase64 } from "../../api/meta/base64.ts";
 import { concatenate } from "../../lib/byte-arrays.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
@@ -85,24 +86,24 @@ async function matchesMac(
   return stored !== undefined && new TextDecoder().decode(stored.bytes) === hex.toUpperCase();
 }
 
-/** Whether the file's own rule asks for the value to be encrypted. False for a rule that cannot be evaluated here. */
+/** Whether the file's own rule asks for the value to be encrypted. False for a rule about comments. */
 function mustBeEncrypted({ path }: StoredValue, metadata: ReadonlyMap<string, string>): boolean {
   for (const [field, rule] of metadata) {
     const [, negation, kind] = /^(un)?encrypted_(suffix|regex|comment_regex)$/.exec(field) ?? [];
     if (kind === undefined || rule === "") continue;
     if (kind === "comment_regex") return false;
-    const pattern = kind === "regex" ? parseGoPattern(rule) : { test: (key: string) => key.endsWith(rule) };
-    return pattern !== undefined && path.some((key) => pattern.test(key)) === (negation === undefined);
+    const isMatch = path.some((key) => (kind === "regex" ? matchesPattern(key, rule) : key.endsWith(rule)));
+    return isMatch === (negation === undefined);
   }
   return true;
 }
 
-/** Returns undefined for syntax that only Go has. */
-function parseGoPattern(pattern: string): RegExp | undefined {
+/** As in SOPS, a pattern has Go's syntax, and an invalid one matches nothing. */
+function matchesPattern(key: string, pattern: string): boolean {
   try {
-    return pattern.startsWith("(?i)") ? new RegExp(pattern.slice(4), "iu") : new RegExp(pattern, "u");
+    return RE2JS.compile(pattern).matcher(key).find();
   } catch {
-    return undefined;
+    return false;
   }
 }
 

@@ -28,5 +28,8 @@ export function voterRoleWarnings(namespace: Annotated): string[] {
   return splitRoles(namespace)
     .filter((text) => !rolePattern.test(text))
     .slice(0, 1)
-    .map((text) => `${voterRolesAnnotation}: ${JSON.stringify(text.slice(0, 63))} has no effect: write control-plane, master or etcd, each with or without =true`);
+    .map(
+      (text) =>
+        `${voterRolesAnnotation}: ${JSON.stringify(text.slice(0, 63))} has no effect: write control-plane, master or etcd, each with or without =true`,
+    );
 }

@@ -83,7 +83,12 @@ it("a workload is warned of a well-known label until a board has it", async () =
 it("a new leader gives the voters of an existing fleet no new role, and a misspelt role is named", async () => {
   const path = "/api/v1/namespaces/kube-system";
   const annotate = (roles: string | null) =>
-    server.send("PATCH", path, { metadata: { annotations: { "bramble.io/voter-roles": roles } } }, "application/merge-patch+json");
+    server.send(
+      "PATCH",
+      path,
+      { metadata: { annotations: { "bramble.io/voter-roles": roles } } },
+      "application/merge-patch+json",
+    );
   expect((await annotate("controlplane")).warnings).toEqual([expect.stringContaining('"controlplane" has no effect')]);
   await annotate(null);
   await ensureBootstrapObjects(server.api.asTransport(administrator), apiPlugins);

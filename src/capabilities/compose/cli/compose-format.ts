@@ -11,7 +11,7 @@ export function composeFormat(actions: CliActions & ComposeActions): InputFormat
     addOptions: addComposeOptions,
     /** One batch for the manifests, then one per project, because each project prunes its own objects. */
     async batches(session, flags: BatchFlags & { readonly build?: boolean }) {
-      const { manifests, projects } = await readInput(flags.filename, flags);
+      const { manifests, projects } = await readInput(flags.filename, flags, actions);
       if (flags.prune && manifests.length > 0 && projects.length > 0)
         throw new UsageError("--prune cannot tell manifests from the objects of Compose files: apply them separately");
       const builds = flags.build !== false && !flags.isPreview;
@@ -24,7 +24,7 @@ export function composeFormat(actions: CliActions & ComposeActions): InputFormat
       return batches;
     },
     async toDelete(flags) {
-      const { manifests, projects } = await readInput(flags.filename, flags);
+      const { manifests, projects } = await readInput(flags.filename, flags, actions);
       for (const project of projects) {
         const { objectsToDelete } = await import("./run-project.ts");
         manifests.push(...(await objectsToDelete(project, flags, actions)));

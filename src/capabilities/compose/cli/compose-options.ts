@@ -1,6 +1,7 @@
 /** The options and actions of commands that take Compose files. */
 
 import type { Command } from "commander";
+import type { AgeKeys } from "../../../api-machinery/sops/data-key.ts";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -27,6 +28,8 @@ export function addComposeOptions(command: Command): Command {
 }
 
 export interface ComposeActions {
+  /** Reads the keys for files that SOPS has encrypted. */
+  readAgeKeys(): Promise<AgeKeys>;
   /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
   buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
   /** Loads an image of this machine's engine into the fleet. */

@@ -5,10 +5,10 @@ import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { addComposeOptions, type ComposeFlags } from "./compose-options.ts";
+import { addComposeOptions, type ComposeActions, type ComposeFlags } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";
 
-export function addConvertCommand(program: Command, actions: CliActions, io: CliContext): void {
+export function addConvertCommand(program: Command, actions: CliActions & ComposeActions, io: CliContext): void {
   const command = program
     .command("convert")
     .description("print the manifests that apply creates from a Compose file")
@@ -21,7 +21,7 @@ export function addConvertCommand(program: Command, actions: CliActions, io: Cli
   addConnectionOptions(addComposeOptions(command)).action(
     async (words: string[], flags: ComposeFlags & { readonly filename?: string[] }) => {
       const named = [...(flags.filename ?? []), ...words];
-      const { projects } = await readInput(named.length > 0 ? named : ["."], { onlyCompose: true });
+      const { projects } = await readInput(named.length > 0 ? named : ["."], { onlyCompose: true }, actions);
       if (projects.length === 0)
         throw new UsageError(`there is no compose.yaml in ${named.join(", ") || "this folder"}: name the file with -f`);
       const { printNotes, readProject } = await import("./read-project.ts");

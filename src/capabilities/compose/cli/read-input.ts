@@ -2,7 +2,7 @@
 
 import { dirname, join, relative, sep } from "node:path";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { createLocalDecrypter } from "../../../cli/objects/local-decrypter.ts";
+import { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import {
   decryptAndParse,
   listManifestFiles,
@@ -13,6 +13,7 @@ import {
 } from "../../../cli/objects/manifests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../contract/is-compose.ts";
+import type { ComposeActions } from "./compose-options.ts";
 
 export interface ProjectPaths {
   /** A Compose file and its overrides; `-` is standard input. */
@@ -30,9 +31,13 @@ interface Input {
  * Explicitly named Compose files form one project. A folder's Compose file is a separate project; of the other files in
  * and below that folder, only manifests are read. Throws a `UsageError` that names the file.
  */
-export async function readInput(paths: readonly string[], { recursive = false, onlyCompose = false }): Promise<Input> {
+export async function readInput(
+  paths: readonly string[],
+  { recursive = false, onlyCompose = false },
+  actions: ComposeActions,
+): Promise<Input> {
   requirePaths(paths);
-  const decrypter = createLocalDecrypter();
+  const decrypter = new FileDecrypter(actions.readAgeKeys);
   const manifests: PlainObject[] = [];
   const projects: ProjectPaths[] = [];
   const named: string[] = [];

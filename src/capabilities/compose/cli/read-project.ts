@@ -3,16 +3,15 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cwd, env, platform } from "node:process";
-import type { DecryptNow } from "../../../api-machinery/sops/file-decrypter.ts";
+import { type DecryptNow, FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { createLocalDecrypter } from "../../../cli/objects/local-decrypter.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { type Build, readBuildSettings } from "../contract/convert/image.ts";
 import { loadProject } from "../contract/load/load-project.ts";
 import { formatNote } from "../contract/notes.ts";
 import type { ProjectFiles } from "../contract/project-files.ts";
-import type { ComposeFlags } from "./compose-options.ts";
+import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
 import { toProjectPath, toSystemPath } from "./project-paths.ts";
 import type { ProjectPaths } from "./read-input.ts";
 
@@ -25,13 +24,13 @@ export interface ReadProject {
 export async function readProject(
   { paths, input }: ProjectPaths,
   flags: ComposeFlags,
-  actions: CliActions,
+  actions: CliActions & ComposeActions,
 ): Promise<ReadProject> {
   const own = await actions.boardOfFleet(flags);
   const board = flags.board ?? own?.name;
   const isOnBoard = own !== undefined && board === (own.name ?? board);
   const absolute = (path: string) => toProjectPath(resolve(path === "-" ? "standard input" : path));
-  const decrypter = createLocalDecrypter();
+  const decrypter = new FileDecrypter(actions.readAgeKeys);
   const load = (decrypt: DecryptNow) =>
     loadProject({
       decrypt,

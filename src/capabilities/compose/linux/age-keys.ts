@@ -1,20 +1,15 @@
-/** Decrypts SOPS files with the age keys of this computer, from the places where `sops` looks for them. */
+/** Reads the age keys of this computer, from the places where `sops` looks for them. */
 import { execSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { env, platform } from "node:process";
-import type { AgeKeys } from "../../api-machinery/sops/data-key.ts";
-import { FileDecrypter } from "../../api-machinery/sops/file-decrypter.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { textOfBytes } from "../../lib/text-of-bytes.ts";
-
-export function createLocalDecrypter(): FileDecrypter {
-  return new FileDecrypter(async () => readAgeKeys());
-}
+import type { AgeKeys } from "../../../api-machinery/sops/data-key.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 
 /** A place that cannot be read is named in the message only if no other place has a key that fits. */
-function readAgeKeys(): AgeKeys {
+export function readAgeKeys(): AgeKeys {
   const { SOPS_AGE_KEY: key, SOPS_AGE_KEY_FILE: file, SOPS_AGE_KEY_CMD: command } = env;
   const usual = join(findConfigFolder(), "sops", "age", "keys.txt");
   const texts = new Map<string, string>();
