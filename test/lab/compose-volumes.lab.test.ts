@@ -32,9 +32,9 @@ const shell = (service: string, line: string) => lab.kubectl(["exec", `deploymen
 const notes = (service: string) => shell(service, "echo $VERSION $(cat /data/notes)").then((out) => out.trim());
 const containers = () => kubectl("get pods -o jsonpath={..containerStatuses[*].containerID}");
 
-/** Its program ends when it finds the file `/tmp/crash`. */
+/** Its program fails when it finds the file `/tmp/crash`. */
 const service = (board: string, image: string) =>
-  `{image: "${image}", user: "999", command: [sh, -c, "until [ -e /tmp/crash ]; do sleep 1; done"], stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname == ${board}]}}}`;
+  `{image: "${image}", user: "999", command: [sh, -c, "until [ -e /tmp/crash ]; do sleep 1; done; exit 1"], stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname == ${board}]}}}`;
 
 async function crash(service: string): Promise<void> {
   await shell(service, "touch /tmp/before");
