@@ -50,6 +50,14 @@ export interface PodMemory {
   readonly verdicts?: ContainerVerdicts;
 }
 
+/** The results of the readiness probes, as sets of container ids. */
+export interface ProbeResults {
+  /** The probe fails, or has no result yet. */
+  readonly unready: ReadonlySet<string>;
+  /** The probe has reached its failure threshold. */
+  readonly failing: ReadonlySet<string>;
+}
+
 /** An extension's decision about a container. */
 export type ContainerVerdict =
   | { readonly type: "wait"; readonly problem: Problem }

@@ -13,7 +13,7 @@ import type { ContainerAdditions } from "./container-spec.ts";
 import type { Problem } from "./container-status.ts";
 import type { ImageRequest, PullOptions } from "./image.ts";
 import type { ContainerRole, ObservedPod } from "./observed-pod.ts";
-import type { ContainerVerdict, ContainerVerdicts } from "./plan.ts";
+import type { ContainerVerdict, ContainerVerdicts, ProbeResults } from "./plan.ts";
 
 /** Hooks on one pod. `Context` is always `AgentContext`, a type parameter because that type contains the hooks. */
 export interface PodHooks<Context> {
@@ -53,14 +53,6 @@ export interface PodHooks<Context> {
   readonly conditions?: readonly AddedCondition[];
   /** Called just before the new status is reported. */
   statusChanged?(pod: Pod, status: PodStatus, before: PodStatus): void;
-}
-
-/** The results of the readiness probes, as sets of container ids. */
-export interface ProbeResults {
-  /** The probe fails, or has no result yet. */
-  readonly unready: ReadonlySet<string>;
-  /** The probe has reached its failure threshold. */
-  readonly failing: ReadonlySet<string>;
 }
 
 export type HookName = "postStart" | "preStop";

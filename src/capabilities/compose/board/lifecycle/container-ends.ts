@@ -5,23 +5,12 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { z } from "zod";
 import type { AgentContext } from "../../../../agent/agent-context.ts";
 import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
 import { podDirectory } from "../../../../agent/pod/pod-mounts.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { jsonAs } from "../../../../lib/parse-json.ts";
-
-const endSchema = z.object({
-  id: z.string(),
-  cause: z.enum(["exited", "stopped"]),
-  /** Valid only if the container has exited by itself. */
-  exitCode: z.int(),
-  /** How many containers of this name have failed by themselves, including this one. */
-  failures: z.int(),
-});
-
-export type ContainerEnd = z.infer<typeof endSchema>;
+import { type ContainerEnd, containerEndSchema } from "./plan.ts";
 
 /** The record of a container that has never ended. */
 const noEnd: ContainerEnd = { id: "", cause: "stopped", exitCode: 0, failures: 0 };
@@ -60,7 +49,9 @@ export class ContainerEnds {
   /** A missing or damaged record counts as a stop, so that a server is started again in case of doubt. */
   async #read(name: string): Promise<ContainerEnd> {
     const end =
-      this.byName.get(name) ?? jsonAs(endSchema, await readFile(this.#path(name), "utf8").catch(() => "")) ?? noEnd;
+      this.byName.get(name) ??
+      jsonAs(containerEndSchema, await readFile(this.#path(name), "utf8").catch(() => "")) ??
+      noEnd;
     this.byName.set(name, end);
     return end;
   }

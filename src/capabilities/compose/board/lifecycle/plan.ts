@@ -1,13 +1,24 @@
 /** Decides which containers of a Compose service wait, stop, or stay ended. */
 
+import { z } from "zod";
 import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
-import type { ContainerVerdict, ContainerVerdicts } from "../../../../agent/pod/plan.ts";
-import type { ProbeResults } from "../../../../agent/pod/pod-hooks.ts";
+import type { ContainerVerdict, ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { type DependencyState, findContainerLifecycle, type Lifecycle } from "../../contract/lifecycle.ts";
-import type { ContainerEnd } from "./container-ends.ts";
 
-export interface LifecycleView {
+/** The record of how a container has ended. */
+export const containerEndSchema = z.object({
+  id: z.string(),
+  cause: z.enum(["exited", "stopped"]),
+  /** Valid only if the container has exited by itself. */
+  exitCode: z.int(),
+  /** How many containers of this name have failed by themselves, including this one. */
+  failures: z.int(),
+});
+
+export type ContainerEnd = z.infer<typeof containerEndSchema>;
+
+interface LifecycleView {
   readonly pod: Pod;
   readonly lifecycle: Lifecycle;
   readonly observed: ObservedPod;

@@ -2,8 +2,7 @@
 
 import type { AgentContext } from "../../../../agent/agent-context.ts";
 import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
-import type { ContainerVerdicts } from "../../../../agent/pod/plan.ts";
-import type { ProbeResults } from "../../../../agent/pod/pod-hooks.ts";
+import type { ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
 import type { ImageHealthCheck } from "../../../../agent/ports/runtime.ts";
 import type { HealthCheck } from "../../../../agent/probes/pod-probes.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
