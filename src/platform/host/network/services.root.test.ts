@@ -4,7 +4,7 @@ import type { HostPort } from "../../../api/kinds/host-ports.ts";
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import type { RunCommand } from "../run-command.ts";
-import { ask, type Question } from "../testing/traffic.ts";
+import { answerIn, ask, type Question } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
 
 const timeoutMs = 20_000;
@@ -219,6 +219,34 @@ describe("a port of the board", () => {
     const isRouted = async () =>
       (await ask(boardAt(2).run, { protocol: "tcp", at: "10.99.0.1:18080" })).includes("a 10.99.0.2");
     await eventually("it leads nowhere", async () => !(await isRouted()), timeoutMs);
+  });
+});
+
+describe("a fixed address", () => {
+  const fixed = (endpoints: readonly BoardServiceEndpoint[]) =>
+    service({ name: "fixed", clusterIP: undefined, fixedAddresses: ["10.99.0.2"], endpoints });
+  const attach = (name: string, address: string, namespace: string) => {
+    const { pid: sandboxPid } = boards.pod(name);
+    return networkAt(1).podNetwork.attach({ uid: name.repeat(12), namespace, sandboxPid, address, hostPorts: [] });
+  };
+
+  it("leads only the pods of its namespace to the pod, also after that has changed", async () => {
+    // The address is also that of a machine, which everybody else must still reach.
+    await answerIn(boardAt(2).pid, "machine", 8080);
+    await attach("a", "10.42.1.2", "default");
+    await attach("b", "10.42.1.3", "other");
+    const question = { protocol: "udp", at: "10.99.0.2:8080", from: 40_053 } as const;
+    for (const [addresses, answer] of [
+      [["10.42.2.2"], "c 10.42.1.2"],
+      [["10.42.1.2"], "a 10.99.0.2"],
+      [[], "ECONNREFUSED"],
+    ] as const) {
+      networkAt(1).updateServices({ upserts: [fixed(addresses.map((address) => endpoint(address)))], removes: [] });
+      await eventually(`the answer is ${answer}`, () => heard(podOf("a"), question, [answer]), timeoutMs);
+    }
+    for (const run of [podOf("b"), boardAt(1).run]) await heard(run, question, ["machine 10.99.0.1"]);
+    networkAt(1).updateServices({ upserts: [], removes: ["default/fixed"] });
+    await eventually("the address is free", () => heard(podOf("a"), question, ["machine 10.99.0.1"]), timeoutMs);
   });
 });
 

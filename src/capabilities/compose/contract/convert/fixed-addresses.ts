@@ -152,7 +152,7 @@ function warnOfAddressUses(pod: DraftPod, owners: ReadonlyMap<string, DraftPod>,
       return `if ${address} is another project's ipv4_address, it answers only in the same namespace: use that service's name, or apply both projects with the same -n`;
     return undefined;
   };
-  for (const value of pod.services.flatMap(listSettingValues))
+  for (const value of pod.services.flatMap(listSettingValues).filter(({ at }) => !at.isSecret))
     for (const [address] of value.text().matchAll(/(?<![\d.])(\d{1,3}\.){3}\d{1,3}(\/\d\d?)?(?!\d)/g)) {
       const text = explain(address);
       if (text !== undefined) conversion.note(value, text);
