@@ -1,6 +1,7 @@
 /** The capabilities' additions to the API server. Their warnings and refusals come in this order. */
 import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
 import { backupsApiPlugin } from "../../capabilities/backups/leader/api-plugin.ts";
+import { composeApiPlugin } from "../../capabilities/compose/leader/api-plugin.ts";
 import { devicesApiPlugin } from "../../capabilities/devices/leader/api-plugin.ts";
 import { imagesApiPlugin } from "../../capabilities/images/leader/api-plugin.ts";
 import { ingressApiPlugin } from "../../capabilities/ingress/leader/api-plugin.ts";
@@ -24,4 +25,5 @@ export const apiPlugins: readonly ApiPlugin[] = [
   upgradesApiPlugin,
   backupsApiPlugin,
   volumesApiPlugin,
+  composeApiPlugin,
 ];
