@@ -1,5 +1,5 @@
 /** Compose files with the command, against an API server in this process. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -124,10 +124,16 @@ it("refuses a second project with the same name, but follows a folder that has m
   expect((await apply("b/app")).code).toBe(0);
 });
 
+it("sends a file with the mode that it has on this computer", async () => {
+  changeFiles(home, { ...file("  web: {image: web, volumes: [./key:/key:ro]}\n"), key: "private" });
+  chmodSync(`${home}/key`, 0o600);
+  expect((await bramble("convert")).out).toContain(`mode: ${0o600}`);
+});
+
 it("warns that a folder of a board has no copy and no backup", async () => {
   changeFiles(home, file("  web: {image: web, volumes: [./data:/data, ./site:/site:ro, /run/dbus:/run/dbus]}\n"));
   expect((await bramble("apply", "shed")).err).toContain(
-    `compose.yaml:3: the data in ${home}/data is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths`,
+    `Note: ${home}/compose.yaml:3: the data in ${home}/data is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths`,
   );
 });
 

@@ -58,3 +58,12 @@ it("warns of a protection on the Service, whichever of the two comes last", asyn
   expect(reply.warnings).toEqual([expect.stringContaining(`Ingress default/early: ${cause}`)]);
   expect(await create("late", "second", {})).toEqual([expect.stringContaining(cause)]);
 });
+
+it("warns of a certificate issuer until its ConfigMap exists", async () => {
+  const annotations = { "ingress.bramble.io/certificate-issuer": "acme" };
+  const warning = expect.stringContaining("no ConfigMap kube-system/acme");
+  expect(await create("early", "second", annotations)).toContainEqual(warning);
+  const issuer = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "acme" } };
+  await test.send("POST", "/api/v1/namespaces/kube-system/configmaps", issuer);
+  expect(await create("late", "second", annotations)).not.toContainEqual(warning);
+});

@@ -35,6 +35,13 @@ it.each([
   expect(() => converted(service(lines))).toThrow(`compose.yaml:4: ${message}`);
 });
 
+it("passes on the options of a volume of the type tmpfs", () => {
+  const volumes = "volumes: {v: {driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=5'}}}";
+  const { metadata, spec } = converted(service("volumes: [v:/v]") + volumes).template("a");
+  expect(metadata.annotations["bramble.io/tmpfs-options"]).toBe('{"v":["noexec","exec","uid=5"]}');
+  expect(spec.volumes).toEqual([{ name: "v", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } }]);
+});
+
 it("refuses a mounted file of more than 8 MB", () => {
   const files = { "compose.yaml": service("volumes: [./big:/big]"), big: new Uint8Array(8_000_001) };
   expect(() => converted(files)).toThrow("compose.yaml:4: big is larger than 8 MB");

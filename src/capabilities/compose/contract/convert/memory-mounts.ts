@@ -34,7 +34,14 @@ export function convertTmpfsVolume(volume: Value, pod: DraftPod, conversion: Con
   return addTmpfs(volume, volume.getRequired("target").text(), options, pod, conversion);
 }
 
-function addTmpfs(at: Value, path: string, written: readonly string[], pod: DraftPod, conversion: Conversion): Fields {
+/** `written` are mount options. The last one of a kind counts. */
+export function addTmpfs(
+  at: Value,
+  path: string,
+  written: readonly string[],
+  pod: DraftPod,
+  conversion: Conversion,
+): Fields {
   const size = written.findLast((option) => /^size=\d+[kmg]?b?$/i.test(option));
   const options = written.filter((option) => !["", "ro", "defaults", size].includes(option));
   const known = options.filter((option) => tmpfsOptionPattern.test(option));

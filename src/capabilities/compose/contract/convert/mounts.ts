@@ -8,7 +8,7 @@ import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts"
 import type { DraftPod } from "./draft-pod.ts";
 import { needsDecryptedCopy } from "./encrypted-mounts.ts";
 import { addFileVolume, readExternalName, secretOrConfigMount } from "./file-volumes.ts";
-import { addMemoryVolume, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
+import { addMemoryVolume, addTmpfs, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
 import { readSentFile, readSmallFolder } from "./sent-files.ts";
 
 interface Mount {
@@ -148,8 +148,9 @@ function convertDriverVolume(mount: Mount, declared: Value): Fields | undefined 
   if (options === undefined || options.map().size === 0) return undefined;
   const [type = "", device = "", flags = ""] = ["type", "device", "o"].map((key) => options.get(key)?.text());
   if (/\br?bind\b/.test(flags)) return mountHostPath(mount, resolvePath(conversion.project.folder, device));
-  const [, size] = /\bsize=(\d+[kmg]?)/i.exec(flags) ?? [];
-  if (type === "tmpfs") return addMemoryVolume(mountPath, size === undefined ? 0 : parseByteSize(options, size), pod);
+  // Unlike a service's `tmpfs`, a volume allows programs by default.
+  if (type === "tmpfs")
+    return addTmpfs(options, mountPath, ["exec", ...flags.split(","), readOnly ? "ro" : ""], pod, conversion);
   const server = /\baddr=([^,]+)/.exec(flags)?.[1] ?? device.split(":")[0];
   if (!type.startsWith("nfs") || !server)
     throw options.error(
