@@ -6,7 +6,7 @@ import type { Command, Option } from "commander";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
 import type { Drain } from "./objects/drain-command.ts";
-import type { InputFormat } from "./objects/input-format.ts";
+import type { InputFormat, ReadKustomization } from "./objects/input-format.ts";
 import type { Flags } from "./objects/object-options.ts";
 
 export interface CommandSet<Own extends object = object> {
@@ -31,6 +31,8 @@ export interface CliExtension {
   readonly commands?: Partial<Record<HelpPlace, (program: Command) => void>>;
   /** The reader for the files of `apply`, `diff` and `delete`. If several extensions set one, the first is used. */
   readonly inputFormat?: InputFormat;
+  /** Gives `apply`, `diff` and `delete` the option `-k`. */
+  readonly readKustomization?: ReadKustomization;
   /** Runs after the board is cordoned, and before its pods are evicted. */
   readonly beforeDrain?: CommandStep<Drain>;
   readonly beforeBoardRemoval?: CommandStep<BoardRemoval>;

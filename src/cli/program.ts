@@ -22,7 +22,7 @@ import { fallBackToBoard, runWithLocalHint } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
 import { refuseCommand, shortenUsageErrors } from "./mistyped-commands.ts";
 import { addChangingCommands } from "./objects/changing-commands.ts";
-import { manifestFormat } from "./objects/input-format.ts";
+import { addKustomizeOption, manifestFormat } from "./objects/input-format.ts";
 import { sessionOpener } from "./objects/object-options.ts";
 import { addBoardMaintenanceCommands, addPodCommands } from "./objects/pod-commands.ts";
 import { addReadingCommands } from "./objects/reading-commands.ts";
@@ -50,7 +50,9 @@ export function buildProgram(actions: CliActions, io: CliContext, sets: readonly
   };
   const open = sessionOpener(actions, io);
   const fallBack = fallBackToBoard(actions, io);
-  const [inputFormat = manifestFormat] = extensions.flatMap((extension) => extension.inputFormat ?? []);
+  const [fileFormat = manifestFormat] = extensions.flatMap((extension) => extension.inputFormat ?? []);
+  const [readKustomization] = extensions.flatMap((extension) => extension.readKustomization ?? []);
+  const inputFormat = readKustomization ? addKustomizeOption(fileFormat, readKustomization) : fileFormat;
   const drainSteps = extensions.flatMap(({ beforeDrain }) => beforeDrain ?? []);
 
   program.on("command:*", ([word = ""]: string[]) => refuseCommand(program, word));

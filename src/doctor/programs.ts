@@ -83,6 +83,7 @@ export const programs: readonly Program[] = [
     versions: versionRange("4.9", "4.35", "--version", "lego version v?"),
   },
   { name: "git", debianPackage: "git", use: "ManifestSources and gitRepo volumes" },
+  { name: "kustomize", debianPackage: "kustomize", use: "kustomizations in ManifestSources" },
   { name: "ssh", debianPackage: "openssh-client", use: "ManifestSources over SSH, and backups over SFTP" },
   {
     name: "restic",

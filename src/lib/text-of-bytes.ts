@@ -27,6 +27,15 @@ export function textOfBytes(bytes: Uint8Array): string {
   }
 }
 
+/** Decodes the bytes as text, and ignores an invalid encoding. The file's parser reports that later. */
+export function decodeLeniently(bytes: Uint8Array): string {
+  try {
+    return textOfBytes(bytes);
+  } catch {
+    return new TextDecoder().decode(bytes);
+  }
+}
+
 /** Detects the encoding by the byte-order mark, or by the zero byte that ASCII letters have in UTF-16. */
 function detectEncoding([first, second]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";

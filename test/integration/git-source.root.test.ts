@@ -110,6 +110,28 @@ it("fetches over SSH from the known host only, and leaves no key behind", async 
   expect(kept.filter((path) => !/^[^/]+(\/repository|$)/.test(path))).toEqual([]);
 });
 
+it("fetches whole commits from a server that allows the filter, but refuses single files", async () => {
+  server.allowFilter();
+  const { url, secret } = await server.startSsh([]);
+  await fleet.change({ spec: { git: { url } } });
+  expect(await withSecret(secret)).toMatch(/^Synced/);
+  const commit = server.push({ "site/b.yaml": configMap("b", "2") });
+  expect(await fleet.round()).toMatch(synced(commit));
+  expect(await fleet.values()).toEqual({ a: "1", b: "2" });
+});
+
+it("fetches the bases of a kustomization from outside its folder, and no other files", async () => {
+  server.allowFilter();
+  const commit = server.push({
+    "site/kustomization.yaml": "resources: [a.yaml, b.yaml, ../other]",
+    "other/kustomization.yaml": "resources: [c.yaml]\nnamePrefix: base-",
+    "other/film.bin": randomBytes(300_000),
+  });
+  expect(await fleet.round()).toMatch(synced(commit));
+  expect(await fleet.values()).toEqual({ ...both, "base-c": "1" });
+  expect(server.traffic.bytes).toBeLessThan(20_000);
+});
+
 it("waits for a person's consent to a rewritten history, also under another leader", async () => {
   await fleet.round();
   for (let count = 0; count < 11; count += 1) server.git("commit", "--allow-empty", "--message=more");

@@ -48,8 +48,6 @@ const claim = object(
   "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}",
 );
 const container = async () => (await fleet.api.get(web)).body.spec.template.spec.containers[0];
-const accept = (said: string) =>
-  fleet.change({ metadata: { annotations: { "bramble.io/accept": /accept=(\w+)$/.exec(said)?.[1] } } });
 
 describe("a source", () => {
   it("applies, and then writes nothing, also under another leader", async () => {
@@ -186,7 +184,7 @@ describe("pruning", () => {
     const said = await save({ "a.yaml": null, "b.yaml": null });
     expect(said).toMatch(/^Empty: .* has no objects/);
     expect(await fleet.values()).toEqual({ a: "1", b: "1" });
-    await accept(said);
+    await fleet.accept(said);
     expect(await fleet.round()).toMatch(/0 objects$/);
     expect(await fleet.values()).toEqual({});
     await save({ "a.yaml": configMap("a") });
@@ -264,6 +262,12 @@ describe("a version that the fleet has undone", () => {
     expect(await save({ "a.yaml": configMap("a"), "web.yaml": deployment("image: web:2", 2) })).toMatch(/^Undone/);
     expect(await fleet.values()).toEqual({ a: "1" });
     expect(await container()).toMatchObject({ image: "web:1", args: ["old"] });
+  });
+
+  it("is named beside a refused object", async () => {
+    const said = await save({ "x.yaml": object("Konfig", "x") });
+    expect(said).toMatch(/^Refused: .* Konfig x: .* Also undone, .* Deployment web: the last update was undone$/);
+    await expect.poll(fleet.events).toContain("Undone: Deployment web: the last update was undone");
   });
 
   it("gives way to a fix, with nothing left of the version that the fleet went back to", async () => {

@@ -31,7 +31,7 @@ it("the process finds the objects and the mistakes, and is started only after a 
   await fleet.round();
   expect(starts).toBe(1);
   changeFiles(fleet.home, { "shop/.env": "T G=1" });
-  expect(await fleet.round()).toMatch(/^InvalidManifest: shop\/.env:1: this line is not NAME=value/);
+  expect(await fleet.round()).toMatch(/^Refused: .* shop\/.env:1: this line is not NAME=value/);
   await fleet.round();
   expect(starts).toBe(2);
 }, 120_000);

@@ -74,9 +74,9 @@ export async function openGitServer(address = "127.0.0.1") {
       git("push", "--quiet", "--force", "--tags", "../fleet.git", "main");
       return git("rev-parse", "HEAD");
     },
-    /** Needs root. Its one key may only fetch this repository. */
-    async startSsh() {
-      const settings = ["AcceptEnv=GIT_PROTOCOL", `ForceCommand=git upload-pack ${home}/fleet.git`];
+    /** Needs root. Its one key may only fetch this repository. Debian 12's sshd lacks the default setting. */
+    async startSsh(protocolSettings = ["AcceptEnv=GIT_PROTOCOL"]) {
+      const settings = [...protocolSettings, `ForceCommand=git upload-pack ${home}/fleet.git`];
       const { port, secret, stranger } = stack.use(await startSshServer(home, address, settings));
       return { url: `ssh://root@${address}:${port}/fleet.git`, secret, stranger };
     },

@@ -18,6 +18,8 @@ import { silentLogger } from "../../src/lib/logger.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 
 export const sourcesPath = "/apis/bramble.io/v1/namespaces/default/manifestsources";
+/** Debian 13's program, which scripts/setup unpacks. */
+export const kustomizeProgram = join(import.meta.dirname, "../../.tools/kustomize");
 export const mergePatch = "application/merge-patch+json";
 
 export const configMap = (name: string, value = "1") =>
@@ -40,7 +42,13 @@ export async function openSourceFleet(parse: SourceParser = parseSource) {
   const informers = new SharedInformers(client, environment);
   const sources = informers.for(manifestSourceResource);
   void informers.run(signal);
-  const state = { board: "b1", whileSettling: () => {} };
+  const state = { board: "b1", whileSettling: () => {}, hasKustomize: true, canInstall: false };
+  const kustomize = {
+    find: () => (state.hasKustomize ? kustomizeProgram : undefined),
+    async install() {
+      state.hasKustomize = state.canInstall;
+    },
+  };
   const clock = {
     nowMs: Date.now,
     monotonicMs: () => 0,
@@ -52,7 +60,8 @@ export async function openSourceFleet(parse: SourceParser = parseSource) {
   };
   const ports: SourcePorts = {
     actAs: (account) => accountTransport(api.api, account),
-    openReader: async (uid, namespace) => sourceReader({ directory, uid, namespace, board: state.board, clock, parse }),
+    openReader: async (uid, namespace) =>
+      sourceReader({ directory, uid, namespace, board: state.board, clock, parse, kustomize }),
   };
   const syncs = new Map<string, SourceSync>();
   const create = async (path: string, object: object) => {
@@ -93,6 +102,13 @@ export async function openSourceFleet(parse: SourceParser = parseSource) {
       const [{ reason, message }] = (await api.get(`${sourcesPath}/${name}`)).body.status.conditions;
       return `${reason}: ${message}`;
     },
+    /** Accepts the revision that a condition's message names. */
+    accept(said: string) {
+      const annotations = { "bramble.io/accept": /accept=(\w+)$/.exec(said)?.[1] };
+      return api.send("PATCH", `${sourcesPath}/fleet`, { metadata: { annotations } }, mergePatch);
+    },
+    /** Makes the status one of release 0.6.0, which records no files. */
+    forgetFiles: () => api.send("PATCH", `${sourcesPath}/fleet/status`, { status: { files: null } }, mergePatch),
     /** The next leader has only what is stored. */
     async changeLeader(board = "b1") {
       for (const sync of syncs.values()) await sync.close();

@@ -4,6 +4,7 @@ import { manifestObjects } from "../../api/rules/manifests/manifest-object.ts";
 import { type FieldLines, type ObjectInFile, placeObject } from "../../api/rules/manifests/placed-object.ts";
 import { pathSegment } from "../../api/validation/names.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { findPlaceholderProblem } from "../../lib/placeholder-file.ts";
 import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { eachYamlDocument, type YamlDocument } from "../yaml/yaml-document.ts";
 import { yamlValue } from "../yaml/yaml-value.ts";
@@ -19,10 +20,8 @@ export function* objectsOfFile(file: ManifestFile): Generator<ObjectInFile> {
   const { path, bytes } = file;
   // A file is empty while a program rewrites it, and often after a power cut. That must not prune its objects.
   if (bytes.length === 0) throw new UsageError(`${path} is empty: fill it or delete it`);
-  if (/(^|\/)(kustomization|chart)\.ya?ml$/i.test(path))
-    throw new UsageError(
-      `${path}: Kustomize and Helm are not run: run them yourself, and save their output in a separate folder`,
-    );
+  const problem = findPlaceholderProblem(bytes);
+  if (problem !== undefined) throw new UsageError(`${path} ${problem}`);
   try {
     for (const document of eachYamlDocument(textOfBytes(bytes))) yield* objectsOfDocument(file, document);
   } catch (cause) {

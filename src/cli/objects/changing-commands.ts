@@ -72,9 +72,11 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
     .option("--ignore-not-found", "do not fail if an object does not exist", false)
     .addOption(dryRunOption())
     .action(async (words: string[], flags: Flags & DeleteFileFlags & Parameters<typeof deleteObjects>[3]) => {
-      const { filename } = flags;
-      const { objects, ignoreNotFound } =
-        filename === undefined ? { objects: [], ignoreNotFound: false } : await input.toDelete({ ...flags, filename });
+      const { filename = [], kustomize } = flags;
+      const hasFiles = filename.length > 0 || kustomize !== undefined;
+      const { objects, ignoreNotFound } = hasFiles
+        ? await input.toDelete({ ...flags, filename })
+        : { objects: [], ignoreNotFound: false };
       await deleteObjects(await open(flags), words, objects, {
         ...flags,
         ...(ignoreNotFound && { ignoreNotFound }),
@@ -100,7 +102,12 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
 function addManifestOptions(command: Command, input: InputFormat): Command {
   return input
     .addOptions(namespacedCommand(command))
-    .requiredOption("-f, --filename <files...>", `${input.files}: files, directories, or - for standard input`)
+    .addOption(
+      new Option("-f, --filename <files...>", `${input.files}: files, directories, or - for standard input`).default(
+        [],
+        "none",
+      ),
+    )
     .option("-R, --recursive", "include subdirectories", false)
     .option("--server-side", "always on; accepted as in kubectl", true)
     .option("--force-conflicts", "take over fields that other managers have set", false)

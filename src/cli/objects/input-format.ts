@@ -1,5 +1,6 @@
 /** How `apply`, `diff` and `delete` turn the files of `-f` into objects. */
 import type { Command } from "commander";
+import { UsageError } from "../../lib/errors.ts";
 import type { PruneFlags } from "./find-pruned.ts";
 import { readManifests } from "./manifests.ts";
 import type { PlaceFlags } from "./object-options.ts";
@@ -9,6 +10,8 @@ import type { PlainObject } from "./plain-object.ts";
 export interface FileFlags extends PlaceFlags {
   readonly filename: readonly string[];
   readonly recursive: boolean;
+  /** The folder of a kustomization, instead of files. */
+  readonly kustomize?: string;
 }
 
 export interface BatchFlags extends FileFlags, PruneFlags {
@@ -39,3 +42,25 @@ export const manifestFormat: InputFormat = {
   batches: async (_, { filename, recursive }) => [{ objects: readManifests(filename, recursive) }],
   toDelete: async ({ filename, recursive }) => ({ objects: readManifests(filename, recursive) }),
 };
+
+/** Returns the objects of the kustomization in a folder. Throws `UsageError`. */
+export type ReadKustomization = (folder: string) => Promise<readonly PlainObject[]>;
+
+/** Adds `-k` to a format. */
+export function addKustomizeOption(format: InputFormat, read: ReadKustomization): InputFormat {
+  const readAlone = (folder: string, { filename, recursive }: FileFlags) => {
+    if (filename.length > 0 || recursive) throw new UsageError("-k cannot be used with -f or -R: give only one");
+    return read(folder);
+  };
+  return {
+    ...format,
+    addOptions: (command) =>
+      format.addOptions(command).option("-k, --kustomize <folder>", "the objects of a kustomization, instead of -f"),
+    batches: async (session, flags) =>
+      flags.kustomize === undefined
+        ? format.batches(session, flags)
+        : [{ objects: await readAlone(flags.kustomize, flags) }],
+    toDelete: async (flags) =>
+      flags.kustomize === undefined ? format.toDelete(flags) : { objects: await readAlone(flags.kustomize, flags) },
+  };
+}

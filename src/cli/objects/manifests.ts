@@ -7,7 +7,8 @@ import type { FileDecrypter } from "../../api-machinery/sops/file-decrypter.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
-import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { textOfBytes, UnreadableTextError, decodeLeniently } from "../../lib/text-of-bytes.ts";
+import { findPlaceholderProblem } from "../../lib/placeholder-file.ts";
 
 const standardInput = 0;
 
@@ -62,6 +63,10 @@ export async function decryptAndParse(file: ManifestFile, decrypter: FileDecrypt
 }
 
 function parseManifestFile(bytes: Uint8Array, shown: string): PlainObject[] {
+  const problem = findPlaceholderProblem(bytes);
+  if (problem !== undefined) throw new UsageError(`${shown} ${problem}`);
+  if (/(^|[/\\])kustomization\.ya?ml$/i.test(shown) && !decodeLeniently(bytes).includes("fluxcd.io/"))
+    throw new UsageError(`${shown} is a kustomization: name its folder with -k instead of -f`);
   const documents = withFileNameInErrors(shown, () => parseYaml(textOfBytes(bytes)).map(yamlValue));
   return documents.flatMap((value, index) => manifestObjects(value, `${shown}, document ${index + 1}`));
 }

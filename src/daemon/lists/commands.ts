@@ -8,6 +8,7 @@ import { boardsAddCommands } from "../../capabilities/install/linux/boards-add-c
 import { cardCommands } from "../../capabilities/install/linux/card-commands.ts";
 import { monitoringCommands } from "../../capabilities/monitoring/linux/commands.ts";
 import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
+import { sourceCommands } from "../../capabilities/sources/linux/commands.ts";
 import { theftCommands } from "../../capabilities/theft/cli/theft-commands.ts";
 import { updateCommands } from "../../capabilities/updates/cli/update-commands.ts";
 import { upgradeCommands } from "../../capabilities/upgrades/linux/commands.ts";
@@ -25,6 +26,7 @@ export const commandSets = [
   upgradeCommands(uploadFile),
   backupCommands(claimOperations, async (...given) => (await import("../commands/restore.ts")).restoreFleet(...given)),
   composeCommands(loadBuiltImage),
+  sourceCommands,
   rolloutCommands,
   volumeCommands,
   theftCommands(holdingFinders),

@@ -1,5 +1,5 @@
 /** Distinguishes Compose files from manifests without loading the converter. */
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
 
 /** The default file names, in the order in which Docker Compose tries them. */
 export const composeFileNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
@@ -28,13 +28,4 @@ export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   if (/^["']?(services|include)["']? *:/m.test(text)) return true;
   if (/\b(apiVersion|kind|metadata)\b/.test(text)) return false;
   return /^[ {]*["']?services["']? *:|^[\w.-]+: *\r?\n {1,4}(image|build):/m.test(text);
-}
-
-/** Decodes the bytes as text, and ignores an invalid encoding. The file's parser reports that later. */
-function decodeLeniently(bytes: Uint8Array): string {
-  try {
-    return textOfBytes(bytes);
-  } catch {
-    return new TextDecoder().decode(bytes);
-  }
 }

@@ -9,7 +9,7 @@ export function composeCommands(loadBuiltImage: ComposeActions["loadBuiltImage"]
     actions: {
       buildImage: async (...given) => (await import("./build-image.ts")).buildImage(...given),
       loadBuiltImage,
-      readAgeKeys: async () => (await import("./age-keys.ts")).readAgeKeys(),
+      readAgeKeys: async () => (await import("../../../platform/host/age-keys.ts")).readAgeKeys(),
     },
     extend: (actions, io) => ({
       inputFormat: composeFormat(actions),

@@ -47,6 +47,7 @@ export const manifestSourceSpecSchema = define(
   {
     git: gitSchema.optional(),
     folder: text,
+    exclude: z.array(z.string()).optional(),
     serviceAccountName: requiredText,
     decryption: decryptionSchema.optional(),
     variablesFrom: z.array(variablesSchema).optional(),
@@ -57,6 +58,8 @@ export const manifestSourceSpecSchema = define(
   {
     git: "A repository. Give this or `folder`.",
     folder: "An absolute path on the leader. Any voter may become the leader.",
+    exclude:
+      "Files and folders that are not searched for manifests: patterns as in `.gitignore`, relative to the folder.",
     serviceAccountName: "The ServiceAccount in this namespace with whose rights the objects are applied and pruned.",
     decryption: "The keys for files that SOPS has encrypted.",
     variablesFrom: "Secrets with variables for Compose projects. A later one overrides an earlier one.",
@@ -82,15 +85,18 @@ export function formatSourceLocation({ git, folder = "" }: Spec): string {
 
 const intervalSeconds = { min: 5, max: 86_400 };
 const lengthMax = 1_024;
+const patternsMax = 100;
 
 export function validateSourceSpec(spec: Spec): Cause[] {
-  const { git, folder, intervalSeconds: seconds } = spec;
+  const { git, folder, exclude = [], intervalSeconds: seconds } = spec;
   const { min, max } = intervalSeconds;
   return [
     ...(git === undefined && folder === undefined ? [required("spec.git", "or `folder`")] : []),
     ...(git !== undefined && folder !== undefined ? [forbidden("spec.folder", "give either `git` or `folder`")] : []),
     ...(git === undefined ? [] : validateGit(git)),
     ...validateText(folder, checkFolderPath, "spec.folder"),
+    ...(exclude.length > patternsMax ? [forbidden("spec.exclude", `must have at most ${patternsMax} patterns`)] : []),
+    ...exclude.flatMap((pattern, index) => validateText(pattern, checkExcludePattern, `spec.exclude[${index}]`)),
     ...validateText(spec.serviceAccountName, dnsSubdomain, "spec.serviceAccountName"),
     ...validateText(spec.decryption?.secretName, dnsSubdomain, "spec.decryption.secretName"),
     ...validateEach(spec.variablesFrom, "spec.variablesFrom", ({ secretName, path }, field) => [
@@ -146,6 +152,12 @@ const checkInnerPath: TextRule = (path) => checkPlainText(path) ?? innerPath(pat
 
 const checkFolderPath: TextRule = (path) =>
   checkPlainText(path) ?? (path.startsWith("/") ? innerPath(path.replace(/^\/+/, "")) : "must be an absolute path");
+
+const checkExcludePattern: TextRule = (pattern) =>
+  checkPlainText(pattern) ??
+  (/^[\s./]*$|^\s*!|(^|\/)\.\.(\/|$)/.test(pattern)
+    ? "must name files to leave out, such as docs/ or *.json, without ! or .."
+    : undefined);
 
 const checkPlainText: TextRule = (value) => {
   if (value.length > lengthMax) return `must be no more than ${lengthMax} characters`;

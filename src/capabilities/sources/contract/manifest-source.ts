@@ -16,7 +16,7 @@ const prefix = definitionPrefix.bramble;
 export const syncedCondition = "Synced";
 /** The reason of `Synced` while a workload stays on the version that the fleet rolled back to. */
 export const undoneReason = "Undone";
-/** On a source: the revision that a person has accepted, although it is empty, is rewritten, or changes a held project. */
+/** On a source: the revision that a person has accepted, although it is empty or rewritten, loses objects, or changes a held project. */
 export const acceptAnnotation = "bramble.io/accept";
 
 const appliedObjectSchema = define(`${prefix}.AppliedObject`, "An object that a source manages.", {
@@ -51,6 +51,7 @@ const manifestSourceSchema = define(
         appliedTime: time,
         objects: z.array(appliedObjectSchema).optional(),
         earlierProjects: z.array(earlierProjectSchema).optional(),
+        files: z.array(z.string()).optional(),
         conditions: mapList(conditionSchema, "type").optional(),
       },
       {
@@ -59,6 +60,7 @@ const manifestSourceSchema = define(
         appliedTime: "When that revision was first applied.",
         objects: "The objects that the source has applied, and may prune.",
         earlierProjects: "The Compose projects that still run as an earlier release has converted them.",
+        files: "The files that those objects come from. A revision in which one is no longer a manifest is held back.",
         conditions: "`Synced`, with the file and line of a mistake.",
       },
     ).default({}),

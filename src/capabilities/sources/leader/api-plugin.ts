@@ -1,4 +1,5 @@
 /** The additions of this capability to the API server. */
+import { isOfKind } from "../../../api/resource.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
 import { manifestSourceResource } from "../contract/manifest-source.ts";
@@ -6,7 +7,14 @@ import { requireSourceRights } from "./require-source-rights.ts";
 
 export const sourcesApiPlugin: ApiPlugin = {
   admission: { authorize: [requireSourceRights] },
-  features: [{ name: "ManifestSources", since: "0.5.0", kinds: [manifestSourceResource] }],
+  features: [
+    { name: "ManifestSources", since: "0.5.0", kinds: [manifestSourceResource] },
+    {
+      name: "exclude patterns",
+      since: "0.7.0",
+      isUsedBy: (object) => isOfKind(manifestSourceResource, object) && object.spec.exclude !== undefined,
+    },
+  ],
   clusterRoles: [
     clusterRole("bramble:manifest-source-reader", [rule(readVerbs, "bramble.io", "manifestsources")], ["view"]),
     clusterRole("bramble:manifest-source-writer", [rule(writeVerbs, "bramble.io", "manifestsources")], ["edit"]),

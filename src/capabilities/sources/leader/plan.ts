@@ -9,16 +9,9 @@ import { sourceAnnotation, templateAnnotation } from "../../../api/rules/manifes
 import { contentVersion } from "../../../lib/content-version.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
-import {
-  type AppliedObject,
-  acceptAnnotation,
-  type EarlierProject,
-  type ManifestSource,
-  shortRevision,
-  syncedCondition,
-  undoneReason,
-} from "../contract/manifest-source.ts";
-import { type Snapshot, SourceError } from "./ports.ts";
+import { type AppliedObject, acceptAnnotation, type EarlierProject, type ManifestSource, shortRevision, syncedCondition, undoneReason } from "../contract/manifest-source.ts";
+import { type Snapshot, SourceError, type PassedOver } from "./ports.ts";
+import { describeLostObjects, listAppliedFiles } from "./lost-objects.ts";
 
 export function revisionName({ spec }: ManifestSource, revision: string): string {
   return `${spec.git === undefined ? "revision" : "commit"} ${shortRevision(revision)}`;
@@ -43,14 +36,24 @@ export function withoutApproval(source: ManifestSource, revision: string): Manif
 export function findApprovalError(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
   const { spec, status } = source;
   const { revision, origin, objects, isRewritten, changedMs } = snapshot;
-  if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
   if (isAccepted(source, revision)) return undefined;
   const shown = revisionName(source, revision);
   const accept = formatAcceptCommand(source, revision);
+  // After a failure nothing is pruned, and the objects of the failed project are missing for a known reason.
+  const lost = snapshot.failures.length === 0 ? describeLostObjects(snapshot, source) : undefined;
+  if (lost !== undefined)
+    return new SourceError(
+      "InvalidManifest",
+      `${shown} is not applied, because ${lost}. Correct the files, or accept the loss of these objects: ${accept}`,
+    );
+  if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
   if (objects.length === 0) {
     const remedy = status.objects === undefined ? "" : `. To remove all objects of this source, run: ${accept}`;
     const place = spec.folder ?? spec.git?.path ?? "the repository";
-    return new SourceError("Empty", `${shown} has no objects in ${place}: check the path, or add manifests${remedy}`);
+    return new SourceError(
+      "Empty",
+      `${shown} has no objects in ${place}: check the path, or add manifests${describePassedOver(snapshot.passedOver)}${remedy}`,
+    );
   }
   if (isRewritten === true)
     return new SourceError(
@@ -137,10 +140,21 @@ export interface SyncCondition {
   readonly message: string;
 }
 
-export function roundToCondition(shown: string, round: Round): SyncCondition {
+function describePassedOver([first, ...more]: readonly PassedOver[]): string {
+  if (first === undefined) return "";
+  return `. Passed over: ${first.path} (${first.why})${more.length > 0 ? ` and ${more.length} more` : ""}`;
+}
+
+export function roundToCondition(shown: string, round: Round, passedOver: readonly PassedOver[]): SyncCondition {
   const { objects, failures, undone, notes = [], holding } = round;
-  const summarizeMessages = ([first, ...more]: readonly string[]) =>
-    toOneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
+  const summarizeMessages = ([first, ...more]: readonly string[], lengthMax = 700) =>
+    toOneLine(first ?? "", lengthMax) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
+  if (failures.length > 0 && undone.length > 0)
+    return {
+      status: "False",
+      reason: "Refused",
+      message: `${shown} is applied in part: ${summarizeMessages(failures, 500)}. Also undone, until you push a fix: ${summarizeMessages(undone, 300)}`,
+    };
   if (failures.length > 0)
     return {
       status: "False",
@@ -157,7 +171,7 @@ export function roundToCondition(shown: string, round: Round): SyncCondition {
   const noted =
     notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${summarizeMessages(notes)}`;
   const held = holding?.messages.length ? `. ${summarizeMessages(holding.messages)}` : "";
-  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${held}${noted}` };
+  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${held}${describePassedOver(passedOver)}${noted}` };
 }
 
 /** Builds the status. It omits the time of the last check, so that an unchanged source causes no write. */
@@ -175,12 +189,14 @@ export function buildSourceStatus(
   const { snapshot, round } = applied;
   const { revision, origin } = snapshot;
   const appliedTime = revision === status.revision ? status.appliedTime : now;
+  const files = listAppliedFiles(snapshot, status, round.failures.length > 0);
   return {
     revision,
     origin,
     appliedTime,
     ...(round.objects.length > 0 && { objects: [...round.objects] }),
     ...(round.holding?.earlierProjects.length && { earlierProjects: [...round.holding.earlierProjects] }),
+    ...(round.objects.length > 0 && files !== undefined && { files }),
     conditions,
   };
 }

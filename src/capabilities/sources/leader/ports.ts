@@ -15,9 +15,7 @@ export interface SourcePorts {
 /** Reads one source's manifests, and caches them while they are unchanged. Both read methods throw `SourceError`. */
 export interface SourceReader {
   readRepository(request: RepositoryRequest, signal: AbortSignal): Promise<Snapshot>;
-  readFolder(folder: string, signal: AbortSignal): Promise<Snapshot>;
-  /** Sets the Secrets for the next reads. If they have changed, the files are parsed again. */
-  useSecrets(secrets: SourceSecrets): void;
+  readFolder(request: FolderRead, signal: AbortSignal): Promise<Snapshot>;
   /** Frees the cached data. */
   close(): Promise<void>;
 }
@@ -29,7 +27,19 @@ export interface SourceSecrets {
   readonly variables: readonly { readonly path: string; readonly values: readonly (readonly [string, string])[] }[];
 }
 
+/** The settings of a source that decide how its files become objects. */
+export interface ReadSettings {
+  readonly exclude: readonly string[];
+  readonly secrets: SourceSecrets;
+}
+
+export interface FolderRead {
+  readonly folder: string;
+  readonly settings: ReadSettings;
+}
+
 export interface RepositoryRequest {
+  readonly settings: ReadSettings;
   readonly git: GitManifests;
   /** The data of the source's Secret, in base64. */
   readonly secret: Readonly<Record<string, string>>;
@@ -45,6 +55,14 @@ export interface SourceProject extends Pick<ProjectObjects, "key" | "shared"> {
   readonly changes: readonly string[];
 }
 
+/** A file or folder that is not applied, and why. */
+export interface PassedOver {
+  readonly path: string;
+  readonly why: string;
+  /** Set for an unused file in the folder of a Compose project. */
+  readonly isOfProject?: boolean;
+}
+
 export interface Snapshot {
   /** A commit, or a digest of a folder's manifests. */
   readonly revision: string;
@@ -53,6 +71,13 @@ export interface Snapshot {
   readonly objects: readonly PlacedObject[];
   /** The snapshot's Compose projects, whose objects are among `objects`. */
   readonly projects?: readonly SourceProject[];
+  /** The mistakes of Compose projects that could not be converted. */
+  readonly failures: readonly string[];
+  /** The files that the objects come from. */
+  readonly files: readonly string[];
+  readonly passedOver: readonly PassedOver[];
+  /** The paths of the kustomizations that were read. */
+  readonly kustomizations: readonly string[];
   /** Whether the history was rewritten: the last applied commit is not among this commit's ancestors. */
   readonly isRewritten?: boolean;
   /** For a folder: the wall-clock time of its last change. */
@@ -68,6 +93,7 @@ export class SourceError extends Error {
     | "NotFound"
     | "TooLarge"
     | "InvalidManifest"
+    | "MissingProgram"
     | "Rewritten"
     | "Outdated"
     | "Empty";

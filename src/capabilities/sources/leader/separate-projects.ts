@@ -34,7 +34,8 @@ interface Namespace {
   wasApplied(object: PlainObject): boolean;
 }
 
-export function separateProjects({ objects: all, projects = [] }: Snapshot, namespace: Namespace): Separation {
+export function separateProjects(snapshot: Snapshot, namespace: Namespace): Separation {
+  const { objects: all, projects = [] } = snapshot;
   const { live } = namespace;
   const ofProjects = new Set(projects.flatMap(({ objects }) => objects));
   const manifests = all.filter((object) => !ofProjects.has(object));
@@ -44,8 +45,10 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
   const plain = parseWorkloads(beside).map(({ object }) => object);
   const serviceNames = ({ objects }: SourceProject) =>
     parseWorkloads(objects.map(({ object }) => object)).map(({ service }) => service);
-  // A workload is taken over if its project was renamed, or its service has moved to another project.
+  // A workload is taken over if its project was renamed, or its service has moved to another project. That is
+  // unknown while a project cannot be converted.
   const mayTakeOver = ({ object, project, service }: DataWorkload) =>
+    snapshot.failures.length === 0 &&
     namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
     !projects.some((each) => each.key === project && serviceNames(each).includes(service));
   const mayReplace = (object: PlainObject) =>
@@ -53,7 +56,7 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
   const running = new Set(parseWorkloads(live).map(({ service }) => service));
   const isNew = (project: SourceProject) => !serviceNames(project).some((service) => running.has(service));
   const objects: PlacedObject[] = [];
-  const failures: string[] = [];
+  const failures = [...snapshot.failures];
   const notes: string[] = [];
   const warnings: string[] = [];
   // Running projects come first, so they keep their claim names.

@@ -17,19 +17,11 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { workloadKinds } from "../../compose/contract/workload-data.ts";
-import { type ManifestSource, manifestSourceResource, shortRevision } from "../contract/manifest-source.ts";
+import { type ManifestSource, manifestSourceResource, shortRevision, undoneReason } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound, hasApplied } from "./apply-round.ts";
 import { holdProjects } from "./hold-projects.ts";
-import {
-  buildSourceStatus,
-  findApprovalError,
-  type Round,
-  revisionName,
-  roundToCondition,
-  type SyncCondition,
-  withoutApproval,
-} from "./plan.ts";
+import { buildSourceStatus, findApprovalError, type Round, revisionName, roundToCondition, type SyncCondition, withoutApproval } from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
@@ -90,7 +82,7 @@ export class SourceSync {
     const current = this.#cachedSource(source);
     if (current === undefined || !sameJson(current.spec, source.spec)) return done;
     const round = await this.#applySnapshot(source, snapshot, signal);
-    const verdict = roundToCondition(revisionName(source, snapshot.revision), round);
+    const verdict = roundToCondition(revisionName(source, snapshot.revision), round, snapshot.passedOver);
     return this.#writeStatus(source, verdict, { snapshot, round }, signal);
   }
 
@@ -115,13 +107,14 @@ export class SourceSync {
       return found;
     };
     const secret = git?.secretName === undefined ? undefined : await getSecret(git.secretName);
-    this.#reader.useSecrets(await readSourceSecrets(spec, getSecret));
+    const secrets = await readSourceSecrets(spec, getSecret);
     // Switching to another repository or branch is deliberate, and does not count as a rewritten history.
     const after =
       status.origin === formatSourceLocation(spec) && git?.allowRewrites !== true ? status.revision : undefined;
+    const settings = { exclude: spec.exclude ?? [], secrets };
     const snapshot = await (git === undefined
-      ? this.#reader.readFolder(folder, signal)
-      : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after }, signal));
+      ? this.#reader.readFolder({ folder, settings }, signal)
+      : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after, settings }, signal));
     const objection = findApprovalError(snapshot, source);
     if (objection !== undefined) throw objection;
     return snapshot;
@@ -149,7 +142,7 @@ export class SourceSync {
         pausedMs = clock.monotonicMs();
       },
     };
-    if (snapshot.projects === undefined) return applyRound(options, snapshot.objects);
+    if (snapshot.projects === undefined) return applyRound(options, snapshot.objects, snapshot.failures);
     return projectRounds.run(namespace, async () => {
       const wasApplied = ({ apiVersion, kind, metadata }: PlainObject) =>
         hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
@@ -211,18 +204,27 @@ export class SourceSync {
       await informers.for(manifestSourceResource).whenCaughtUp(written.metadata.resourceVersion, signal);
       const { reason, message } = verdict;
       const type = verdict.status === "False" ? "Warning" : "Normal";
-      const { failures = [], undone = [] } = applied?.round ?? {};
-      const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
-      for (const text of [message, ...further]) this.#recordEvent(source, { type, reason, message: text });
-      for (const text of applied?.round.holding?.messages.slice(0, notesMax) ?? [])
-        this.#recordEvent(source, { type: "Warning", reason: "ComposeChange", message: text });
-      for (const note of applied?.round.notes?.slice(0, notesMax) ?? [])
-        this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message: note });
+      this.#recordEvent(source, { type, reason, message });
+      if (applied !== undefined) this.#recordDetails(source, applied.snapshot, applied.round);
     }
     if (verdict === suspended) return done;
     const isNewFailure =
       verdict.status === "False" && !sameJson(conditionReasons(status), conditionReasons(source.status));
     return { kind: "after", delayMs: isNewFailure ? firstRetryMs : source.spec.intervalSeconds * 1_000 };
+  }
+
+  /** Records what the condition's message has no room for. */
+  #recordDetails(source: ManifestSource, { passedOver }: Snapshot, round: Round): void {
+    const { failures, undone, notes = [], holding } = round;
+    const warn = (reason: string, messages: readonly string[]) => {
+      for (const message of messages) this.#recordEvent(source, { type: "Warning", reason, message });
+    };
+    warn("Refused", failures.slice(1, eventsMax));
+    warn(undoneReason, undone.slice(failures.length > 0 ? 0 : 1, eventsMax));
+    warn("ComposeChange", holding?.messages.slice(0, notesMax) ?? []);
+    warn("ComposeNote", notes.slice(0, notesMax));
+    for (const { path, why } of passedOver.slice(1, eventsMax))
+      this.#recordEvent(source, { type: "Normal", reason: "PassedOver", message: `${path}: ${why}` });
   }
 
   #recordEvent(source: ManifestSource, event: EventDetails): void {

@@ -10,10 +10,12 @@ import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/
 import { loadProject } from "../../compose/contract/load/load-project.ts";
 import { ComposeError, formatNote, type Note } from "../../compose/contract/notes.ts";
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
-import { SourceError } from "../leader/ports.ts";
+import { SourceError, type PassedOver } from "../leader/ports.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
 import { findSecretVariables } from "./source-decrypter.ts";
+import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
+import { foreignReason } from "./foreign-files.ts";
 
 /** The source's root as the converter sees it. No real path of a board is below it. */
 const root = "/.source";
@@ -24,14 +26,57 @@ const notesMax = 200;
 
 const formatNotes = (notes: readonly Note[]) => notes.slice(0, notesMax).map(formatNote);
 
-/** Yields the projects with their objects, and returns the files that are plain manifests. */
+/** The files that remain after the Compose projects, and the real paths of those that the projects have read. */
+interface Remaining {
+  readonly files: readonly ManifestFile[];
+  readonly used: ReadonlySet<string>;
+}
+
+/** Yields the projects with their objects or their mistake. Adds unused files of their folders to `passedOver`. */
 export async function* convertComposeProjects(
   { tree, namespace, secrets }: ParseRequest,
   files: readonly ManifestFile[],
   decrypter: FileDecrypter,
-): AsyncGenerator<SourceItem, readonly ManifestFile[]> {
+  passedOver: PassedOver[],
+): AsyncGenerator<SourceItem, Remaining> {
   const lazy = new LazyFiles(tree, files);
-  const candidates = files.filter(({ path, bytes }) => isComposeFile(path, bytes)).map(({ path }) => `${root}/${path}`);
+  const texts = new Map(
+    files.flatMap(({ path, bytes }) =>
+      isComposeFile(path, bytes) ? [[`${root}/${path}`, decodeLeniently(bytes)]] : [],
+    ),
+  );
+  const { mainFiles, folders } = findProjects([...texts.keys()]);
+  const failedFolders: string[] = [];
+  for (const path of mainFiles) {
+    if (lazy.used.has(path)) continue;
+    const folder = posix.dirname(path);
+    const defaultName = folder === root ? namespace : undefined;
+    const secretVariables = findSecretVariables(secrets, posix.relative(root, path));
+    const request = { paths: [path], workingFolder: root, defaultName, secretVariables } as const;
+    const converted = await lazy.convertWithLoading((files) =>
+      decrypter.runWithDecryption((decrypt) => convertProject(loadProject({ ...request, files, decrypt }), { namespace })),
+    );
+    if (!(converted instanceof ComposeError)) yield* listProjectItems(converted);
+    else if (isMeantAsCompose(path, texts.get(path) ?? "")) {
+      const beside = [...texts].flatMap(([each, text]) => (posix.dirname(each) === folder ? text : []));
+      yield reportFailure(converted, beside);
+      if (folders.includes(folder)) failedFolders.push(folder);
+    } else passedOver.push({ path: posix.relative(root, path), why: foreignReason });
+  }
+  const isIn = (path: string, list: readonly string[]) => list.some((folder) => isWithin(`${root}/${path}`, folder));
+  const used = new Set(Array.from(lazy.used, (path) => posix.relative(root, path)));
+  // A failed project may mount any file of its folder.
+  const unused = files.filter(({ path }) => !used.has(path) && !isIn(path, failedFolders));
+  // A project's folder often has empty or encrypted files of its applications.
+  const isOfProject = ({ path, bytes }: ManifestFile) => isIn(path, folders) && !hasManifestKeys(bytes);
+  passedOver.push(
+    ...unused.filter(isOfProject).map(({ path }) => ({ path, why: "its Compose project does not use it", isOfProject: true })),
+  );
+  return { files: unused.filter((file) => !isOfProject(file)), used };
+}
+
+/** Chooses the main file of each project, and lists the folders that belong to a project as a whole. */
+function findProjects(candidates: readonly string[]) {
   const usual = [...Map.groupBy(candidates, posix.dirname)].flatMap(([folder, paths]) =>
     composeFileNames
       .map((name) => `${folder}/${name}`)
@@ -39,29 +84,30 @@ export async function* convertComposeProjects(
       .slice(0, 1),
   );
   const folders = usual.map(posix.dirname);
-  const isOfProject = (path: string) => folders.some((folder) => isWithin(path, folder));
+  const others = candidates.filter((path) => !folders.some((folder) => isWithin(path, folder)));
   // Outer Compose files come first, because they may include the others.
-  for (const path of [
-    ...usual.toSorted((one, other) => one.length - other.length),
-    ...candidates.filter((each) => !isOfProject(each)),
-  ]) {
-    if (lazy.used.has(path)) continue;
-    const defaultName = posix.dirname(path) === root ? namespace : undefined;
-    const secretVariables = findSecretVariables(secrets, posix.relative(root, path));
-    const request = { paths: [path], workingFolder: root, defaultName, secretVariables } as const;
-    const converted = await lazy.convertWithLoading((files) =>
-      decrypter.runWithDecryption((decrypt) =>
-        convertProject(loadProject({ ...request, files, decrypt }), { namespace }),
-      ),
-    );
-    const { key, shared, notes, changes, objects } = converted;
-    yield { type: "project", project: { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) } };
-    for (const { object, at } of objects)
-      yield { type: "converted", found: { object, file: at.file, lines: JSON.stringify([at.line]) } };
-  }
-  const isManifest = ({ path, bytes }: ManifestFile) =>
-    !lazy.used.has(`${root}/${path}`) && (hasManifestKeys(bytes) || !isOfProject(`${root}/${path}`));
-  return files.filter(isManifest);
+  return { mainFiles: [...usual.toSorted((one, other) => one.length - other.length), ...others], folders };
+}
+
+function* listProjectItems({ key, shared, notes, changes, objects }: Converted): Generator<SourceItem> {
+  yield { type: "project", project: { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) } };
+  for (const { object, at } of objects)
+    yield { type: "converted", found: { object, file: at.file, lines: JSON.stringify([at.line]) } };
+}
+
+/** Whether a file that cannot be converted is a broken Compose file. Other tools have the key `services`, too. */
+function isMeantAsCompose(path: string, text: string): boolean {
+  if (isComposeFile(path, new Uint8Array())) return true;
+  return /^["']?services["']? *:/m.test(text) && /^\s+(image|build) *: *\S|[{,] *image *:/m.test(text);
+}
+
+/**
+ * Returns a mistake as the failure of its project alone. Throws `SourceError` if the project includes further files,
+ * because those could be taken for projects of their own. `texts` are the Compose files of the project's folder.
+ */
+function reportFailure({ message }: ComposeError, texts: readonly string[]): SourceItem {
+  if (texts.some((text) => /\b(include|extends)["']? *:/.test(text))) throw new SourceError("InvalidManifest", message);
+  return { type: "failure", message };
 }
 
 interface Entry extends Resolved {
@@ -83,7 +129,7 @@ class LazyFiles {
   }
 
   /** Repeats `convert`, loading the files that it asked for, until none is missing. Throws `SourceError`. */
-  async convertWithLoading(convert: (files: ProjectFiles) => Promise<Converted>): Promise<Converted> {
+  async convertWithLoading(convert: (files: ProjectFiles) => Promise<Converted>): Promise<Converted | ComposeError> {
     for (let round = 0; round < roundsMax; round += 1) {
       const missedEntries = new Set<string>();
       const missedContents = new Set<string>();
@@ -113,7 +159,7 @@ class LazyFiles {
         if (isComplete()) return converted;
       } catch (thrown) {
         if (!(thrown instanceof ComposeError)) throw thrown;
-        if (isComplete()) throw new SourceError("InvalidManifest", thrown.message);
+        if (isComplete()) return thrown;
       }
       await this.#loadMissingFiles([...missedEntries], [...missedContents]);
     }

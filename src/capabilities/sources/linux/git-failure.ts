@@ -36,7 +36,12 @@ const known: readonly (readonly [said: RegExp, reason: SourceError["reason"], wo
   ],
 ];
 
+/** The server does not send single files by their ids. */
+export class FilesRefusedError extends SourceError {}
+
 export function explainGitFailure(url: string, stderr: string): SourceError {
+  if (/unadvertised object|not our ref/.test(stderr))
+    return new FilesRefusedError("Unreachable", `${url} refuses a part of its newest commit. The fleet keeps trying`);
   const [, reason, words] = known.find(([said]) => said.test(stderr)) ?? [];
   if (reason !== undefined) return new SourceError(reason, `${url} ${words}`);
   const [, line = "git failed"] = /^(?:ssh|fatal|error): (?!remote error)(.*)/m.exec(stderr) ?? [];

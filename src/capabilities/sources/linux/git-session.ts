@@ -13,7 +13,7 @@ import { isInstalled } from "../../../platform/host/run-command.ts";
 import { fullRefName, isHttps } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
 import { buildGitAccess, type GitAccess } from "./git-access.ts";
-import { explainGitFailure, unreachableError } from "./git-failure.ts";
+import { explainGitFailure, FilesRefusedError, unreachableError } from "./git-failure.ts";
 import { checkFileSizes, type EntryType, type FileTree, limits } from "./manifest-tree.ts";
 import { gitUser, runGit } from "./run-git.ts";
 
@@ -86,10 +86,7 @@ export class GitSession {
   /** Fetches the newest commit, and returns it. */
   async fetch(): Promise<string> {
     if ((await this.#packedBytes()) > limits.downloadBytes / 4) await this.discard();
-    await this.#runForText(["init", "--quiet", "--bare", "--template="]);
-    await this.#runForText(["config", "--", "remote.origin.url", this.#request.git.url]);
-    await this.#fetchCommits(1);
-    return (await this.#runForText(["rev-parse", "--verify", `${localRef}^{commit}`])).trim();
+    return this.#fetchNewest();
   }
 
   /** The files of a fetched commit. Their contents are fetched when they are read. */
@@ -136,8 +133,24 @@ export class GitSession {
     return rm(join(this.#directory, "repository"), { recursive: true, force: true });
   }
 
-  async #fetchCommits(depth: number): Promise<void> {
-    await this.#runGitFetch([`--depth=${depth}`, "origin", `+${fullRefName(this.#request.git)}:${localRef}`]);
+  async #fetchNewest(options: readonly string[] = []): Promise<string> {
+    await this.#runForText(["init", "--quiet", "--bare", "--template="]);
+    await this.#runForText(["config", "--", "remote.origin.url", this.#request.git.url]);
+    await this.#fetchCommits(1, options);
+    return this.#readFetchedCommit();
+  }
+
+  async #readFetchedCommit(): Promise<string> {
+    return (await this.#runForText(["rev-parse", "--verify", `${localRef}^{commit}`])).trim();
+  }
+
+  async #fetchCommits(depth: number, options: readonly string[] = []): Promise<void> {
+    await this.#runGitFetch([
+      ...options,
+      `--depth=${depth}`,
+      "origin",
+      `+${fullRefName(this.#request.git)}:${localRef}`,
+    ]);
   }
 
   /** Fetches without file contents. A server that does not support this filter sends all files of the commit. */
@@ -149,10 +162,28 @@ export class GitSession {
     if ((await this.#packedBytes()) > 2 * limits.downloadBytes) throw this.#tooLargeError();
   }
 
+  /**
+   * Fetches files by their ids. A server may allow the filter and still refuse that, as with git's first protocol. Then
+   * this fetches the commit again with all its files.
+   */
+  async #fetchFiles(files: readonly Blob[]): Promise<"wanted" | "all"> {
+    try {
+      await this.#runGitFetch(["--stdin", "origin"], formatIdLines(files));
+      return "wanted";
+    } catch (thrown) {
+      if (!(thrown instanceof FilesRefusedError)) throw thrown;
+      const commit = await this.#readFetchedCommit();
+      await this.discard();
+      // After a push in between, the next round reads the newer commit.
+      if ((await this.#fetchNewest(["--no-filter"])) !== commit) throw thrown;
+      return "all";
+    }
+  }
+
   /** Returns the files' sizes, after fetching those that `missing` lists as `?ID`. */
   async #fetchFileSizes(files: readonly Blob[], missing: Set<string>): Promise<readonly number[]> {
     const wanted = files.filter(({ id }) => missing.delete(`?${id}`));
-    if (wanted.length > 0) await this.#runGitFetch(["--stdin", "origin"], formatIdLines(wanted));
+    if (wanted.length > 0 && (await this.#fetchFiles(wanted)) === "all") missing.clear();
     const sizes = (await this.#runGit(["cat-file", "--batch-check=%(objectsize)"], formatIdLines(files)))
       .toString()
       .split("\n");
@@ -192,7 +223,7 @@ export class GitSession {
   #tooLargeError(): SourceError {
     return new SourceError(
       "TooLarge",
-      `${this.#request.git.url} needs a download of more than 16 MB, or more memory than the leader has: keep the manifests in a smaller repository, or set uploadpack.allowFilter on its server`,
+      `${this.#request.git.url} needs a download of more than 16 MB, or more memory than the leader has: keep the manifests in a smaller repository, or set uploadpack.allowFilter and uploadpack.allowAnySHA1InWant on its server`,
     );
   }
 

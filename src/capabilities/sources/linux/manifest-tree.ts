@@ -56,33 +56,50 @@ export const limits = {
 
 const linksMax = 20;
 
-/** The real paths of the manifests in `folder` and below, in order. Hidden names are skipped. Throws `SourceError`. */
-export async function findManifestPaths(tree: FileTree, folder: string): Promise<string[]> {
+export const excludeAdvice = "If the source should ignore it, add it to spec.exclude";
+
+export function isKustomizationName(name: string): boolean {
+  return /^kustomization\.ya?ml$/i.test(name) || name === "Kustomization";
+}
+
+/**
+ * The real paths of the manifests and kustomizations in `folder` and below, in order. Hidden names are skipped.
+ * `isExcluded` gets paths relative to `folder`. Throws `SourceError`.
+ */
+export async function findManifestPaths(
+  tree: FileTree,
+  folder: string,
+  isExcluded: (path: string) => boolean,
+): Promise<string[]> {
   const found: string[] = [];
   const seen = new Set<string>();
   let entries = 0;
-  const visit = async (shown: string, { path, type }: Resolved): Promise<void> => {
+  const visit = async (shown: string, below: string, { path, type }: Resolved): Promise<void> => {
     if (type === "submodule")
-      throw invalidManifestError(`${shown} is a submodule, which is not fetched: give it a source of its own`);
-    const isWanted = type === "folder" || isManifestName(shown);
+      throw invalidManifestError(
+        `${shown} is a submodule, which is not fetched: give it a source of its own. ${excludeAdvice}`,
+      );
+    const isWanted = type === "folder" || isManifestName(shown) || isKustomizationName(posix.basename(shown));
     if (!isWanted || seen.has(path)) return;
     seen.add(path);
     if (type === "other") throw invalidManifestError(`${shown} is not a regular file: remove it`);
     if (type === "file") found.push(path);
     for (const name of type === "folder" ? (await tree.namesIn(path)).toSorted() : []) {
-      if (name.startsWith(".")) continue;
+      if (name.startsWith(".") || isExcluded(posix.join(below, name))) continue;
       if (++entries > limits.entries) throw tooLargeError(`there are more than ${limits.entries} files in ${folder}`);
       const inner = posix.join(path, name);
       const resolved = await resolveInTree(tree, path, name);
       if (resolved === undefined)
-        throw invalidManifestError(`the link ${inner} leads nowhere: create its target, or remove the link`);
-      await visit(inner, resolved);
+        throw invalidManifestError(
+          `the link ${inner} leads nowhere: create its target, or remove the link. ${excludeAdvice}`,
+        );
+      await visit(inner, posix.join(below, name), resolved);
     }
   };
   const start = await resolveInTree(tree, ".", folder);
   if (start?.type !== "folder")
     throw new SourceError("Empty", `${tree.name} has no folder ${folder}: restore it, or correct the source's path`);
-  await visit(folder, start);
+  await visit(folder, ".", start);
   return found;
 }
 
@@ -120,13 +137,17 @@ export async function resolveInTree(tree: FileTree, from: string, relative: stri
 /** Throws `SourceError` for files that are too large, before they are read. */
 export function checkFileSizes(files: readonly { readonly path: string; readonly size: number }[]): void {
   const large = files.find(({ size }) => size > limits.fileBytes);
-  if (large !== undefined) throw new SourceError("TooLarge", `${large.path} is larger than 1 MB: split the file`);
+  if (large !== undefined)
+    throw new SourceError("TooLarge", `${large.path} is larger than 1 MB: split the file. ${excludeAdvice}`);
   if (files.reduce((sum, { size }) => sum + size, 0) > limits.manifestBytes)
     throw tooLargeError("the manifests are larger than 4 MB");
 }
 
 export function tooLargeError(what: string): SourceError {
-  return new SourceError("TooLarge", `${what}: name a narrower folder, or divide it among several sources`);
+  return new SourceError(
+    "TooLarge",
+    `${what}: name a narrower folder, exclude files, or divide it among several sources`,
+  );
 }
 
 function invalidManifestError(message: string): SourceError {

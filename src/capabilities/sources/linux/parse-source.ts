@@ -1,12 +1,10 @@
 /** Turns the files of a source into objects. This can take seconds, so the leader runs it in another process. */
 import { type ObjectInFile, placeObject } from "../../../api/rules/manifests/placed-object.ts";
-import { type ManifestFile, objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { isComposeFile } from "../../compose/contract/is-compose.ts";
 import { SourceError } from "../leader/ports.ts";
-import { findManifestPaths, limits, tooLargeError } from "./manifest-tree.ts";
+import { limits, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
-import { createSourceDecrypter } from "./source-decrypter.ts";
+import { readItems } from "./read-items.ts";
 
 /** Yields a source's objects. Throws `SourceError` when a size limit is exceeded, to bound the leader's work. */
 export async function* parseSource(request: ParseRequest): AsyncGenerator<SourceItem> {
@@ -14,7 +12,7 @@ export async function* parseSource(request: ParseRequest): AsyncGenerator<Source
   let bytes = 0;
   try {
     for await (const item of readItems(request)) {
-      if (item.type !== "project") {
+      if ("found" in item) {
         if (++objects > limits.objects) throw tooLargeError(`there are more than ${limits.objects} objects`);
         bytes += checkObjectSize(item.found);
         if (bytes > limits.allObjectsBytes) throw tooLargeError("the objects are larger than 16 MB");
@@ -23,22 +21,6 @@ export async function* parseSource(request: ParseRequest): AsyncGenerator<Source
     }
   } catch (thrown) {
     throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
-  }
-}
-
-async function* readItems(request: ParseRequest): AsyncGenerator<SourceItem> {
-  const { tree, folder, secrets } = request;
-  const decrypter = createSourceDecrypter(secrets);
-  let files: readonly ManifestFile[] = await tree.read(await findManifestPaths(tree, folder));
-  if (files.some(({ path, bytes }) => isComposeFile(path, bytes))) {
-    const { convertComposeProjects } = await import("./compose-projects.ts");
-    files = yield* convertComposeProjects(request, files, decrypter);
-  }
-  for (const file of files) {
-    for (const found of objectsOfFile(await decrypter.decryptManifest(file))) {
-      const object = await decrypter.decryptSecretData(found.object, found.file);
-      yield { type: "manifest", found: { ...found, object } };
-    }
   }
 }
 

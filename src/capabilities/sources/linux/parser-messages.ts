@@ -1,7 +1,7 @@
 /** The messages between the leader and its parser process. The leader answers each one that does not end the work. */
-import type { SourceError, SourceSecrets } from "../leader/ports.ts";
+import type { SourceError } from "../leader/ports.ts";
 import type { TreeCall } from "./manifest-tree.ts";
-import type { SourceItem } from "./source-content.ts";
+import type { SourceItem, ParseRequest } from "./source-content.ts";
 
 /** The argument that makes the program run the parser. */
 export const parserWord = "parse-source";
@@ -15,9 +15,6 @@ export type ParserMessage =
   | { readonly type: "done" }
   | { readonly type: "refused"; readonly reason: SourceError["reason"]; readonly message: string };
 
-export interface ParserTask {
+export interface ParserTask extends Omit<ParseRequest, "tree"> {
   readonly treeName: string;
-  readonly folder: string;
-  readonly namespace: string;
-  readonly secrets: SourceSecrets;
 }

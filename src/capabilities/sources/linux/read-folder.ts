@@ -92,7 +92,8 @@ async function digestOfAnswer(answer: Promise<unknown>): Promise<string> {
     .digest("base64");
 }
 
-function openFolder(root: string, name: string): OpenFolder {
+/** Opens the folder at the real path `root`. `name` is its name in messages. */
+export function openFolder(root: string, name: string): OpenFolder {
   const hash = createHash("sha256");
   let changedMs = 0;
   const sizeOf = async (path: string) => {

@@ -1,38 +1,48 @@
 /** The port to the parser of a source's files, and the objects that it finds. */
 import { type ObjectInFile, type PlacedObject, placeObject } from "../../../api/rules/manifests/placed-object.ts";
-import type { Snapshot, SourceProject, SourceSecrets } from "../leader/ports.ts";
+import { type Snapshot, type SourceProject, type ReadSettings, SourceError } from "../leader/ports.ts";
 import type { FileTree } from "./manifest-tree.ts";
 
-export interface ParseRequest {
+export interface ParseRequest extends ReadSettings {
   readonly tree: FileTree;
   /** The folder of the manifests in the tree. */
   readonly folder: string;
   /** The namespace that Compose projects are converted for. */
   readonly namespace: string;
-  readonly secrets: SourceSecrets;
+  /** The program `kustomize` if the leader has it, and a folder in memory for its files. */
+  readonly kustomize: { readonly program: string | undefined; readonly scratch: string };
 }
 
 /** One result of parsing. A project comes before its objects. */
 export type SourceItem =
   | { readonly type: "project"; readonly project: Omit<SourceProject, "objects"> }
+  | { readonly type: "failure"; readonly message: string }
+  | ({ readonly type: "files" } & Pick<Snapshot, "passedOver" | "kustomizations">)
   | { readonly type: "converted" | "manifest"; readonly found: ObjectInFile };
 
 /** Parses a source's files into objects. Throws `SourceError`, and passes on errors from reading the files. */
 export type SourceParser = (request: ParseRequest, signal: AbortSignal) => AsyncIterable<SourceItem>;
 
-export type SourceContent = Pick<Snapshot, "objects" | "projects">;
+export type SourceContent = Omit<Snapshot, "revision" | "origin" | "isRewritten" | "changedMs">;
 
+/** Gathers the items. Throws `SourceError` if the only results are failed projects. */
 export async function collectContent(items: AsyncIterable<SourceItem>): Promise<SourceContent> {
   const objects: PlacedObject[] = [];
   const projects: (Omit<SourceProject, "objects"> & { readonly objects: PlacedObject[] })[] = [];
+  const failures: string[] = [];
+  const files = new Set<string>();
+  let others: Pick<Snapshot, "passedOver" | "kustomizations"> = { passedOver: [], kustomizations: [] };
   for await (const item of items) {
-    if (item.type === "project") {
-      projects.push({ ...item.project, objects: [] });
-      continue;
+    if (item.type === "project") projects.push({ ...item.project, objects: [] });
+    else if (item.type === "failure") failures.push(item.message);
+    else if (item.type === "files") others = { passedOver: item.passedOver, kustomizations: item.kustomizations };
+    else {
+      const placed = placeObject(item.found);
+      objects.push(placed);
+      files.add(item.found.file);
+      if (item.type === "converted") projects.at(-1)?.objects.push(placed);
     }
-    const placed = placeObject(item.found);
-    objects.push(placed);
-    if (item.type === "converted") projects.at(-1)?.objects.push(placed);
   }
-  return { objects, ...(projects.length > 0 && { projects }) };
+  if (objects.length === 0 && failures[0] !== undefined) throw new SourceError("InvalidManifest", failures[0]);
+  return { objects, failures, files: [...files], ...others, ...(projects.length > 0 && { projects }) };
 }

@@ -2,15 +2,15 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, delay } from "../../../lib/clock.ts";
-import { sameJson } from "../../../lib/same-json.ts";
 import { shortRevision } from "../contract/manifest-source.ts";
 import { formatGitLocation } from "../contract/manifest-source-spec.ts";
 import {
+  type FolderRead,
+  type ReadSettings,
   type RepositoryRequest,
   type Snapshot,
   SourceError,
   type SourceReader,
-  type SourceSecrets,
 } from "../leader/ports.ts";
 import { GitSession } from "./git-session.ts";
 import type { FileTree } from "./manifest-tree.ts";
@@ -25,78 +25,102 @@ export interface SourceReaderOptions {
   readonly board: string;
   readonly clock: Clock;
   readonly parse: SourceParser;
+  readonly kustomize: {
+    /** Returns the program's name or path; undefined if it is missing. */
+    find(): string | undefined;
+    /** Tries to install the program. Never rejects. */
+    install(): Promise<void>;
+  };
 }
 
 /** A folder is used only after it is unchanged for this long, so that a half-copied one prunes nothing. */
 const settleMs = 2_000;
 const settleTriesMax = 30;
 
-export function sourceReader({ directory, uid, namespace, board, clock, parse }: SourceReaderOptions): SourceReader {
+export function sourceReader(options: SourceReaderOptions): SourceReader {
+  const { directory, uid, namespace, board, clock, parse, kustomize } = options;
   const home = join(directory, uid);
   /** The last result or error of a repository. `after` is the commit that was searched for among the ancestors. */
   let known:
     | { readonly key: string; readonly after?: string | undefined; readonly result: Snapshot | SourceError }
     | undefined;
   /** The last content of a folder that had stopped changing. */
-  let stable: { readonly folder: string; readonly content: FolderContent } | undefined;
-  let secrets: SourceSecrets = { variables: [] };
-  const parseTree = (tree: FileTree, folder: string, signal: AbortSignal) =>
-    collectContent(parse({ tree, folder, namespace, secrets }, signal));
-  const readFolderAgain = (folder: string, earlier: FolderContent | undefined, signal: AbortSignal) =>
-    readFolder({ folder, board, earlier, parse: (tree) => parseTree(tree, ".", signal).catch(rethrowUnlessPermanent) });
+  let stable: { readonly key: string; readonly content: FolderContent } | undefined;
+  /** Everything besides the files that the result of parsing depends on. */
+  const buildCacheKey = (settings: ReadSettings, ...place: unknown[]) =>
+    JSON.stringify([settings, kustomize.find(), place]);
 
-  async function waitForStableFolder(
-    folder: string,
-    first: FolderContent,
-    signal: AbortSignal,
-  ): Promise<FolderContent> {
+  async function parseTree(tree: FileTree, folder: string, settings: ReadSettings, signal: AbortSignal) {
+    const scratch = `${home}.kustomize`;
+    const request = { ...settings, tree, folder, namespace, kustomize: { program: kustomize.find(), scratch } };
+    try {
+      return await collectContent(parse(request, signal));
+    } finally {
+      // A parser that was killed leaves its copy of the files behind.
+      await rm(scratch, { recursive: true, force: true });
+    }
+  }
+
+  /** Runs `read`, and once more if it needed Kustomize and that could be installed. */
+  async function readWithKustomize(read: () => Promise<Snapshot>): Promise<Snapshot> {
+    try {
+      return await read();
+    } catch (thrown) {
+      if (!(thrown instanceof SourceError && thrown.reason === "MissingProgram")) throw thrown;
+      await kustomize.install();
+      if (kustomize.find() === undefined) throw thrown;
+      return read();
+    }
+  }
+
+  function readFolderAgain({ folder, settings }: FolderRead, earlier: FolderContent | undefined, signal: AbortSignal) {
+    const parseFolder = (tree: FileTree) => parseTree(tree, ".", settings, signal).catch(rethrowUnlessPermanent);
+    return readFolder({ folder, board, earlier, parse: parseFolder });
+  }
+
+  async function waitForStableFolder(request: FolderRead, first: FolderContent, signal: AbortSignal) {
     let content = first;
     for (let tries = 0; tries < settleTriesMax; tries += 1) {
       await delay(clock, settleMs, signal);
-      const next = await readFolderAgain(folder, content, signal);
+      const next = await readFolderAgain(request, content, signal);
       if (next.digest === content.digest) return next;
       content = next;
     }
     throw new SourceError(
       "InvalidManifest",
-      `the manifests in ${folder} keep changing: stop the program that writes them`,
+      `the manifests in ${request.folder} keep changing: stop the program that writes them`,
     );
+  }
+
+  async function readSession(session: GitSession, request: RepositoryRequest, signal: AbortSignal): Promise<Snapshot> {
+    const { git, after, settings } = request;
+    const key = buildCacheKey(settings, formatGitLocation(git), git.path, await session.fetchHeadCommit());
+    if (known?.key === key) {
+      const { result } = known;
+      if (result instanceof SourceError || known.after === after) return throwIfError(result);
+      if (after === undefined || after === result.revision) return { ...result, isRewritten: false };
+    }
+    const result = await readCommit(session, request, (tree) => parseTree(tree, git.path ?? ".", settings, signal));
+    known = { key, after, result };
+    return throwIfError(result);
+  }
+
+  async function readStableFolder(request: FolderRead, signal: AbortSignal): Promise<Snapshot> {
+    const key = buildCacheKey(request.settings, request.folder);
+    const earlier = stable?.key === key ? stable.content : undefined;
+    let content = await readFolderAgain(request, earlier, signal);
+    if (content.digest !== earlier?.digest) content = await waitForStableFolder(request, content, signal);
+    stable = { key, content };
+    const { parsed, digest, changedMs } = content;
+    return { ...throwIfError(parsed), revision: digest, origin: `${board}:${request.folder}`, changedMs };
   }
 
   return {
     readRepository: (request, signal) =>
-      GitSession.withSession(home, request, signal, async (session) => {
-        const { git, after } = request;
-        const key = JSON.stringify([formatGitLocation(git), git.path, await session.fetchHeadCommit()]);
-        if (known?.key === key) {
-          const { result } = known;
-          if (result instanceof SourceError || known.after === after) return throwIfError(result);
-          if (after === undefined || after === result.revision) return { ...result, isRewritten: false };
-        }
-        known = {
-          key,
-          after,
-          result: await readCommit(session, request, (tree) => parseTree(tree, git.path ?? ".", signal)),
-        };
-        return throwIfError(known.result);
-      }),
-
-    async readFolder(folder, signal) {
-      const earlier = stable?.folder === folder ? stable.content : undefined;
-      let content = await readFolderAgain(folder, earlier, signal);
-      if (content.digest !== earlier?.digest) content = await waitForStableFolder(folder, content, signal);
-      stable = { folder, content };
-      const { parsed, digest, changedMs } = content;
-      return { ...throwIfError(parsed), revision: digest, origin: `${board}:${folder}`, changedMs };
-    },
-
-    useSecrets(next) {
-      if (sameJson(next, secrets)) return;
-      secrets = next;
-      known = undefined;
-      stable = undefined;
-    },
-
+      readWithKustomize(() =>
+        GitSession.withSession(home, request, signal, (session) => readSession(session, request, signal)),
+      ),
+    readFolder: (request, signal) => readWithKustomize(() => readStableFolder(request, signal)),
     close: () => rm(home, { recursive: true, force: true, maxRetries: 3 }).catch(() => {}),
   };
 }
@@ -135,7 +159,8 @@ async function isKnownDescendant(session: GitSession, commit: string, ancestor: 
 
 /** Returns a permanent error. Rethrows errors that may clear without a change of the manifests. */
 function rethrowUnlessPermanent(thrown: unknown): SourceError {
-  const isLasting = thrown instanceof SourceError && ["InvalidManifest", "TooLarge", "Empty"].includes(thrown.reason);
+  const isLasting =
+    thrown instanceof SourceError && ["InvalidManifest", "TooLarge", "Empty", "MissingProgram"].includes(thrown.reason);
   if (!isLasting) throw thrown;
   return thrown;
 }

@@ -17,6 +17,7 @@ export function sourcesLeader(leader: Leader): ControllerExtension {
     async openReader(uid, namespace) {
       const { sourceReader } = await import("./source-reader.ts");
       const { parserProcess } = await import("./parser-process.ts");
+      const { systemKustomize } = await import("./kustomize/system-kustomize.ts");
       const { clock } = board.environment;
       return sourceReader({
         directory,
@@ -25,6 +26,7 @@ export function sourcesLeader(leader: Leader): ControllerExtension {
         board: board.identity.node,
         clock,
         parse: parserProcess(ownProgram),
+        kustomize: systemKustomize,
       });
     },
   };

@@ -12,6 +12,7 @@ import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";
+import { findPlaceholderProblem } from "../../../../lib/placeholder-file.ts";
 
 /** The largest file that is read: the size limit of a ConfigMap or Secret, minus space for its key names. */
 export const fileBytesMax = 1_000_000;
@@ -69,6 +70,8 @@ export class FileReader {
         `is larger than ${bytesMax / 1e6} MB, the limit for a file that is sent: apply the project on a board, or use a volume`,
       );
     const bytes = this.#wrapReadErrors(path, from, () => this.files.read(path));
+    const problem = findPlaceholderProblem(bytes);
+    if (problem !== undefined) throw refuse(problem);
     if (!isSopsFile(bytes)) return bytes;
     const decrypted = this.#wrapSyntaxErrors(path, () => this.#decrypt({ path: this.shown(path), bytes }));
     this.#decrypted.set(decrypted.path, decrypted);

@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { env, platform } from "node:process";
-import type { AgeKeys } from "../../../api-machinery/sops/data-key.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import type { AgeKeys } from "../../api-machinery/sops/data-key.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { textOfBytes } from "../../lib/text-of-bytes.ts";
 
 /** A place that cannot be read is named in the message only if no other place has a key that fits. */
 export function readAgeKeys(): AgeKeys {

@@ -1,0 +1,7 @@
+import type { CommandSet } from "../../../cli/command-set.ts";
+
+export const sourceCommands: CommandSet = {
+  extend: () => ({
+    readKustomization: async (folder) => (await import("./kustomize/read-kustomization.ts")).readKustomization(folder),
+  }),
+};
