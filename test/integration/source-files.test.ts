@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { Loose } from "../../src/apiserver/testing/test-api.ts";
 import { changeFiles, type FileChanges } from "../support/git-server.ts";
 import { configMap, openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";
 
@@ -156,5 +157,35 @@ describe("a Compose project with a mistake", () => {
     });
     expect(said).toMatch(/^InvalidManifest: shop\/compose.yaml:2/);
     expect(await images()).toEqual(["shop:1", "wiki:1"]);
+  });
+});
+
+describe("Compose projects of a source that may create namespaces", () => {
+  const project = (name: string) => ({
+    [`${name}/compose.yaml`]: "services: {db: {image: db, volumes: [./data:/data]}}",
+  });
+  const namespaces = async (): Promise<string[]> =>
+    (await fleet.api.get("/apis/apps/v1/deployments")).body.items.map(({ metadata }: Loose) => metadata.namespace);
+
+  it("get namespaces of their own, and those that run stay where they are", async () => {
+    await save(project("old"));
+    await fleet.bind("cluster-admin", fleet.deployer, true);
+    expect(await save({ ...project("photos"), ...project("wiki") })).toMatch(/^Synced/);
+    expect(await namespaces()).toEqual(["default", "photos", "wiki"]);
+    const { transactions } = fleet.api.store;
+    await fleet.changeLeader();
+    await fleet.round();
+    expect(fleet.api.store.transactions).toBe(transactions);
+    await save({ wiki: null });
+    expect(await namespaces()).toEqual(["default", "photos"]);
+    expect(await save({ ...project("wiki"), old: null, ...project("renamed") })).toMatch(/^Synced/);
+    expect(await namespaces()).toEqual(["default", "photos", "wiki"]);
+  });
+
+  it("never enter a namespace that somebody else has made", async () => {
+    await fleet.bind("cluster-admin", fleet.deployer, true);
+    await fleet.create("/api/v1/namespaces", { metadata: { name: "wiki" } });
+    expect(await save(project("wiki"))).toMatch(/^Synced/);
+    expect(await namespaces()).toEqual(["default"]);
   });
 });

@@ -28,7 +28,8 @@ function findUnreadFile(
   return found && `${found.path}, which may have had objects before, is passed over (${found.why})`;
 }
 
-function listMissingObjects({ objects }: Snapshot, { metadata, status }: ManifestSource): AppliedObject[] {
+function listMissingObjects(snapshot: Snapshot, { metadata, status }: ManifestSource): AppliedObject[] {
+  const objects = [...snapshot.objects, ...(snapshot.projects ?? []).flatMap(({ alone }) => alone?.objects ?? [])];
   const isPresent = ({ kind, name, namespace }: AppliedObject) =>
     objects.some(
       ({ object }) =>

@@ -30,6 +30,8 @@ export interface SourceSecrets {
 /** The settings of a source that decide how its files become objects. */
 export interface ReadSettings {
   readonly exclude: readonly string[];
+  /** Whether Compose projects are also converted for namespaces of their own. */
+  readonly convertsAlone: boolean;
   readonly secrets: SourceSecrets;
 }
 
@@ -53,6 +55,8 @@ export interface SourceProject extends Pick<ProjectObjects, "key" | "shared"> {
   readonly notes: readonly string[];
   /** The settings that behave otherwise than under earlier releases, each with file and line. */
   readonly changes: readonly string[];
+  /** The same project, converted for a namespace of its own. Its `key` is that namespace's name. */
+  readonly alone?: SourceProject & { readonly folder: string };
 }
 
 /** A file or folder that is not applied, and why. */

@@ -1,4 +1,4 @@
-/** Decides what a source applies of its Compose projects, which share the source's namespace. Pure. */
+/** Decides what a source applies of its Compose projects, which share one namespace. Pure. */
 
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";

@@ -1,4 +1,5 @@
 /** Reads, applies and deletes single objects for a ManifestSource, with the rights of its ServiceAccount. */
+import { z } from "zod";
 import type { ApiReply, ApiRequest, ApiTransport } from "../../../api/exchange.ts";
 import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
 import { ApiClient } from "../../../client/api-client.ts";
@@ -8,6 +9,8 @@ import { objectPath } from "../../../client/resource-path.ts";
 import type { AppliedObject } from "../contract/manifest-source.ts";
 import { isWorkload } from "./plan.ts";
 import { managersAfterTakeOver, sourceManager } from "./take-over.ts";
+
+const allowedSchema = z.object({ status: z.object({ allowed: z.literal(true) }) });
 
 export interface Located {
   readonly ref: AppliedObject;
@@ -68,6 +71,18 @@ export class SourceObjects {
       body: { ...configuration, metadata: { ...configuration.metadata, ...pinned } },
     });
     return { object: parseReplyObject(reply), warnings: reply.warnings ?? [] };
+  }
+
+  /** Whether the account may create namespaces, and workloads in them. */
+  async mayCreateNamespaces(): Promise<boolean> {
+    const apiVersion = "authorization.k8s.io/v1";
+    const mayCreate = async (group: string, resource: string) => {
+      const spec = { resourceAttributes: { verb: "create", group, resource } };
+      const body = { apiVersion, kind: "SelfSubjectAccessReview", spec };
+      const reply = await this.#request({ method: "POST", path: `/apis/${apiVersion}/selfsubjectaccessreviews`, body });
+      return allowedSchema.safeParse(successBody(reply)).success;
+    };
+    return (await mayCreate("", "namespaces")) && mayCreate("apps", "deployments");
   }
 
   async remove({ path }: Located, { metadata: { uid } }: PlainObject): Promise<void> {

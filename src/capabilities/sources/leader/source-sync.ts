@@ -4,6 +4,8 @@ import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../../api/kinds/batch/job.ts";
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
+import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
@@ -19,11 +21,12 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { workloadKinds } from "../../compose/contract/workload-data.ts";
 import { type ManifestSource, manifestSourceResource, shortRevision, undoneReason } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
-import { applyRound, hasApplied } from "./apply-round.ts";
+import { applyRound, hasApplied, type RoundOptions } from "./apply-round.ts";
 import { holdProjects } from "./hold-projects.ts";
 import { buildSourceStatus, findApprovalError, type Round, revisionName, roundToCondition, type SyncCondition, withoutApproval } from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
-import { separateProjects } from "./separate-projects.ts";
+import { placeProjects } from "./place-projects.ts";
+import { type Separation, separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 import { readSourceSecrets } from "./source-secrets.ts";
 
@@ -111,13 +114,21 @@ export class SourceSync {
     // Switching to another repository or branch is deliberate, and does not count as a rewritten history.
     const after =
       status.origin === formatSourceLocation(spec) && git?.allowRewrites !== true ? status.revision : undefined;
-    const settings = { exclude: spec.exclude ?? [], secrets };
+    // A source that has lost the right must still find its projects in their namespaces.
+    const convertsAlone =
+      status.objects?.some(({ kind }) => kind === "Namespace") === true ||
+      (await this.#actAsAccount(source, "", signal).mayCreateNamespaces());
+    const settings = { exclude: spec.exclude ?? [], secrets, convertsAlone };
     const snapshot = await (git === undefined
       ? this.#reader.readFolder({ folder, settings }, signal)
       : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after, settings }, signal));
     const objection = findApprovalError(snapshot, source);
     if (objection !== undefined) throw objection;
     return snapshot;
+  }
+
+  #actAsAccount({ metadata: { namespace = "" }, spec }: ManifestSource, author: string, signal: AbortSignal) {
+    return new SourceObjects(this.#ports.actAs({ namespace, name: spec.serviceAccountName }), author, signal);
   }
 
   #applySnapshot(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
@@ -127,11 +138,7 @@ export class SourceSync {
     let pausedMs = clock.monotonicMs();
     const options = {
       source,
-      objects: new SourceObjects(
-        this.#ports.actAs({ namespace, name: source.spec.serviceAccountName }),
-        author,
-        signal,
-      ),
+      objects: this.#actAsAccount(source, author, signal),
       sourceAt: (key: string) => informers.for(manifestSourceResource).cache.get(key),
       settled: this.#settled,
       isRepair: snapshot.revision === source.status.revision,
@@ -144,32 +151,32 @@ export class SourceSync {
     };
     if (snapshot.projects === undefined) return applyRound(options, snapshot.objects, snapshot.failures);
     return projectRounds.run(namespace, async () => {
-      const wasApplied = ({ apiVersion, kind, metadata }: PlainObject) =>
-        hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
-      const added = (snapshot.projects ?? [])
-        .flatMap(({ objects }) => objects.map(({ object }) => object))
-        .filter((object) => !wasApplied(object) && !workloadKinds.has(object.kind));
-      const live = [
-        ...(await this.#listClaimsAndWorkloads(namespace, signal)),
-        ...(await options.objects.findReadable(added)),
-      ];
-      const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !options.sourceAt(key));
-      const { objects, failures, notes, warnings } = separateProjects(snapshot, {
-        name: namespace,
-        live,
-        isOwnSource,
-        wasApplied,
-      });
-      for (const message of warnings.slice(0, notesMax))
+      const live = await this.#listClaimsAndWorkloads(namespace, signal);
+      const namespaceOwners = await this.#findNamespaceOwners(snapshot, signal);
+      const mayCreateNamespaces = await options.objects.mayCreateNamespaces();
+      const facts = { namespace, sourceKey: objectKey(source), live, namespaceOwners, mayCreateNamespaces };
+      const parts: Separation[] = [];
+      for (const [name, part] of placeProjects(snapshot, facts)) {
+        const there = name === namespace ? live : await this.#listClaimsAndWorkloads(name, signal);
+        parts.push(await separateInNamespace(options, part, name, there));
+      }
+      for (const message of parts.flatMap(({ warnings }) => warnings).slice(0, notesMax))
         this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message });
-      const holding = holdProjects(
-        source,
-        snapshot,
-        objects.map(({ object }) => object),
-        live,
-      );
-      return { ...(await applyRound({ ...options, holding }, objects, failures)), notes, holding };
+      const objects = parts.flatMap((part) => part.objects);
+      const failures = parts.flatMap((part) => part.failures);
+      const holding = holdProjects(source, snapshot, objects.map(({ object }) => object), live);
+      const round = await applyRound({ ...options, holding }, objects, failures);
+      return { ...round, notes: parts.flatMap(({ notes }) => notes), holding };
     });
+  }
+
+  async #findNamespaceOwners({ projects = [] }: Snapshot, signal: AbortSignal) {
+    const owners = new Map<string, string | undefined>();
+    for (const name of projects.flatMap(({ alone }) => alone?.key ?? [])) {
+      const found = await this.#context.client.find(namespaceResource, { name }, signal);
+      if (found !== undefined) owners.set(name, found.metadata.annotations?.[sourceAnnotation]);
+    }
+    return owners;
   }
 
   /** Lists claims and workloads with the leader's rights, which the source may lack. Skips the cache, which may lag. */
@@ -230,6 +237,23 @@ export class SourceSync {
   #recordEvent(source: ManifestSource, event: EventDetails): void {
     this.#events.record(source, { ...event, message: toOneLine(event.message, 1_000) });
   }
+}
+
+/** Decides what to apply of the projects of one namespace. `running` has that namespace's claims and workloads. */
+async function separateInNamespace(
+  { source, sourceAt, objects }: Pick<RoundOptions, "source" | "sourceAt" | "objects">,
+  snapshot: Snapshot,
+  name: string,
+  running: readonly PlainObject[],
+): Promise<Separation> {
+  const wasApplied = ({ apiVersion, kind, metadata }: PlainObject) =>
+    hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
+  const added = (snapshot.projects ?? [])
+    .flatMap((project) => project.objects.map(({ object }) => object))
+    .filter((object) => !wasApplied(object) && !workloadKinds.has(object.kind));
+  const live = [...running, ...(await objects.findReadable(added))];
+  const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !sourceAt(key));
+  return separateProjects(snapshot, { name, live, isOwnSource, wasApplied });
 }
 
 function conditionReasons({ conditions = [] }: ManifestSource["status"]): unknown {

@@ -34,7 +34,7 @@ interface Remaining {
 
 /** Yields the projects with their objects or their mistake. Adds unused files of their folders to `passedOver`. */
 export async function* convertComposeProjects(
-  { tree, namespace, secrets }: ParseRequest,
+  { tree, namespace, secrets, convertsAlone }: ParseRequest,
   files: readonly ManifestFile[],
   decrypter: FileDecrypter,
   passedOver: PassedOver[],
@@ -53,10 +53,18 @@ export async function* convertComposeProjects(
     const defaultName = folder === root ? namespace : undefined;
     const secretVariables = findSecretVariables(secrets, posix.relative(root, path));
     const request = { paths: [path], workingFolder: root, defaultName, secretVariables } as const;
-    const converted = await lazy.convertWithLoading((files) =>
-      decrypter.runWithDecryption((decrypt) => convertProject(loadProject({ ...request, files, decrypt }), { namespace })),
-    );
-    if (!(converted instanceof ComposeError)) yield* listProjectItems(converted);
+    const convertFor = (target: string | undefined) =>
+      lazy.convertWithLoading((files) =>
+        decrypter.runWithDecryption((decrypt) =>
+          convertProject(loadProject({ ...request, files, decrypt }), { namespace: target }),
+        ),
+      );
+    const converted = await convertFor(namespace);
+    if (!(converted instanceof ComposeError)) {
+      yield* listProjectItems(converted);
+      // A project with the name of the source's namespace has that namespace anyway.
+      if (convertsAlone && converted.key !== namespace) yield* listVariantItems(await convertFor(undefined), folder);
+    }
     else if (isMeantAsCompose(path, texts.get(path) ?? "")) {
       const beside = [...texts].flatMap(([each, text]) => (posix.dirname(each) === folder ? text : []));
       yield reportFailure(converted, beside);
@@ -89,10 +97,23 @@ function findProjects(candidates: readonly string[]) {
   return { mainFiles: [...usual.toSorted((one, other) => one.length - other.length), ...others], folders };
 }
 
-function* listProjectItems({ key, shared, notes, changes, objects }: Converted): Generator<SourceItem> {
-  yield { type: "project", project: { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) } };
-  for (const { object, at } of objects)
-    yield { type: "converted", found: { object, file: at.file, lines: JSON.stringify([at.line]) } };
+function* listProjectItems(converted: Converted): Generator<SourceItem> {
+  yield { type: "project", project: describeProject(converted) };
+  for (const each of converted.objects) yield { type: "converted", found: toObjectInFile(each) };
+}
+
+function* listVariantItems(converted: Converted | ComposeError, folder: string): Generator<SourceItem> {
+  if (converted instanceof ComposeError) throw new SourceError("InvalidManifest", converted.message);
+  yield { type: "variant", project: describeProject(converted), folder: posix.relative(root, folder) };
+  for (const each of converted.objects) yield { type: "ofVariant", converted: toObjectInFile(each) };
+}
+
+function describeProject({ key, shared, notes, changes }: Converted) {
+  return { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) };
+}
+
+function toObjectInFile({ object, at }: Converted["objects"][number]) {
+  return { object, file: at.file, lines: JSON.stringify([at.line]) };
 }
 
 /** Whether a file that cannot be converted is a broken Compose file. Other tools have the key `services`, too. */
