@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { administrator, type Loose } from "../../src/apiserver/testing/test-api.ts";
-import { readAgeKeys } from "../../src/platform/host/age-keys.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
+import { readAgeKeys } from "../../src/platform/host/age-keys.ts";
 import { changeFiles, type FileChanges } from "../support/git-server.ts";
 import { ageKey, otherAgeKey, readEncrypted, readPlain, sopsFixtures } from "../support/sops-files.ts";
 import { mergePatch, openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";

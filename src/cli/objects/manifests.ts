@@ -7,8 +7,8 @@ import type { FileDecrypter } from "../../api-machinery/sops/file-decrypter.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
-import { textOfBytes, UnreadableTextError, decodeLeniently } from "../../lib/text-of-bytes.ts";
 import { findPlaceholderProblem } from "../../lib/placeholder-file.ts";
+import { decodeLeniently, textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 const standardInput = 0;
 

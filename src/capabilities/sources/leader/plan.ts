@@ -9,9 +9,17 @@ import { sourceAnnotation, templateAnnotation } from "../../../api/rules/manifes
 import { contentVersion } from "../../../lib/content-version.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
-import { type AppliedObject, acceptAnnotation, type EarlierProject, type ManifestSource, shortRevision, syncedCondition, undoneReason } from "../contract/manifest-source.ts";
-import { type Snapshot, SourceError, type PassedOver } from "./ports.ts";
+import {
+  type AppliedObject,
+  acceptAnnotation,
+  type EarlierProject,
+  type ManifestSource,
+  shortRevision,
+  syncedCondition,
+  undoneReason,
+} from "../contract/manifest-source.ts";
 import { describeLostObjects, listAppliedFiles } from "./lost-objects.ts";
+import { type PassedOver, type Snapshot, SourceError } from "./ports.ts";
 
 export function revisionName({ spec }: ManifestSource, revision: string): string {
   return `${spec.git === undefined ? "revision" : "commit"} ${shortRevision(revision)}`;
@@ -171,7 +179,11 @@ export function roundToCondition(shown: string, round: Round, passedOver: readon
   const noted =
     notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${summarizeMessages(notes)}`;
   const held = holding?.messages.length ? `. ${summarizeMessages(holding.messages)}` : "";
-  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${held}${describePassedOver(passedOver)}${noted}` };
+  return {
+    status: "True",
+    reason: "Synced",
+    message: `${shown} is applied: ${count}${held}${describePassedOver(passedOver)}${noted}`,
+  };
 }
 
 /** Builds the status. It omits the time of the last check, so that an unchanged source causes no write. */

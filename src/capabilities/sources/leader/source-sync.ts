@@ -5,11 +5,11 @@ import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../../api/kinds/batch/job.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
 import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { type EventDetails, EventRecorder } from "../../../client/event-recorder.ts";
@@ -19,13 +19,26 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { workloadKinds } from "../../compose/contract/workload-data.ts";
-import { type ManifestSource, manifestSourceResource, shortRevision, undoneReason } from "../contract/manifest-source.ts";
+import {
+  type ManifestSource,
+  manifestSourceResource,
+  shortRevision,
+  undoneReason,
+} from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound, hasApplied, type RoundOptions } from "./apply-round.ts";
 import { holdProjects } from "./hold-projects.ts";
-import { buildSourceStatus, findApprovalError, type Round, revisionName, roundToCondition, type SyncCondition, withoutApproval } from "./plan.ts";
-import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { placeProjects } from "./place-projects.ts";
+import {
+  buildSourceStatus,
+  findApprovalError,
+  type Round,
+  revisionName,
+  roundToCondition,
+  type SyncCondition,
+  withoutApproval,
+} from "./plan.ts";
+import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { type Separation, separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 import { readSourceSecrets } from "./source-secrets.ts";
@@ -164,7 +177,12 @@ export class SourceSync {
         this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message });
       const objects = parts.flatMap((part) => part.objects);
       const failures = parts.flatMap((part) => part.failures);
-      const holding = holdProjects(source, snapshot, objects.map(({ object }) => object), live);
+      const holding = holdProjects(
+        source,
+        snapshot,
+        objects.map(({ object }) => object),
+        live,
+      );
       const round = await applyRound({ ...options, holding }, objects, failures);
       return { ...round, notes: parts.flatMap(({ notes }) => notes), holding };
     });

@@ -5,17 +5,17 @@ import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-f
 import type { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { tooDeepMessage } from "../../../lib/nesting.ts";
+import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
 import { ComposeError, formatNote, type Note } from "../../compose/contract/notes.ts";
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
-import { SourceError, type PassedOver } from "../leader/ports.ts";
+import { type PassedOver, SourceError } from "../leader/ports.ts";
+import { foreignReason } from "./foreign-files.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
 import { findSecretVariables } from "./source-decrypter.ts";
-import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
-import { foreignReason } from "./foreign-files.ts";
 
 /** The source's root as the converter sees it. No real path of a board is below it. */
 const root = "/.source";
@@ -64,8 +64,7 @@ export async function* convertComposeProjects(
       yield* listProjectItems(converted);
       // A project with the name of the source's namespace has that namespace anyway.
       if (convertsAlone && converted.key !== namespace) yield* listVariantItems(await convertFor(undefined), folder);
-    }
-    else if (isMeantAsCompose(path, texts.get(path) ?? "")) {
+    } else if (isMeantAsCompose(path, texts.get(path) ?? "")) {
       const beside = [...texts].flatMap(([each, text]) => (posix.dirname(each) === folder ? text : []));
       yield reportFailure(converted, beside);
       if (folders.includes(folder)) failedFolders.push(folder);
@@ -78,7 +77,9 @@ export async function* convertComposeProjects(
   // A project's folder often has empty or encrypted files of its applications.
   const isOfProject = ({ path, bytes }: ManifestFile) => isIn(path, folders) && !hasManifestKeys(bytes);
   passedOver.push(
-    ...unused.filter(isOfProject).map(({ path }) => ({ path, why: "its Compose project does not use it", isOfProject: true })),
+    ...unused
+      .filter(isOfProject)
+      .map(({ path }) => ({ path, why: "its Compose project does not use it", isOfProject: true })),
   );
   return { files: unused.filter((file) => !isOfProject(file)), used };
 }

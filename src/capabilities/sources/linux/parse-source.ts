@@ -3,8 +3,8 @@ import { type ObjectInFile, placeObject } from "../../../api/rules/manifests/pla
 import { UsageError } from "../../../lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
 import { limits, tooLargeError } from "./manifest-tree.ts";
-import type { ParseRequest, SourceItem } from "./source-content.ts";
 import { readItems } from "./read-items.ts";
+import type { ParseRequest, SourceItem } from "./source-content.ts";
 
 /** Yields a source's objects. Throws `SourceError` when a size limit is exceeded, to bound the leader's work. */
 export async function* parseSource(request: ParseRequest): AsyncGenerator<SourceItem> {

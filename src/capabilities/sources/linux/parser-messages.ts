@@ -1,7 +1,7 @@
 /** The messages between the leader and its parser process. The leader answers each one that does not end the work. */
 import type { SourceError } from "../leader/ports.ts";
 import type { TreeCall } from "./manifest-tree.ts";
-import type { SourceItem, ParseRequest } from "./source-content.ts";
+import type { ParseRequest, SourceItem } from "./source-content.ts";
 
 /** The argument that makes the program run the parser. */
 export const parserWord = "parse-source";

@@ -1,6 +1,6 @@
 /** The port to the parser of a source's files, and the objects that it finds. */
 import { type ObjectInFile, type PlacedObject, placeObject } from "../../../api/rules/manifests/placed-object.ts";
-import { type Snapshot, type SourceProject, type ReadSettings, SourceError } from "../leader/ports.ts";
+import { type ReadSettings, type Snapshot, SourceError, type SourceProject } from "../leader/ports.ts";
 import type { FileTree } from "./manifest-tree.ts";
 
 export interface ParseRequest extends ReadSettings {
@@ -40,7 +40,8 @@ export async function collectContent(items: AsyncIterable<SourceItem>): Promise<
   for await (const item of items) {
     const last = projects.at(-1);
     if (item.type === "project") projects.push({ ...item.project, objects: [] });
-    else if (item.type === "variant") Object.assign(last ?? {}, { alone: { ...item.project, folder: item.folder, objects: [] } });
+    else if (item.type === "variant")
+      Object.assign(last ?? {}, { alone: { ...item.project, folder: item.folder, objects: [] } });
     else if (item.type === "ofVariant") last?.alone?.objects.push(placeObject(item.converted));
     else if (item.type === "failure") failures.push(item.message);
     else if (item.type === "files") others = { passedOver: item.passedOver, kustomizations: item.kustomizations };

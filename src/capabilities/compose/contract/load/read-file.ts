@@ -8,11 +8,11 @@ import { parsePlainScalar } from "../../../../api-machinery/yaml/plain-value.ts"
 import { parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { nestingMax, tooDeepMessage } from "../../../../lib/nesting.ts";
+import { findPlaceholderProblem } from "../../../../lib/placeholder-file.ts";
 import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";
-import { findPlaceholderProblem } from "../../../../lib/placeholder-file.ts";
 
 /** The largest file that is read: the size limit of a ConfigMap or Secret, minus space for its key names. */
 export const fileBytesMax = 1_000_000;

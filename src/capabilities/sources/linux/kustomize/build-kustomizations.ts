@@ -17,7 +17,8 @@ export async function* buildKustomizations(
   decrypter: FileDecrypter,
 ): AsyncGenerator<SourceItem, ReadonlySet<string>> {
   const inputs: KustomizeInput[] = [];
-  for (const folder of new Set(paths.map(posix.dirname))) inputs.push(await collectKustomizeInput(tree, folder, decrypter));
+  for (const folder of new Set(paths.map(posix.dirname)))
+    inputs.push(await collectKustomizeInput(tree, folder, decrypter));
   const ownFile = ({ folder }: KustomizeInput) => posix.join(folder, "kustomization.yaml");
   const isIncluded = (input: KustomizeInput) => inputs.some((each) => each !== input && each.files.has(ownFile(input)));
   const isComponent = (input: KustomizeInput) =>

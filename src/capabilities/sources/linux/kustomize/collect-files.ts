@@ -34,7 +34,11 @@ export interface KustomizeInput {
 }
 
 /** Collects the input for the kustomization in `folder`, a real path. Throws `UsageError` or `SourceError`. */
-export async function collectKustomizeInput(tree: FileTree, folder: string, decrypter: FileDecrypter): Promise<KustomizeInput> {
+export async function collectKustomizeInput(
+  tree: FileTree,
+  folder: string,
+  decrypter: FileDecrypter,
+): Promise<KustomizeInput> {
   const collector = new Collector(tree, decrypter);
   const path = await collector.addKustomization({ folder, including: [] });
   const { files, links, used } = collector;
@@ -138,7 +142,9 @@ class Collector {
     if (field === "secretGenerator") return this.#decrypter.decrypt(file);
     if (!dataFields.includes(field)) return this.#decrypter.decryptManifest(file);
     if (isSopsFile(file.bytes))
-      throw new UsageError(`${file.path} is encrypted with SOPS: name it under secretGenerator, so that it stays secret`);
+      throw new UsageError(
+        `${file.path} is encrypted with SOPS: name it under secretGenerator, so that it stays secret`,
+      );
     return file;
   }
 

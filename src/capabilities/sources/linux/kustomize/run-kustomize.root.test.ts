@@ -22,7 +22,12 @@ afterEach(() => rmSync(scratch, { recursive: true }));
 function build(resource: string, isSandboxed: boolean) {
   const files = new Map([["kustomization.yaml", Buffer.from(`resources: ["${resource}"]`)]]);
   const input = { folder: ".", path: "kustomization.yaml", files, links: new Map(), used: new Set<string>() };
-  return runKustomize(input, { program: kustomizeProgram, scratch, isSandboxed, decrypter: createSourceDecrypter({ variables: [] }) });
+  return runKustomize(input, {
+    program: kustomizeProgram,
+    scratch,
+    isSandboxed,
+    decrypter: createSourceDecrypter({ variables: [] }),
+  });
 }
 
 it("hides the folders outside the repository", async () => {

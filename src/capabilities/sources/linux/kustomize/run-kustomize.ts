@@ -75,7 +75,9 @@ export async function runKustomize(input: KustomizeInput, run: KustomizeRun): Pr
       throw explainFailure(input.path, { ...end, stderr }, run.isSandboxed ? "/repository" : copy);
     if (end.output.length === 0) return [];
     const built = objectsOfFile({ path: `Kustomize's output for ${input.path}`, bytes: end.output });
-    const objects = await Promise.all(Array.from(built, ({ object }) => run.decrypter.decryptSecretData(object, input.path)));
+    const objects = await Promise.all(
+      Array.from(built, ({ object }) => run.decrypter.decryptSecretData(object, input.path)),
+    );
     return objects.map((object) => ({ object, file: input.path, lines: "[1]" }));
   } finally {
     await rm(cwd, { recursive: true, force: true });
