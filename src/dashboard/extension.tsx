@@ -5,7 +5,7 @@ import type { Fault } from "./link/apply-manifest.ts";
 import type { KubeApi } from "./link/kube-api.ts";
 import type { Manifest } from "./link/read-manifests.ts";
 import type { IconName } from "./parts/icons.tsx";
-import type { ConfigPlace } from "./routes.ts";
+import type { ConfigPlace, ObjectPlace } from "./routes.ts";
 import type { BoardState, WorkloadState } from "./state/fleet-state.ts";
 
 export interface DashboardExtension {
@@ -50,6 +50,14 @@ export interface ProjectFormat {
   open(files: Files): Promise<{ readonly main: Uint8Array; readonly beside: Files } | undefined>;
   /** Converts the text to manifests; undefined if it has another format. Throws `ManifestError`. */
   convert(api: KubeApi, text: string, beside: Files, namespace: string): Promise<Project | undefined>;
+  /** Opens the project whose files the object keeps; undefined for any other object. */
+  reopen(api: KubeApi, place: ObjectPlace): Promise<ReopenedProject | undefined>;
+}
+
+export interface ReopenedProject {
+  readonly text: string;
+  /** Converts the edited text. Throws `ManifestError`. */
+  convert(text: string): Promise<Project>;
 }
 
 /** The contents of files, by file name. */

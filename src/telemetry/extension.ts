@@ -42,6 +42,8 @@ export interface TelemetryAdditions extends TroubleSource, WorkloadAdditions {
   podFields?(pod: Pod): Partial<PodTelemetry>;
   claimFields?(claim: PersistentVolumeClaim, volume: PersistentVolume | undefined): Partial<ClaimTelemetry>;
   overviewFields?(view: FleetView): Pick<Overview, "upgrade" | "paths">;
+  /** Whether the claim only ties pods to a board, so that no data is lost with it. */
+  holdsNoData?(claim: PersistentVolumeClaim): boolean;
   claimOverviewFields?(claim: PersistentVolumeClaim, volume: PersistentVolume, view: FleetView): Partial<ClaimOverview>;
   /** Starts work that only the leader does. The signal aborts when the term ends. */
   lead?(context: LeaderContext, signal: AbortSignal): void;

@@ -49,6 +49,7 @@ export function buildOverview(topics: FleetTopics, known: Attentions, board: str
 /** The claims with a volume on a board's disk. */
 function listLocalClaims(topics: FleetTopics, view: FleetView): ClaimOverview[] {
   return Array.from(topics.informers.claims.cache.values())
+    .filter((claim) => !topics.additions.some((each) => each.holdsNoData?.(claim)))
     .sort((one, other) => objectKey(one).localeCompare(objectKey(other)))
     .flatMap((claim) => {
       const volume = topics.volumeOf(claim);

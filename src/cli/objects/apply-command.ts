@@ -6,6 +6,7 @@ import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { findObjectsToPrune, type PruneFlags } from "./find-pruned.ts";
+import type { Batch } from "./input-format.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { formatObjects, type OutputForm } from "./output-form.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
@@ -25,8 +26,14 @@ export interface Applied {
   readonly after: PlainObject;
 }
 
+export async function applyBatch(session: ObjectSession, batch: Batch, flags: ApplyFlags): Promise<void> {
+  await batch.prepare?.(flags.dryRun);
+  await applyObjects(session, batch.objects, { ...flags, ...batch.pruning });
+  if (!flags.dryRun) await batch.finish?.();
+}
+
 /** Applies the manifests in order. Stops at the first refusal, names its object, and then prunes nothing. */
-export async function applyObjects(
+async function applyObjects(
   session: ObjectSession,
   manifests: readonly PlainObject[],
   flags: ApplyFlags,

@@ -1,7 +1,7 @@
 /** Registers the commands that change objects. */
 
 import { type Command, Option } from "commander";
-import { applyObjects } from "./apply-command.ts";
+import { type ApplyFlags, applyBatch } from "./apply-command.ts";
 import { deleteObjects } from "./delete-command.ts";
 import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
 import { ExitCode } from "./exit-code.ts";
@@ -23,12 +23,10 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
   addManifestOptions(program.command("apply").description(`create or update objects from ${input.files}`), input)
     .addOption(dryRunOption())
     .addOption(outputOption())
-    .action(async (flags: Flags & FileFlags & Parameters<typeof applyObjects>[2]) => {
+    .action(async (flags: Flags & FileFlags & ApplyFlags) => {
       const session = await open(flags);
-      for (const { objects, pruning, prepare } of await input.batches(session, { ...flags, isPreview: flags.dryRun })) {
-        await prepare?.(flags.dryRun);
-        await applyObjects(session, objects, { ...flags, ...pruning });
-      }
+      for (const batch of await input.batches(session, { ...flags, isPreview: flags.dryRun }))
+        await applyBatch(session, batch, flags);
     });
   addManifestOptions(
     program.command("diff").description("show what apply would change; exit with 1 if anything would"),
@@ -73,11 +71,12 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
     .addOption(dryRunOption())
     .action(async (words: string[], flags: Flags & DeleteFileFlags & Parameters<typeof deleteObjects>[3]) => {
       const { filename = [], kustomize } = flags;
+      const session = await open(flags);
       const hasFiles = filename.length > 0 || kustomize !== undefined;
       const { objects, ignoreNotFound } = hasFiles
-        ? await input.toDelete({ ...flags, filename })
+        ? await input.toDelete(session, { ...flags, filename })
         : { objects: [], ignoreNotFound: false };
-      await deleteObjects(await open(flags), words, objects, {
+      await deleteObjects(session, words, objects, {
         ...flags,
         ...(ignoreNotFound && { ignoreNotFound }),
       });

@@ -26,6 +26,8 @@ export interface Batch {
   readonly pruning?: Partial<PruneFlags>;
   /** Runs just before the objects are applied. With `isPreview`, it only prints what it would do. */
   readonly prepare?: (isPreview: boolean) => Promise<void>;
+  /** Runs after the objects have been applied and pruned, but not in a dry run. */
+  readonly finish?: () => Promise<void>;
 }
 
 export interface InputFormat {
@@ -33,14 +35,17 @@ export interface InputFormat {
   readonly files: string;
   addOptions(command: Command): Command;
   batches(session: ObjectSession, flags: BatchFlags): Promise<readonly Batch[]>;
-  toDelete(flags: FileFlags): Promise<{ readonly objects: readonly PlainObject[]; readonly ignoreNotFound?: boolean }>;
+  toDelete(
+    session: ObjectSession,
+    flags: FileFlags,
+  ): Promise<{ readonly objects: readonly PlainObject[]; readonly ignoreNotFound?: boolean }>;
 }
 
 export const manifestFormat: InputFormat = {
   files: "manifests",
   addOptions: (command) => command,
   batches: async (_, { filename, recursive }) => [{ objects: readManifests(filename, recursive) }],
-  toDelete: async ({ filename, recursive }) => ({ objects: readManifests(filename, recursive) }),
+  toDelete: async (_, { filename, recursive }) => ({ objects: readManifests(filename, recursive) }),
 };
 
 /** Returns the objects of the kustomization in a folder. Throws `UsageError`. */

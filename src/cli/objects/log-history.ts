@@ -64,10 +64,12 @@ export async function printStoredLogs(
   session: ObjectSession,
   runs: readonly LogRun[],
   flags: HistoryFlags,
+  formatPrefix?: (run: LogRun) => string,
 ): Promise<void> {
   const { untilMs } = timeRange(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
   const hasPrefix = flags.prefix || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1;
+  const prefix = formatPrefix ?? (({ pod, container }) => (hasPrefix ? `[pod/${pod}/${container}] ` : ""));
   let out = "";
   let left = flags.limitBytes ?? Number.POSITIVE_INFINITY;
   const flush = () => {
@@ -77,8 +79,7 @@ export async function printStoredLogs(
   };
   try {
     for await (const { time, text, run } of mergeByTime(runs, (each) => readRunLines(session, each, flags))) {
-      if (time <= until)
-        out += `${hasPrefix ? `[pod/${run.pod}/${run.container}] ` : ""}${flags.timestamps ? `${time} ` : ""}${text}\n`;
+      if (time <= until) out += `${prefix(run)}${flags.timestamps ? `${time} ` : ""}${text}\n`;
       if (out.length >= chunkLength) flush();
       if (left <= 0) return;
     }

@@ -1,5 +1,7 @@
 /** `bramble logs`: prints the logs of containers. */
 import { z } from "zod";
+import { type Pod, podResource } from "../../api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -25,8 +27,13 @@ const podSchema = z.looseObject({
     initContainers: z.array(z.looseObject({ name: z.string() })).optional(),
   }),
 });
-const selectorSchema = z.looseObject({
-  spec: z.looseObject({ selector: z.object({ matchLabels: z.record(z.string(), z.string()) }) }),
+const labelsSchema = z.record(z.string(), z.string());
+/** A workload has its labels in `matchLabels`, and a Service directly in its selector. */
+const selectorSchema = z.object({
+  selector: z.union([
+    z.object({ matchLabels: labelsSchema }).transform(({ matchLabels }) => matchLabels),
+    labelsSchema,
+  ]),
 });
 const streamsMax = 20;
 /** The default `--tail` when a selector matches several containers, as in kubectl. */
@@ -66,10 +73,20 @@ export async function printLogs(logs: readonly ContainerLog[], flags: LogsFlags,
   else for (const log of logs) await print(log);
 }
 
+/** Chooses a running pod of a workload or Service, and prefers a Ready one. Throws `UsageError` if none runs. */
+export async function chooseRunningPod(session: ObjectSession, word: string): Promise<string> {
+  const running = (await findTargetPods(session, [word], {}))
+    .map((pod) => podResource.schema.parse(pod))
+    .filter((pod) => pod.status.phase === "Running" && !isTerminating(pod));
+  const pod = running.find(isPodReady) ?? running[0];
+  if (pod === undefined) throw new UsageError(`${word} has no running pod: see \`bramble get pods\``);
+  return pod.metadata.name;
+}
+
 async function findTargetPods(
   session: ObjectSession,
   words: readonly string[],
-  flags: LogsFlags,
+  flags: Pick<LogsFlags, "selector">,
 ): Promise<readonly PlainObject[]> {
   const kind = session.kinds.find("pods");
   if (kind === undefined) throw new UsageError("the fleet's API does not offer the resource pods");
@@ -89,12 +106,9 @@ async function findTargetPods(
   if (target.kind.plural === "pods") return [object];
   // A CronJob has no pods of its own. The caller finds its last Job's log in the boards' log history.
   if (target.kind.plural === "cronjobs") return [];
-  const { matchLabels } = selectorSchema.parse(object).spec.selector;
-  return list(
-    Object.entries(matchLabels)
-      .map(([key, value]) => `${key}=${value}`)
-      .join(","),
-  );
+  const labels = Object.entries(selectorSchema.safeParse(object["spec"]).data?.selector ?? {});
+  if (labels.length === 0) throw new UsageError(`${word} has no labels that select pods: name a pod`);
+  return list(labels.map(([key, value]) => `${key}=${value}`).join(","));
 }
 
 function chooseContainers(pod: PlainObject, { container, allContainers }: LogsFlags): string[] {
@@ -105,7 +119,11 @@ function chooseContainers(pod: PlainObject, { container, allContainers }: LogsFl
   return [pod.metadata.annotations?.["kubectl.kubernetes.io/default-container"] ?? names[0] ?? ""];
 }
 
-function remoteContainerLog({ fleet, io }: ObjectSession, { metadata }: PlainObject, container: string): ContainerLog {
+export function remoteContainerLog(
+  { fleet, io }: ObjectSession,
+  { metadata }: Pick<PlainObject | Pod, "metadata">,
+  container: string,
+): ContainerLog {
   const { namespace = "", name: pod = "" } = metadata;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
   return { pod, container, read: (flags) => fleet.text(path, { container, ...logQuery(flags) }, io.signal) };
@@ -122,7 +140,7 @@ function logQuery(flags: LogsFlags): Record<string, string> {
   };
 }
 
-async function printLog(chunks: AsyncIterable<Uint8Array>, prefix: string, io: CliContext): Promise<void> {
+export async function printLog(chunks: AsyncIterable<Uint8Array>, prefix: string, io: CliContext): Promise<void> {
   const decoder = new TextDecoder();
   let line = "";
   for await (const chunk of chunks) {

@@ -13,7 +13,7 @@ import { setSchedulable } from "./cordon-command.ts";
 import { type Drain, type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";
 import { findStoredLogs, type HistoryFlags, printStoredLogs, requireHistoryFlags } from "./log-history.ts";
-import { findLogs, type LogsFlags, NoPodsError, printLogs } from "./logs-command.ts";
+import { chooseRunningPod, findLogs, type LogsFlags, NoPodsError, printLogs } from "./logs-command.ts";
 import { type Flags, graceOption, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { optionalDuration, parseWholeNumber } from "./object-values.ts";
@@ -71,15 +71,14 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
     .action((pod: string | undefined, flags: Flags & GivenLogsFlags & HistoryFlags) =>
       (flags.history ? showHistory : showLogs)(pod, { ...flags, ...toLogsFlags(flags) }, open, fallBack),
     );
-  addExecOptions(namespacedCommand(program.command("exec").description("run a command in a pod"))).action(
-    async (word: string, command: string[], flags: Flags & ExecFlags) => {
-      const pod = podNameOf(word);
-      if (pod === undefined) throw new UsageError(`${word} is not a pod: name one that \`bramble get pods\` lists`);
-      const request = { ...flags, pod, command };
-      const onBoard = async (error: unknown) => (await fallBack(error, flags)).exec(pod, request);
-      requireSuccess(await actions.exec(flags, request).catch(onBoard));
-    },
-  );
+  addExecOptions(
+    namespacedCommand(program.command("exec").description("run a command in a pod, or in one of KIND/NAME")),
+  ).action(async (word: string, command: string[], flags: Flags & ExecFlags) => {
+    const pod = podNameOf(word) ?? (await chooseRunningPod(await open(flags), word));
+    const request = { ...flags, pod, command };
+    const onBoard = async (error: unknown) => (await fallBack(error, flags)).exec(pod, request);
+    requireSuccess(await actions.exec(flags, request).catch(onBoard));
+  });
 }
 
 /** Prints a pod's logs. Falls back to the local board only before any output, so that no line is printed twice. */

@@ -1,29 +1,21 @@
 /** Stops, starts and deletes workloads, and restores a deleted one. Each function throws `RefusedError`. */
 import { z } from "zod";
-import { stoppedLabel, stoppedReplicasAnnotation } from "../../api/rules/stopped-workload.ts";
+import { buildStopPatch } from "../../api/rules/stopped-workload.ts";
 import type { ObjectPlace } from "../routes.ts";
 import { type KubeApi, objectPath } from "./kube-api.ts";
 
 const texts = z.record(z.string(), z.string()).optional();
 const workloadSchema = z.looseObject({
+  kind: z.string(),
   metadata: z.object({ name: z.string(), namespace: z.string(), uid: z.string(), labels: texts, annotations: texts }),
   spec: z.looseObject({ replicas: z.number().optional() }),
 });
 
 export async function setStopped(api: KubeApi, place: ObjectPlace, isStopped: boolean): Promise<void> {
-  const path = objectPath(place);
-  if (place.resource === "daemonsets")
-    return api.mergePatch(path, {
-      spec: { template: { spec: { nodeSelector: { [stoppedLabel]: isStopped ? "true" : null } } } },
-    });
-  const { metadata, spec } = await fetchWorkload(api, place);
-  const before = Number(metadata.annotations?.[stoppedReplicasAnnotation]);
+  const workload = await fetchWorkload(api, place);
   // Another page may have made this change already.
-  if (isStopped === (spec.replicas === 0)) return;
-  await api.mergePatch(path, {
-    metadata: { annotations: { [stoppedReplicasAnnotation]: isStopped ? String(spec.replicas) : null } },
-    spec: { replicas: isStopped ? 0 : Number.isInteger(before) && before > 0 ? before : 1 },
-  });
+  if (workload.spec.replicas !== undefined && isStopped === (workload.spec.replicas === 0)) return;
+  await api.mergePatch(objectPath(place), buildStopPatch(workload, isStopped));
 }
 
 /** Deletes a workload, and returns a function that creates it again as it was. */

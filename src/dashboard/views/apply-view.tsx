@@ -1,7 +1,7 @@
 /** Applies a pasted manifest or project. Previews the changes first, and shows each error at its line. */
 import { type Signal, signal, useSignal } from "@preact/signals";
 import { useContext, useEffect, useRef } from "preact/hooks";
-import { Extensions, type Files } from "../extension.tsx";
+import { Extensions, type Files, type ReopenedProject } from "../extension.tsx";
 import type { Applier, Fault, Outcome } from "../link/apply-manifest.ts";
 import type { Manifest } from "../link/read-manifests.ts";
 import { errorMessage } from "../parts/actions.tsx";
@@ -37,6 +37,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const notes = useSignal<readonly Fault[]>([]);
   const isBusy = useSignal(false);
   const version = useSignal<string | undefined>(undefined);
+  const reopened = useSignal<ReopenedProject | undefined>(undefined);
   const field = useRef<HTMLTextAreaElement>(null);
   const format = useContext(Extensions).find((each) => each.format)?.format;
 
@@ -55,6 +56,8 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const load = async () => {
     const { value } = session;
     if (value === undefined || edited === undefined) return;
+    reopened.value = await format?.reopen(value.api, edited);
+    if (reopened.value !== undefined) return write(reopened.value.text);
     const [, , { openObject }] = await loadApplyModules();
     const opened = await openObject(value.api, edited);
     version.value = opened.version;
@@ -73,8 +76,9 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
     try {
       const [{ readManifests }, { Applier }] = await loadApplyModules();
       const defaultNamespace = namespace.value.trim() || "default";
-      const project =
-        edited === undefined ? await format?.convert(value.api, text.value, beside.value, defaultNamespace) : undefined;
+      const project = await (edited === undefined
+        ? format?.convert(value.api, text.value, beside.value, defaultNamespace)
+        : reopened.value?.convert(text.value));
       notes.value = project?.notes ?? [];
       const removeLeft = await project?.planRemoval();
       const manifests = project?.manifests ?? readManifests(text.value);
@@ -93,8 +97,9 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
         if (!reloads) round.value = told;
         faults.value = results.flatMap(({ outcome }) => (outcome.type === "refused" ? outcome.faults : []));
       });
-      if (reloads && faults.value.length === 0) await load().catch(refuse);
       const removed = faults.value.length === 0 ? await removeLeft?.(isDryRun) : undefined;
+      if (reloads && faults.value.length === 0) await load().catch(refuse);
+      notes.value = project?.notes ?? [];
       const removals = (removed ?? []).map((manifest) => ({ manifest, outcome: { type: "removed" } as const }));
       round.value = { isDryRun, results: [...(told?.results ?? []), ...removals] };
     } catch (error) {

@@ -23,11 +23,11 @@ export function composeFormat(actions: CliActions & ComposeActions): InputFormat
       }
       return batches;
     },
-    async toDelete(flags) {
+    async toDelete(session, flags) {
       const { manifests, projects } = await readInput(flags.filename, flags, actions);
       for (const project of projects) {
         const { objectsToDelete } = await import("./run-project.ts");
-        manifests.push(...(await objectsToDelete(project, flags, actions)));
+        manifests.push(...(await objectsToDelete(session, project, flags, actions)));
       }
       return { objects: manifests, ignoreNotFound: projects.length > 0 };
     },

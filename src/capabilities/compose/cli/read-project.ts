@@ -3,13 +3,15 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cwd, env, platform } from "node:process";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { type DecryptNow, FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { type Build, readBuildSettings } from "../contract/convert/image.ts";
-import { loadProject } from "../contract/load/load-project.ts";
-import { formatNote } from "../contract/notes.ts";
+import { InputRecorder } from "../contract/kept-project.ts";
+import { loadProject, type ProjectRequest } from "../contract/load/load-project.ts";
+import { ComposeError, formatNote } from "../contract/notes.ts";
 import type { ProjectFiles } from "../contract/project-files.ts";
 import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
 import { toProjectPath, toSystemPath } from "./project-paths.ts";
@@ -18,31 +20,23 @@ import type { ProjectPaths } from "./read-input.ts";
 export interface ReadProject {
   readonly builds: readonly Build[];
   convert(builds?: ReadonlyMap<string, string>): Converted;
+  /** Builds the Secret that keeps the files which the conversion has read. */
+  buildSecret(converted: Converted, builds: ReadonlyMap<string, string>): PlainObject;
 }
 
 /** Loads a Compose project, or throws `UsageError`. On a board, pods mount the project's folder directly. */
 export async function readProject(
-  { paths, input }: ProjectPaths,
+  paths: ProjectPaths,
   flags: ComposeFlags,
   actions: CliActions & ComposeActions,
 ): Promise<ReadProject> {
   const own = await actions.boardOfFleet(flags);
   const board = flags.board ?? own?.name;
   const isOnBoard = own !== undefined && board === (own.name ?? board);
-  const absolute = (path: string) => toProjectPath(resolve(path === "-" ? "standard input" : path));
+  const recorder = new InputRecorder(buildRequest(paths, flags));
+  const options = { file: recorder.request.paths[0], namespace: flags.namespace, board, isOnBoard };
   const decrypter = new FileDecrypter(actions.readAgeKeys);
-  const load = (decrypt: DecryptNow) =>
-    loadProject({
-      decrypt,
-      files: filesOnDisk(absolute("-"), input),
-      paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
-      workingFolder: toProjectPath(cwd()),
-      // Ignore the shell's PWD, which may differ from the project's folder.
-      environment: (name) => (name !== "PWD" && Object.hasOwn(env, name) ? env[name] : undefined),
-      envFiles: flags.envFile?.map(absolute),
-      profiles: flags.profile,
-      name: flags.projectName,
-    });
+  const load = (decrypt: DecryptNow) => loadProject({ ...recorder.request, decrypt });
   const project = await decrypter.runWithDecryption(load);
   const hasBindMounts = project.services.some((service) =>
     service.itemsAt("volumes").some((mount) => mount.get("source")?.isRelativePath),
@@ -52,11 +46,40 @@ export async function readProject(
       "only root can read this board's name, which the project's folders need: use sudo, or name this board with --board",
     );
   const convert = (decrypt: DecryptNow, builds?: ReadonlyMap<string, string>) =>
-    convertProject(load(decrypt), { file: absolute(paths[0]), namespace: flags.namespace, board, isOnBoard, builds });
+    convertProject(load(decrypt), { ...options, builds });
   const converted = await decrypter.runWithDecryption(convert);
   return {
     builds: project.services.flatMap((service) => readBuildSettings(service, project) ?? []).map(withSystemPaths),
     convert: (builds) => (builds === undefined ? converted : convert(decrypter.decryptAgain, builds)),
+    buildSecret: (converted, builds) => recorder.buildSecret(converted, { ...options, builds }),
+  };
+}
+
+export async function readProjectName(
+  paths: ProjectPaths,
+  flags: ComposeFlags,
+  actions: ComposeActions,
+): Promise<string> {
+  try {
+    const load = (decrypt: DecryptNow) => loadProject({ ...buildRequest(paths, flags), decrypt });
+    return (await new FileDecrypter(actions.readAgeKeys).runWithDecryption(load)).name;
+  } catch (error) {
+    if (!(error instanceof ComposeError)) throw error;
+    throw new UsageError(`${error.message}. Or name the project with -p, which needs no file`);
+  }
+}
+
+function buildRequest({ paths, input }: ProjectPaths, flags: ComposeFlags): ProjectRequest {
+  const absolute = (path: string) => toProjectPath(resolve(path === "-" ? "standard input" : path));
+  return {
+    files: filesOnDisk(absolute("-"), input),
+    paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
+    workingFolder: toProjectPath(cwd()),
+    // Ignore the shell's PWD, which may differ from the project's folder.
+    environment: (name) => (name !== "PWD" && Object.hasOwn(env, name) ? env[name] : undefined),
+    envFiles: flags.envFile?.map(absolute),
+    profiles: flags.profile,
+    name: flags.projectName,
   };
 }
 

@@ -1,25 +1,34 @@
 /** Prepares a Compose project for `apply`, `diff` and `delete`, which then treat its objects like any others. */
 
+import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { CliActions } from "../../../cli/cli-actions.ts";
+import { applyObject } from "../../../cli/objects/apply-command.ts";
+import type { Batch } from "../../../cli/objects/input-format.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import type { Converted } from "../contract/convert/convert-project.ts";
 import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
 import type { Build } from "../contract/convert/image.ts";
+import { keepServices, type ServiceChoice } from "../contract/convert/some-services.ts";
 import { listOutdatedWorkloads } from "../contract/earlier-rules.ts";
 import { projectKinds } from "../contract/is-compose.ts";
 import { ComposeError } from "../contract/notes.ts";
-import { parseWorkloads } from "../contract/workload-data.ts";
+import { parseWorkloads, readProjectLabel } from "../contract/workload-data.ts";
 import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
-import { readLiveObjects } from "./live-objects.ts";
+import { findKeptSecret, keepProject } from "./keep-project.ts";
+import { fetchLiveObjects, ignoreForbidden, readLiveObjects } from "./live-objects.ts";
+import { readWorkloadState } from "./project/workload-state.ts";
 import type { ProjectPaths } from "./read-input.ts";
 import { isFileOnDisk, printNotes, readProject } from "./read-project.ts";
 import { deleteFailedRuns } from "./run-again.ts";
+import { setStopped } from "./set-stopped.ts";
+import { warnOfSource } from "./source-warning.ts";
 import { refuseDataLoss, warnOfOlderBoards, wouldReplacePods } from "./unkept-data.ts";
 
 interface ProjectFlags extends ComposeFlags {
@@ -28,6 +37,7 @@ interface ProjectFlags extends ComposeFlags {
   readonly selector?: string;
   /** Whether to build images. Otherwise the images already loaded are used. */
   readonly builds: boolean;
+  readonly only?: ServiceChoice | undefined;
 }
 
 /**
@@ -40,7 +50,7 @@ export async function prepareProject(
   flags: ProjectFlags,
   actions: CliActions & ComposeActions,
   earlier: readonly PlainObject[],
-) {
+): Promise<Batch> {
   if (flags.selector !== undefined)
     throw new UsageError("-l does not select within a Compose file: give its services profiles");
   const client = new ApiClient(session.api);
@@ -49,26 +59,64 @@ export async function prepareProject(
   let converted = project.convert();
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
+  const forbidden = await findForbiddenNamespace(session, converted, flags.fieldManager);
   const live = await readLiveObjects(session, converted);
   const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts", isFile: isFileOnDisk };
-  converted = adaptProjectToNamespace(converted, options);
+  const adapt = (whole: Converted) => {
+    const adapted = adaptProjectToNamespace(whole, options);
+    return flags.only === undefined ? adapted : keepServices(adapted, flags.only);
+  };
+  converted = adapt(converted);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
     if (flags.builds) await buildAndLoad(session, build, flags, actions);
     const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
     if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
   }
-  if (versions.size > 0) converted = adaptProjectToNamespace(project.convert(versions), options);
+  if (versions.size > 0) converted = adapt(project.convert(versions));
   await refuseDataLoss(session, converted, flags);
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);
-  const objects = converted.objects.map(({ object }) => object);
+  const objects = converted.objects.map(({ object }) => object).filter(({ kind }) => kind !== forbidden?.kind);
+  const own = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));
+  await warnOfSource(session, own);
   await announceRestarts(session, objects, live, flags.fieldManager);
   return {
     objects,
     prepare: (isPreview: boolean) => deleteFailedRuns(session, converted.namespace, objects, isPreview),
     pruning: { prune: true, all: false, selector: converted.selector, onlyKinds: [...projectKinds.keys()] },
+    async finish() {
+      await startStoppedWorkloads(session, objects, own);
+      await keepProject(session, project.buildSecret(converted, versions));
+    },
   };
+}
+
+/** Returns the project's Namespace if the user may only work inside it. Throws `ComposeError` if not even that is allowed. */
+async function findForbiddenNamespace(session: ObjectSession, converted: Converted, fieldManager: string) {
+  const namespace = converted.objects.find(({ object }) => object.kind === "Namespace")?.object;
+  const flags = { fieldManager, dryRun: true, forceConflicts: true };
+  if (namespace === undefined || (await ignoreForbidden(applyObject(session, namespace, [], flags)))) return undefined;
+  if (await ignoreForbidden(new ApiClient(session.api).list(deploymentResource, { namespace: converted.namespace })))
+    return namespace;
+  throw new ComposeError(
+    converted.at,
+    `you may not create or use the namespace ${converted.namespace}: name one of yours, as in -n ${session.namespace}`,
+  );
+}
+
+/** Starts the stopped DaemonSets and Jobs among `objects`. A Deployment gets its replicas from the apply itself. */
+async function startStoppedWorkloads(
+  session: ObjectSession,
+  objects: readonly PlainObject[],
+  live: readonly PlainObject[],
+) {
+  for (const workload of parseWorkloads(live)) {
+    const { kind, metadata } = workload.object;
+    const isApplied = objects.some((each) => each.kind === kind && each.metadata.name === metadata.name);
+    if (isApplied && kind !== "Deployment" && readWorkloadState(workload) === "stopped")
+      await setStopped(session, workload.object, false);
+  }
 }
 
 /** Names the services of an earlier release that the apply restarts, because the user may not have changed them. */
@@ -89,17 +137,25 @@ async function announceRestarts(
     );
 }
 
-/** Lists the project's objects except claims and the namespace, so data stays as with `docker compose down`. */
+/** Lists the file's objects that the project has, except claims and the namespace: data stays as with `docker compose down`. */
 export async function objectsToDelete(
+  session: ObjectSession,
   paths: ProjectPaths,
   flags: ComposeFlags,
   actions: CliActions & ComposeActions,
 ): Promise<PlainObject[]> {
-  const { objects } = (await readProject(paths, flags, actions)).convert();
-  return objects
+  const converted = (await readProject(paths, flags, actions)).convert();
+  const objects = converted.objects
     .map(({ object }) => object)
     .filter(({ kind }) => kind !== "Namespace" && kind !== "PersistentVolumeClaim")
     .toReversed();
+  const live = await fetchLiveObjects(session, objects);
+  await warnOfSource(session, live);
+  const isForeign = ({ kind, metadata }: PlainObject) =>
+    live.some(
+      (each) => each.kind === kind && each.metadata.name === metadata.name && readProjectLabel(each) !== converted.key,
+    );
+  return [...objects.filter((object) => !isForeign(object)), ...(await findKeptSecret(session, converted))];
 }
 
 async function buildAndLoad(

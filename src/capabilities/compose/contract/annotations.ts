@@ -62,3 +62,8 @@ export function listServiceAliases(service: Annotated): readonly string[] {
 
 /** In the pod template of a Compose service: a hash of its files, credentials and built image. A change is a rollout. */
 export const contentAnnotation = "bramble.io/content";
+
+/** Names the Secret that keeps the applied Compose file. `key` is the project's value of `projectLabel`. */
+export function nameKeptSecret(key: string): string {
+  return `${key}-compose-file`;
+}

@@ -159,7 +159,7 @@ function buildSeparationContext(project: ProjectObjects, { live, earlier }: Neig
 }
 
 /** Lists the workloads that mount `place`, which is a claim name or a host path. */
-function workloadsUsing(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
+export function workloadsUsing(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
   return workloads.filter((workload) => claimsAndHostPaths(workload).some((each) => each === place));
 }
 
@@ -169,14 +169,17 @@ function claimsAndHostPaths({ volumes }: DataWorkload): readonly string[] {
   );
 }
 
+/** Returns the name that the converter gave the claim, before any renaming. */
+export function readConvertedName({ metadata }: PlainObject): string {
+  return metadata.annotations?.[convertedNameAnnotation] ?? metadata.name ?? "";
+}
+
 /** Finds the existing claim to use for the claim that the converter calls `name`. */
 function findExistingClaim(name: string, { project, claims, own, others }: SeparationContext): PlainObject | undefined {
   const shared = project.shared.get(name);
   // An external volume refers to the claim with exactly that name, not to the project's renamed claim.
-  const isNamed = ({ metadata }: PlainObject) =>
-    shared?.isExternal === true
-      ? metadata.name === name
-      : (metadata.annotations?.[convertedNameAnnotation] ?? metadata.name) === name;
+  const isNamed = (claim: PlainObject) =>
+    (shared?.isExternal === true ? claim.metadata.name : readConvertedName(claim)) === name;
   const isShared = ({ metadata }: PlainObject) =>
     shared !== undefined &&
     (metadata.annotations?.[sharedNameAnnotation] === shared.name || (shared.isExternal && metadata.name === name));

@@ -1,7 +1,10 @@
-/** "Apply YAML" accepts Compose files. The converter is loaded only when the text is one. */
+/** "Apply YAML" accepts Compose files, and edits the applied ones. The converter is loaded only when the text is one. */
 import type { DashboardExtension } from "../../../dashboard/extension.tsx";
+import { nameKeptSecret } from "../contract/annotations.ts";
+import { ProjectSection } from "./project-section.tsx";
 
 export const composeDashboard: DashboardExtension = {
+  sections: { workload: ProjectSection },
   format: {
     async open(files) {
       const { composeFileNames, isComposeFile } = await import("../contract/is-compose.ts");
@@ -18,6 +21,10 @@ export const composeDashboard: DashboardExtension = {
       const { isComposeFile } = await import("../contract/is-compose.ts");
       if (!isComposeFile("", new TextEncoder().encode(text))) return undefined;
       return (await import("./compose-project.ts")).convertPastedProject(api, text, beside, namespace);
+    },
+    async reopen(api, place) {
+      if (place.resource !== "secrets" || !place.name.endsWith(nameKeptSecret(""))) return undefined;
+      return (await import("./compose-project.ts")).reopenProject(api, place);
     },
   },
 };

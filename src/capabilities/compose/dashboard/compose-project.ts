@@ -1,20 +1,23 @@
-/** Converts a pasted Compose file, and prunes its removed services. Loaded only for Compose text. */
+/** Converts a pasted or edited Compose file, and prunes its removed services. Loaded only for Compose text. */
 import "../../../dashboard/interpreted-schemas.ts";
 import { z } from "zod";
 import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
 import { planPrune, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import type { Files, Project } from "../../../dashboard/extension.tsx";
-import { type KubeApi, RefusedError } from "../../../dashboard/link/kube-api.ts";
+import type { Files, Project, ReopenedProject } from "../../../dashboard/extension.tsx";
+import { type KubeApi, objectPath, RefusedError } from "../../../dashboard/link/kube-api.ts";
 import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
 import { ServedKinds } from "../../../dashboard/link/served-kinds.ts";
-import { appNameLabel } from "../contract/annotations.ts";
-import { convertProject } from "../contract/convert/convert-project.ts";
+import type { ObjectPlace } from "../../../dashboard/routes.ts";
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { appNameLabel, nameKeptSecret } from "../contract/annotations.ts";
+import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
 import { mustRunAgain, restartedKinds } from "../contract/failed-services.ts";
 import { projectKinds } from "../contract/is-compose.ts";
-import { loadProject } from "../contract/load/load-project.ts";
-import { ComposeError, formatNote, type Note } from "../contract/notes.ts";
-import { filesInMemory } from "../contract/project-files.ts";
+import { InputRecorder, keepQuery, type ProjectInputs, readKeptProject } from "../contract/kept-project.ts";
+import { loadProject, type ProjectRequest } from "../contract/load/load-project.ts";
+import { ComposeError, formatNote, type Note, type Place } from "../contract/notes.ts";
+import { baseName, filesInMemory } from "../contract/project-files.ts";
 import { pastedFile } from "../contract/same-name.ts";
 import { workloadKinds } from "../contract/workload-data.ts";
 
@@ -27,27 +30,56 @@ const forbidden = 403;
 const folder = "/.project";
 const file = "compose.yaml";
 
-const toLineMessage = (note: Note) =>
-  note.file === file ? { line: note.line, message: note.text } : { line: 1, message: formatNote(note) };
-
 /** Converts a pasted Compose file. `beside` holds related files, such as `.env`. Throws `ManifestError`. */
-export async function convertPastedProject(
-  api: KubeApi,
-  text: string,
-  beside: Files,
-  defaultName: string,
-): Promise<Project> {
+export function convertPastedProject(api: KubeApi, text: string, beside: Files, defaultName: string): Promise<Project> {
   const contents = [...beside, [file, new TextEncoder().encode(text)] as const];
   const files = filesInMemory(new Map(contents.map(([name, bytes]) => [`${folder}/${name}`, bytes])));
-  try {
+  const request: ProjectRequest = { files, paths: [`${folder}/${file}`], workingFolder: folder, defaultName };
+  return planProject(api, { request, options: { file: pastedFile } }, ({ key }) =>
     // Unnamed projects would all share one name, and each would prune the services of the previous one.
-    const project = loadProject({ files, paths: [`${folder}/${file}`], workingFolder: folder, defaultName });
-    if (project.name === "default")
-      throw new ManifestError(
-        "The project needs a name of its own: add a line such as `name: home`, or type one as the default namespace.",
-        1,
-      );
-    const converted = convertProject(project, { file: pastedFile });
+    key === "default"
+      ? "The project needs a name of its own: add a line such as `name: home`, or type one as the default namespace."
+      : undefined,
+  );
+}
+
+/** Opens the Compose file that a Secret keeps. An edit is converted with the files and settings of the last apply. */
+export async function reopenProject(api: KubeApi, place: ObjectPlace): Promise<ReopenedProject | undefined> {
+  const fetchSecret = async () =>
+    plainObjectSchema.parse((await api.request({ method: "GET", path: objectPath(place) })).body);
+  const opened = await fetchSecret();
+  const kept = readKeptProject(opened);
+  if (kept === undefined) return undefined;
+  const convert = async (text: string) => {
+    const inputs = kept.withMain(new TextEncoder().encode(text));
+    if (inputs === undefined)
+      throw new ManifestError("The project's other files were too large to keep: edit and apply it in its folder.", 1);
+    if ((await fetchSecret()).metadata.resourceVersion !== opened.metadata.resourceVersion)
+      throw new ManifestError("The project has been applied since you opened it: copy your changes, and reload.", 1);
+    const options = { ...inputs.options, namespace: place.namespace };
+    const project = await planProject(api, { ...inputs, options }, ({ key }) =>
+      nameKeptSecret(key) === place.name ? undefined : "The project's name cannot be changed here: restore it.",
+    );
+    const message = `An edit here does not change ${options.file}: make it there too, or the next apply takes it back.`;
+    return options.file === pastedFile ? project : { ...project, notes: [{ line: 1, message }, ...project.notes] };
+  };
+  return { text: textOfBytes(kept.main), convert };
+}
+
+/** Converts a project, and fits it into its namespace. Throws `ManifestError`, also for a text of `findNameProblem`. */
+async function planProject(
+  api: KubeApi,
+  { request, options }: ProjectInputs,
+  findNameProblem: (converted: Converted) => string | undefined,
+): Promise<Project> {
+  const recorder = new InputRecorder(request);
+  const isInText = (place: Place) => place.file === baseName(request.paths[0]);
+  const toLineMessage = (note: Note) =>
+    isInText(note) ? { line: note.line, message: note.text } : { line: 1, message: formatNote(note) };
+  try {
+    const converted = convertProject(loadProject(recorder.request), options);
+    const problem = findNameProblem(converted);
+    if (problem !== undefined) throw new ManifestError(problem, 1);
     const { namespace, selector } = converted;
     const found = await listObjects(api, new Map([...projectKinds, ...workloadKinds]), namespace, {});
     const live = found.map((each) => each.live);
@@ -59,13 +91,16 @@ export async function convertPastedProject(
       isFile: () => false,
     });
     const manifests = objects.map(({ object, at }) => {
-      const line = at.file === file ? at.line : 1;
+      const line = isInText(at) ? at.line : 1;
       const { apiVersion, kind, metadata } = object;
       return { apiVersion, kind, name: metadata.name ?? "", namespace, body: object, line, lineOf: () => line };
     });
     const planRemoval = async () => {
       const own = await listObjects(api, projectKinds, namespace, { labelSelector: selector });
-      return (isDryRun: boolean) => pruneRemovedServices(api, manifests, own, isDryRun);
+      return async (isDryRun: boolean) => {
+        if (!isDryRun) await keepProject(api, recorder.buildSecret(converted, options));
+        return pruneRemovedServices(api, manifests, own, isDryRun);
+      };
     };
     const prepare = async () => {
       const applied = objects.map(({ object }) => object);
@@ -76,11 +111,20 @@ export async function convertPastedProject(
   } catch (error) {
     if (!(error instanceof ComposeError)) throw error;
     const { line, message } = toLineMessage(error.note);
-    throw new ManifestError(
-      message.replace(/does not exist: .*/, "is not here: open it together with the Compose file"),
-      line,
-    );
+    const remedy =
+      options.file === pastedFile ? "open it together with the Compose file" : "apply the project in its folder";
+    throw new ManifestError(message.replace(/does not exist: .*/, `is not here: ${remedy}`), line);
   }
+}
+
+/** A user who may not write Secrets can still apply a project. The page of each workload then says that no file is kept. */
+async function keepProject(api: KubeApi, secret: PlainObject): Promise<void> {
+  const { namespace = "", name = "" } = secret.metadata;
+  const path = objectPath({ namespace, resource: "secrets", name });
+  const contentType = "application/apply-patch+yaml";
+  await api.request({ method: "PATCH", path, contentType, query: keepQuery, body: secret }).catch((error: unknown) => {
+    if (!(error instanceof RefusedError && error.code === forbidden)) throw error;
+  });
 }
 
 const listSchema = z.object({ items: z.array(plainObjectSchema.partial({ apiVersion: true, kind: true })) });

@@ -3,6 +3,7 @@ import { findCommand } from "../../../cli/program-commands.ts";
 import { composeFormat } from "../cli/compose-format.ts";
 import type { ComposeActions } from "../cli/compose-options.ts";
 import { addConvertCommand } from "../cli/convert-command.ts";
+import { addComposeCommand } from "../cli/project/compose-command.ts";
 
 export function composeCommands(loadBuiltImage: ComposeActions["loadBuiltImage"]): CommandSet<ComposeActions> {
   return {
@@ -17,6 +18,7 @@ export function composeCommands(loadBuiltImage: ComposeActions["loadBuiltImage"]
         afterAnnotate(program) {
           findCommand(program, ["apply"]).option("--no-build", "Compose: build no images, and use the loaded ones");
           addConvertCommand(program, actions, io);
+          addComposeCommand(program, actions, io);
         },
       },
     }),

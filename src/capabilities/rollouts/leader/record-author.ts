@@ -25,10 +25,11 @@ export const recordTemplateAuthor: MutatingStep = (_, request) => {
 
 /**
  * Returns the user's name. A client that acts for something else, such as a commit, names that in the query.
- * Any client can do so, and so the text never replaces the user's name.
+ * Any client can do so, and so the text never replaces a user's name. Only the fleet itself passes on an earlier author.
  */
 function nameAuthor({ identity: { user }, query: { changedBy } }: ObjectAdmissionRequest): string {
-  const name = user === "system:bramble-controller" ? "the fleet" : user.replace(/^system:serviceaccount:/, "");
+  if (user === "system:bramble-controller") return changedBy || "the fleet";
+  const name = user.replace(/^system:serviceaccount:/, "");
   return changedBy ? `${toOneLine(changedBy, 40)} via ${name}` : name;
 }
 

@@ -223,12 +223,16 @@ function rolloutController<T extends Workload>(
   }
 
   function toKeptWorkload(workload: T, view: WorkloadView, state: RolloutState, signal: AbortSignal): KeptWorkload {
-    return { workload, view, state, update: (changes) => updateWorkload({ ...workload, ...changes } as T, signal) };
+    const update: KeptWorkload["update"] = (changes, author) =>
+      updateWorkload({ ...workload, ...changes } as T, signal, author);
+    return { workload, view, state, update };
   }
 
   /** Updates the workload and waits for the cache. Fails if the workload has changed meanwhile. */
-  async function updateWorkload(workload: T, signal: AbortSignal): Promise<T> {
-    const written = await client.update(resource, workload, signal);
+  async function updateWorkload(workload: T, signal: AbortSignal, changedBy?: string): Promise<T> {
+    const written = await client
+      .withQuery(changedBy === undefined ? {} : { changedBy })
+      .update(resource, workload, signal);
     await workloads.whenCaughtUp(written.metadata.resourceVersion, signal);
     return written;
   }

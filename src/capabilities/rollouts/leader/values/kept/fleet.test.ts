@@ -8,6 +8,7 @@ import { secretResource } from "../../../../../api/kinds/secret.ts";
 import type { AnyResource } from "../../../../../api/resource.ts";
 import { imagePinName } from "../../../../../api/rules/images/pod-images.ts";
 import { revisionsOf } from "../../../../../api/rules/workload-revisions.ts";
+import { ApiClient } from "../../../../../client/api-client.ts";
 import { imagePinResource } from "../../../../images/contract/image-pin.ts";
 import { keptSecretHoldings } from "../../../contract/values/variant-holdings.ts";
 import { RolloutFleet, web } from "../../stages/testing/rollout-fleet.ts";
@@ -98,6 +99,19 @@ async function approve(): Promise<void> {
   await fleet.patch({ metadata: { annotations: { "bramble.io/rollout-approved": (await fleet.status())?.approval } } });
   await fleet.is("Complete");
 }
+
+it("names the user as the author of a revision with a new template and new values", async () => {
+  await start("Deployment", careful);
+  await setMode("two");
+  await fleet.patch({ spec: { template: { metadata: { annotations: { "bramble.io/content": "2" } } } } });
+  await runs(["one", "one", "one", "two"]);
+  // The controllers of this fleet act as `admin`, too. Those of a real leader add no name of their own.
+  expect(await readAnnotations()).toHaveProperty(["bramble.io/changed-by"], "admin via admin");
+  const leader = fleet.small.test.api.asTransport({ user: "system:bramble-controller", groups: ["system:masters"] });
+  const patch = { spec: { template: { metadata: { annotations: { "bramble.io/content": "3" } } } } };
+  await new ApiClient(leader).withQuery({ changedBy: "admin" }).mergePatch(fleet.resource, web, patch);
+  expect(await readAnnotations()).toHaveProperty(["bramble.io/changed-by"], "admin");
+});
 
 describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind) => {
   it("tries a value on the canary alone, returns from it, and says that it differs", async () => {

@@ -6,6 +6,7 @@ import { secretResource } from "../../../../../api/kinds/secret.ts";
 import { controllerOf } from "../../../../../api/meta/owner.ts";
 import type { AnyResource } from "../../../../../api/resource.ts";
 import { changedValuesAnnotation } from "../../../../../api/rules/changed-values.ts";
+import { changedByAnnotation } from "../../../../../api/rules/deployment/names.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
 import type { Watch } from "../../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../../client/event-recorder.ts";
@@ -44,8 +45,8 @@ export interface KeptWorkload {
   readonly workload: Workload;
   readonly view: WorkloadView;
   readonly state: RolloutState;
-  /** Replaces the workload, and waits for the cache. */
-  update(workload: Workload): Promise<unknown>;
+  /** Replaces the workload, and waits for the cache. A new template's author is `author`, or else the fleet. */
+  update(workload: Workload, author?: string): Promise<unknown>;
 }
 
 export interface KeeperResult {
@@ -154,7 +155,10 @@ export class ValuesKeeper {
   async #applyChoice(kept: KeptWorkload, choice: ValuesChoice, signal: AbortSignal): Promise<boolean> {
     const { workload, view, state } = kept;
     if (choice.type === "change") {
-      await kept.update({ ...workload, spec: { ...workload.spec, template: choice.template } });
+      // If the values come with a user's new template, both are one revision, and the user stays its author.
+      const isNew = isNewTemplate({ view, status: state.status });
+      const author = isNew ? workload.metadata.annotations?.[changedByAnnotation] : undefined;
+      await kept.update({ ...workload, spec: { ...workload.spec, template: choice.template } }, author);
       const message = "The values have changed, and are rolled out as a revision";
       this.#recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
       return true;

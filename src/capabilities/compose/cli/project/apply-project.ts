@@ -1,0 +1,58 @@
+/** `bramble compose up`: `bramble apply` for one project, or for some of its services. */
+import { z } from "zod";
+import type { CliActions } from "../../../../cli/cli-actions.ts";
+import { applyBatch } from "../../../../cli/objects/apply-command.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { type DataWorkload, parseWorkloads } from "../../contract/workload-data.ts";
+import type { ComposeActions } from "../compose-options.ts";
+import { fetchLiveObjects } from "../live-objects.ts";
+import { prepareProject } from "../run-project.ts";
+import { findProjectPaths, type ProjectChoice } from "./find-project.ts";
+import { restartWorkloads, type WaitFlags, waitUntilReady } from "./steer-services.ts";
+import { isActive } from "./workload-state.ts";
+
+interface UpFlags extends ProjectChoice, WaitFlags {
+  readonly build?: boolean;
+  readonly deps?: boolean;
+  readonly forceRecreate?: boolean;
+  readonly forceConflicts?: boolean;
+  readonly dryRun?: boolean;
+}
+
+const templateSchema = z.object({ template: z.unknown() });
+
+export async function applyProject(session: ObjectSession, given: UpFlags, actions: CliActions & ComposeActions) {
+  const paths = findProjectPaths(given);
+  if (paths === undefined) throw new UsageError("there is no compose.yaml in this folder: name the file with -f");
+  const { dryRun = false, forceConflicts = false, names } = given;
+  const flags = { ...given, dryRun, forceConflicts, fieldManager: "bramble", prune: false, all: false };
+  const only = names.length > 0 ? { names, withDependencies: given.deps !== false } : undefined;
+  const batch = await prepareProject(
+    session,
+    paths,
+    { ...flags, only, builds: given.build !== false && !dryRun },
+    actions,
+    [],
+  );
+  const workloads = parseWorkloads(batch.objects);
+  const fetchWorkloads = async () =>
+    parseWorkloads(
+      await fetchLiveObjects(
+        session,
+        workloads.map(({ object }) => object),
+      ),
+    );
+  const before = given.forceRecreate ? (await fetchWorkloads()).filter(isActive) : [];
+  await applyBatch(session, batch, flags);
+  if (dryRun) return;
+  if (before.length > 0) {
+    const describePods = ({ object }: DataWorkload) => [object.metadata.uid, templateSchema.parse(object["spec"])];
+    const unchanged = (await fetchWorkloads()).filter((after) =>
+      before.some((each) => sameJson(describePods(each), describePods(after))),
+    );
+    await restartWorkloads(session, unchanged, { names, force: forceConflicts });
+  }
+  await waitUntilReady(session, workloads, given);
+}

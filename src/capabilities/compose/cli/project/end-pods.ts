@@ -1,0 +1,65 @@
+/** The checks before a command ends a project's pods, and the wait afterwards. */
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { isPodActive, isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { askEveryMs } from "../../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../../cli/poll.ts";
+import { ApiClient } from "../../../../client/api-client.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { imageVolumesKeptCondition, startedWithoutClaims } from "../../contract/image-volumes.ts";
+import type { DataWorkload } from "../../contract/workload-data.ts";
+import { listPods } from "./find-project.ts";
+
+export interface EndFlags {
+  /** The seconds that containers have to stop. */
+  readonly timeout?: number;
+  readonly force?: boolean;
+}
+
+/** How long to wait beyond a pod's grace period. */
+const marginSeconds = 60;
+
+/** Lists the pods that will end. Throws `UsageError` if one of them has the only copy of an image's `VOLUME`. */
+export async function listPodsToEnd(session: ObjectSession, workloads: readonly DataWorkload[], { force }: EndFlags) {
+  const pods = await listPods(session, workloads);
+  for (const { metadata, status } of pods.filter(isPodActive)) {
+    const unkept = findCondition(status.conditions, imageVolumesKeptCondition);
+    if (unkept?.reason === startedWithoutClaims && !force)
+      throw new UsageError(
+        `the pod ${metadata.name} would end, but ${unkept.message}. To discard that data, use --force`,
+      );
+    if (unkept !== undefined) session.io.err(`Warning: ${metadata.name}: ${unkept.message}\n`);
+  }
+  return pods.filter((pod) => !isPodFinished(pod));
+}
+
+/** Waits until the pods have ended. Throws `UsageError` if that takes much longer than their grace periods. */
+export async function waitUntilEnded(
+  session: ObjectSession,
+  workloads: readonly DataWorkload[],
+  pods: readonly Pod[],
+  { timeout }: EndFlags,
+): Promise<void> {
+  const client = new ApiClient(session.api);
+  // Zero would delete the pod without waiting for its board, and its successor could then run beside it.
+  const gracePeriodSeconds = timeout === undefined ? undefined : Math.max(1, timeout);
+  let left = pods;
+  while (left.length > 0) {
+    const before = left;
+    const graceSeconds = Math.max(...before.map(({ spec }) => spec.terminationGracePeriodSeconds ?? 0));
+    const timeoutError = () =>
+      new UsageError(
+        `the pod ${before[0]?.metadata.name} has not ended yet, and the fleet goes on with that: see \`bramble status\` for a board that is offline, or a rollout that waits`,
+      );
+    const polling = { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError };
+    left = await poll(session.io, polling, async () => {
+      const running = (await listPods(session, workloads)).filter(
+        (pod) => !isPodFinished(pod) && before.some(({ metadata }) => metadata.uid === pod.metadata.uid),
+      );
+      if (gracePeriodSeconds !== undefined)
+        for (const pod of running.filter(isTerminating)) await client.remove(podResource, pod, { gracePeriodSeconds });
+      return running.length < before.length && running;
+    });
+  }
+}

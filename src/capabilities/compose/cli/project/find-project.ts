@@ -1,0 +1,184 @@
+/** Finds the project that a command means, by its name or its Compose file. Its objects' label is all that this needs. */
+
+import { existsSync, statSync } from "node:fs";
+import { delimiter, dirname, join, resolve } from "node:path";
+import { env } from "node:process";
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { podOwner } from "../../../../api/rules/pod-owner.ts";
+import { readManifestFile, requirePaths } from "../../../../cli/objects/manifests.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { type PlainObject, parsePlainList } from "../../../../cli/objects/plain-object.ts";
+import { ApiClient } from "../../../../client/api-client.ts";
+import { collectionPath } from "../../../../client/resource-path.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { toKubernetesName, toProjectKey } from "../../contract/convert/conversion.ts";
+import { composeFileNames, projectKinds } from "../../contract/is-compose.ts";
+import { areInTwinFolders, findAppliedFile } from "../../contract/same-name.ts";
+import { projectNameFromKey } from "../../contract/separate-project.ts";
+import { type DataWorkload, parseWorkloads, readProjectLabel, workloadKinds } from "../../contract/workload-data.ts";
+import type { ComposeActions, ComposeFlags } from "../compose-options.ts";
+import { ignoreForbidden } from "../live-objects.ts";
+import { toProjectPath } from "../project-paths.ts";
+import type { ProjectPaths } from "../read-input.ts";
+import { isFileOnDisk, readProjectName } from "../read-project.ts";
+
+export interface ProjectChoice extends ComposeFlags {
+  readonly file?: readonly string[];
+  readonly projectDirectory?: string;
+  /** The services that the command names. */
+  readonly names: readonly string[];
+}
+
+export interface LiveProject {
+  readonly name: string;
+  readonly namespace: string;
+  /** The value of `projectLabel`. */
+  readonly key: string;
+  /** The project's workloads and claims. */
+  readonly objects: readonly PlainObject[];
+}
+
+/** Finds the Compose file as Docker Compose does; undefined if there is none, and none is named. */
+export function findProjectPaths({ file, projectDirectory }: ProjectChoice): ProjectPaths | undefined {
+  const named = file ?? env["COMPOSE_FILE"]?.split(env["COMPOSE_PATH_SEPARATOR"] || delimiter).filter(Boolean) ?? [];
+  requirePaths(named);
+  const [first = findFileAbove(resolve(projectDirectory ?? ".")), ...overrides] = named.map((path) => {
+    const found = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? findFileIn(path) : path;
+    if (found === undefined) throw new UsageError(`there is no compose.yaml in ${path}: name the file with -f`);
+    return found;
+  });
+  if (first === undefined) return undefined;
+  return { paths: [first, ...overrides], input: named.includes("-") ? readManifestFile("-") : undefined };
+}
+
+function findFileIn(folder: string): string | undefined {
+  return composeFileNames.map((name) => join(folder, name)).find((path) => existsSync(path));
+}
+
+function findFileAbove(folder: string): string | undefined {
+  return findFileIn(folder) ?? (dirname(folder) === folder ? undefined : findFileAbove(dirname(folder)));
+}
+
+/** Finds the chosen project. If the fleet has none of that name, it has no objects. Throws `UsageError`. */
+export async function findProject(
+  session: ObjectSession,
+  flags: ProjectChoice,
+  actions: ComposeActions,
+): Promise<LiveProject> {
+  const given = flags.projectName || env["COMPOSE_PROJECT_NAME"];
+  const paths = given ? undefined : findProjectPaths(flags);
+  const written = given || (paths && (await readProjectName(paths, flags, actions)));
+  if (!written)
+    throw new UsageError("there is no compose.yaml in this folder: name the file with -f, or the project with -p");
+  const usual = flags.namespace ?? toKubernetesName(written);
+  const found = (await listProjects(session, flags.namespace, usual)).filter(
+    ({ name, namespace, key }) => name === written || key === toProjectKey(written, namespace),
+  );
+  const project = chooseAmong(found, [usual, session.namespace]);
+  if (project !== undefined && paths !== undefined) refuseTwinFolder(project, paths);
+  return project ?? { name: written, namespace: usual, key: toProjectKey(written, usual), objects: [] };
+}
+
+/** Prefers a project that has services, and then the first of `namespaces`. */
+function chooseAmong(found: readonly LiveProject[], namespaces: readonly (string | undefined)[]) {
+  const active = found.filter(({ objects }) => parseWorkloads(objects).length > 0);
+  const candidates = active.length > 0 ? active : found;
+  const [preferred] = namespaces.flatMap((namespace) => candidates.filter((each) => each.namespace === namespace));
+  if (preferred !== undefined || candidates.length <= 1) return preferred ?? candidates[0];
+  const places = candidates.map(({ namespace }) => namespace).join(", ");
+  throw new UsageError(`the namespaces ${places} each have a project of this name: choose one with --namespace`);
+}
+
+function refuseTwinFolder({ name, key, objects }: LiveProject, { paths: [path] }: ProjectPaths): void {
+  const applied = findAppliedFile(key, objects);
+  if (applied !== undefined && areInTwinFolders(applied, toProjectPath(resolve(path)), isFileOnDisk))
+    throw new UsageError(
+      `${path}: the project ${name} was applied from ${applied}: if you mean that one, add -p ${name}`,
+    );
+}
+
+/**
+ * Lists the projects of one namespace, or of all. A user who may not list all namespaces gets those of the kubeconfig's
+ * namespace and of `likely`.
+ */
+export async function listProjects(
+  session: ObjectSession,
+  namespace: string | undefined,
+  likely?: string,
+): Promise<readonly LiveProject[]> {
+  let objects = await ignoreForbidden(listWorkloadsAndClaims(session, namespace));
+  if (objects === undefined) {
+    const places =
+      namespace === undefined ? [...new Set([session.namespace, likely ?? session.namespace])] : [namespace];
+    const lists = await Promise.all(places.map((place) => ignoreForbidden(listWorkloadsAndClaims(session, place))));
+    if (lists.every((list) => list === undefined))
+      throw new UsageError(
+        `you may not list the workloads of ${places.join(" or ")}: name your namespace with --namespace`,
+      );
+    objects = lists.flatMap((list) => list ?? []);
+  }
+  const groups = Map.groupBy(objects, (object) => `${object.metadata.namespace} ${readProjectLabel(object)}`);
+  return [...groups.keys()].sort().map((place) => {
+    const [namespace = "", key = ""] = place.split(" ");
+    return { name: projectNameFromKey(key), namespace, key, objects: groups.get(place) ?? [] };
+  });
+}
+
+/** Throws if the user may not list Deployments. Other kinds that the user may not list are left out. */
+async function listWorkloadsAndClaims(session: ObjectSession, namespace: string | undefined): Promise<PlainObject[]> {
+  const list = (kind: string) => listKind(session, kind, namespace, projectLabel);
+  const deployments = await list("Deployment");
+  const others = await Promise.all(
+    ["DaemonSet", "Job", "PersistentVolumeClaim"].map((kind) => ignoreForbidden(list(kind))),
+  );
+  return [...deployments, ...others.flatMap((items) => items ?? [])];
+}
+
+/** Lists the objects of a kind that projects have or workloads are, in one namespace or in all. */
+export async function listKind(
+  session: ObjectSession,
+  name: string,
+  namespace: string | undefined,
+  labelSelector: string,
+) {
+  const kind = session.kinds.kindOfObject(projectKinds.get(name) ?? workloadKinds.get(name) ?? "", name);
+  const path = collectionPath(kind, kind.namespaced ? namespace : undefined);
+  return parsePlainList(await session.request({ method: "GET", path, query: { labelSelector } })).items;
+}
+
+/** Returns the workloads of the named services, or all. Throws `UsageError` if one does not exist. */
+export function chooseWorkloads({ name, objects }: LiveProject, names: readonly string[]): readonly DataWorkload[] {
+  const all = parseWorkloads(objects).toSorted((one, other) => one.service.localeCompare(other.service));
+  if (all.length === 0)
+    throw new UsageError(
+      `the project ${name} has no services: see \`bramble compose ls\`, or run \`bramble compose up\``,
+    );
+  const known = all.flatMap(listServiceNames);
+  const unknown = names.find((each) => !known.includes(toKubernetesName(each)));
+  if (unknown !== undefined)
+    throw new UsageError(`the project ${name} has no service ${unknown}: choose among ${known.join(", ")}`);
+  return all.filter((workload) => listServiceNames(workload).some((service) => isChosen(service, names)));
+}
+
+/** Lists the services of a workload. Services that share a network are containers of one pod. */
+export function listServiceNames({ containers }: DataWorkload): readonly string[] {
+  return containers.map(({ name }) => name);
+}
+
+export function isChosen(service: string, names: readonly string[]): boolean {
+  return names.length === 0 || names.some((name) => toKubernetesName(name) === service);
+}
+
+/** Lists the pods of the workloads, which are in one namespace. */
+export async function listPods(session: ObjectSession, workloads: readonly DataWorkload[]): Promise<readonly Pod[]> {
+  const namespace = workloads[0]?.object.metadata.namespace;
+  if (namespace === undefined) return [];
+  const { items } = await new ApiClient(session.api).list(podResource, { namespace, labelSelector: appNameLabel });
+  return items.filter((pod) => workloads.some((workload) => isPodOf(pod, workload)));
+}
+
+export function isPodOf(pod: Pod, { object }: DataWorkload): boolean {
+  const owner = podOwner(pod);
+  return owner?.resource === `${object.kind.toLowerCase()}s` && owner.name === object.metadata.name;
+}

@@ -1,0 +1,175 @@
+/** `bramble compose ls` and `ps`. */
+
+import { z } from "zod";
+import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { formatAge } from "../../../../api/printing.ts";
+import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
+import { textTable } from "../../../../cli/output.ts";
+import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { findAppliedFile } from "../../contract/same-name.ts";
+import { type DataWorkload, parseWorkloads } from "../../contract/workload-data.ts";
+import type { ComposeActions } from "../compose-options.ts";
+import { ignoreForbidden } from "../live-objects.ts";
+import {
+  chooseWorkloads,
+  findProject,
+  isChosen,
+  isPodOf,
+  type LiveProject,
+  listKind,
+  listPods,
+  listProjects,
+  type ProjectChoice,
+} from "./find-project.ts";
+import { isActive, readWorkloadState } from "./workload-state.ts";
+
+interface ListFlags extends ProjectChoice {
+  readonly all?: boolean;
+  readonly quiet?: boolean;
+  readonly services?: boolean;
+  readonly status?: string;
+  readonly filter?: string;
+  readonly format?: "table" | "json";
+}
+
+export async function printProjects(session: ObjectSession, flags: ListFlags): Promise<void> {
+  const rows = (await listProjects(session, flags.namespace))
+    .filter(
+      ({ name, objects }) => name.includes(flags.filter ?? "") && (flags.all || parseWorkloads(objects).some(isActive)),
+    )
+    .map(describeProject);
+  if (flags.quiet)
+    printNames(
+      session,
+      rows.map(({ Name }) => Name),
+    );
+  else if (flags.format === "json") session.io.verbatim.out(`${JSON.stringify(rows)}\n`);
+  else session.io.out(textTable([["NAME", "NAMESPACE", "STATUS", "CONFIG FILES"], ...rows.map(Object.values)]));
+}
+
+const projectStates = {
+  ready: "running",
+  starting: "starting",
+  stopped: "exited",
+  completed: "exited",
+  failed: "exited",
+};
+
+/** The keys of this row, and those of a container's, are the keys of Docker Compose's JSON. */
+function describeProject({ name, namespace, key, objects }: LiveProject) {
+  const workloads = parseWorkloads(objects);
+  const byState = Map.groupBy(workloads, (workload) => projectStates[readWorkloadState(workload)]);
+  const counts = [...byState].map(
+    ([state, some]) => `${state}(${some.flatMap(({ containers }) => containers).length})`,
+  );
+  const source = workloads[0]?.object.metadata.annotations?.[sourceAnnotation];
+  return {
+    Name: name,
+    Namespace: namespace,
+    Status: counts.sort().join(", ") || "down",
+    ConfigFiles: source === undefined ? (findAppliedFile(key, objects) ?? "") : `ManifestSource ${source}`,
+  };
+}
+
+export async function printContainers(
+  session: ObjectSession,
+  flags: ListFlags,
+  actions: ComposeActions,
+): Promise<void> {
+  const { io } = session;
+  const project = await findProject(session, flags, actions);
+  const isDown = parseWorkloads(project.objects).length === 0;
+  if (isDown) io.err(`The project ${project.name} has no services: see \`bramble compose ls\`\n`);
+  const workloads = isDown ? [] : chooseWorkloads(project, flags.names);
+  const pods = await listPods(session, workloads);
+  const services = await ignoreForbidden(
+    listKind(session, "Service", project.namespace, `${projectLabel}=${project.key}`),
+  );
+  const state = flags.status ?? flags.filter;
+  const rows = workloads
+    .flatMap((workload) => describeContainers(workload, pods, services ?? [], io.nowMs()))
+    .filter(({ Service }) => isChosen(Service, flags.names))
+    .filter(({ State }) => (state === undefined ? flags.all || State !== "exited" : State === state));
+  const columns = ["Name", "Image", "Service", "Status", "Board", "Ports"] as const;
+  if (flags.services || flags.quiet)
+    printNames(
+      session,
+      rows.map((row) => (flags.services ? row.Service : row.Name)),
+    );
+  else if (flags.format === "json") io.verbatim.out(rows.map((row) => `${JSON.stringify(row)}\n`).join(""));
+  else
+    io.out(
+      textTable([
+        columns.map((column) => column.toUpperCase()),
+        ...rows.map((row) => columns.map((column) => row[column])),
+      ]),
+    );
+}
+
+function printNames({ io }: ObjectSession, names: readonly string[]): void {
+  for (const name of new Set(names)) if (name !== "") io.out(`${name}\n`);
+}
+
+/** Returns a row for each container of each pod. A workload without pods has rows without a name. */
+function describeContainers(
+  workload: DataWorkload,
+  all: readonly Pod[],
+  services: readonly PlainObject[],
+  nowMs: number,
+) {
+  const pods = all.filter((pod) => isPodOf(pod, workload));
+  const withoutPod = isActive(workload)
+    ? { State: "created", Status: "No pod yet" }
+    : { State: "exited", Status: "Stopped" };
+  return (pods.length > 0 ? pods : [undefined]).flatMap((pod) =>
+    (pod?.spec.containers ?? workload.containers).map(({ name, image }) => ({
+      Name: pod?.metadata.name ?? "",
+      Image: String(image),
+      Service: name,
+      ...(pod === undefined ? withoutPod : describeState(pod, name, nowMs)),
+      Board: pod?.spec.nodeName ?? "",
+      Ports: name === workload.service ? formatPorts(workload, services) : "",
+    })),
+  );
+}
+
+function describeState(pod: Pod, container: string, nowMs: number) {
+  const { state, ready, restartCount = 0 } = pod.status.containerStatuses?.find(({ name }) => name === container) ?? {};
+  if (isTerminating(pod)) return { State: "removing", Status: "Stopping" };
+  if (state?.terminated !== undefined) return { State: "exited", Status: `Exited (${state.terminated.exitCode})` };
+  if (isPodFinished(pod)) return { State: "exited", Status: podStatusText(pod) };
+  if (state?.running !== undefined)
+    return {
+      State: "running",
+      Status: `Up ${formatAge(state.running.startedAt, nowMs)}${ready ? "" : " (not ready)"}`,
+    };
+  return { State: restartCount > 0 ? "restarting" : "created", Status: state?.waiting?.reason ?? podStatusText(pod) };
+}
+
+const portSchema = z.object({
+  protocol: z.string().default("TCP"),
+  port: z.number().optional(),
+  nodePort: z.number().optional(),
+  targetPort: z.union([z.number(), z.string()]).optional(),
+  hostIP: z.string().optional(),
+  hostPort: z.number().optional(),
+  containerPort: z.number().optional(),
+});
+const portsSchema = z.object({ type: z.string().optional(), ports: z.array(portSchema).default([]) });
+
+/** Formats the published ports as Docker does. They are ports of the containers, or of Services. */
+function formatPorts({ service, containers }: DataWorkload, services: readonly PlainObject[]): string {
+  const specs = services.filter(({ metadata }) => metadata.labels?.[appNameLabel] === service).map(({ spec }) => spec);
+  const texts = [...containers, ...specs].flatMap((each) => {
+    const { type, ports } = portsSchema.parse(each);
+    return ports.flatMap(({ protocol, port, nodePort, targetPort, hostIP, hostPort, containerPort }) => {
+      const published = hostPort ?? (type === "LoadBalancer" ? port : nodePort);
+      const target = `${containerPort ?? targetPort}/${protocol.toLowerCase()}`;
+      return published === undefined ? [] : `${hostIP ? `${hostIP}:` : ""}${published}->${target}`;
+    });
+  });
+  return [...new Set(texts)].join(", ");
+}

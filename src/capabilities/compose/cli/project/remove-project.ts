@@ -1,0 +1,135 @@
+/** `bramble compose down`: deletes a project's objects by their label. Its claims stay, unless `--volumes` is given. */
+
+import { planPrune } from "../../../../api/rules/manifests/plan-prune.ts";
+import type { CliActions } from "../../../../cli/cli-actions.ts";
+import { deleteObjects } from "../../../../cli/objects/delete-command.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
+import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { hasCurrentRules } from "../../contract/earlier-rules.ts";
+import { readImageVolumeRecord } from "../../contract/image-volumes.ts";
+import { projectKinds } from "../../contract/is-compose.ts";
+import { externalAnnotation, readConvertedName, workloadsUsing } from "../../contract/separate-project.ts";
+import { type DataWorkload, isClaimObject, parseWorkloads, workloadKinds } from "../../contract/workload-data.ts";
+import type { ComposeActions } from "../compose-options.ts";
+import { findKeptSecret } from "../keep-project.ts";
+import { ignoreForbidden } from "../live-objects.ts";
+import { readProject } from "../read-project.ts";
+import { warnOfSource } from "../source-warning.ts";
+import { type EndFlags, listPodsToEnd, waitUntilEnded } from "./end-pods.ts";
+import {
+  chooseWorkloads,
+  findProject,
+  findProjectPaths,
+  type LiveProject,
+  listKind,
+  type ProjectChoice,
+} from "./find-project.ts";
+import { warnOfSharedPods } from "./steer-services.ts";
+
+interface DownFlags extends ProjectChoice, EndFlags {
+  readonly volumes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export async function removeProject(
+  session: ObjectSession,
+  flags: DownFlags,
+  actions: CliActions & ComposeActions,
+): Promise<void> {
+  const { names, dryRun = false } = flags;
+  const project = await findProject(session, flags, actions);
+  const isWhole = names.length === 0;
+  const workloads = isWhole ? parseWorkloads(project.objects) : chooseWorkloads(project, names);
+  const isOfService = ({ metadata }: PlainObject) =>
+    isWhole || workloads.some(({ service }) => service === metadata.labels?.[appNameLabel]);
+  const others = (await listOtherObjects(session, project)).filter(isOfService);
+  if (isWhole) others.push(...(await findKeptSecret(session, project)));
+  const claims = project.objects
+    .filter(isClaimObject)
+    .filter((claim) => isOfService(claim) || isUsedBy(claim, workloads));
+  if (workloads.length + others.length + claims.length === 0) {
+    session.io.err(`Warning: the fleet has no project ${project.name}: see \`bramble compose ls --all\`\n`);
+    return;
+  }
+  const volumes = flags.volumes
+    ? await chooseVolumes(session, project, { claims, workloads }, () => listOwnVolumes(project, flags, actions))
+    : [];
+  const pods = await listPodsToEnd(session, workloads, flags);
+  warnOfSharedPods(session, workloads, names);
+  await warnOfSource(
+    session,
+    workloads.map(({ object }) => object),
+  );
+  const remove = async (objects: readonly PlainObject[]) => {
+    const options = {
+      all: false,
+      cascade: "background",
+      force: false,
+      wait: false,
+      ignoreNotFound: true,
+      dryRun,
+    } as const;
+    if (objects.length > 0) await deleteObjects(session, [], objects, options);
+  };
+  await remove(workloads.map(({ object }) => object));
+  // The pods keep their names, files and isolation until they have ended.
+  await waitUntilEnded(session, workloads, dryRun ? [] : pods, flags);
+  await remove([...others, ...volumes]);
+  const kept = claims.filter((claim) => !volumes.includes(claim)).map(({ metadata }) => metadata.name);
+  if (kept.length > 0) session.io.out(`The data stays in these claims of ${project.namespace}: ${kept.join(", ")}\n`);
+}
+
+/** Lists the project's objects other than workloads and claims. */
+async function listOtherObjects(session: ObjectSession, { namespace, key }: LiveProject): Promise<PlainObject[]> {
+  const found: PlainObject[] = [];
+  for (const kind of projectKinds.keys().filter((each) => !workloadKinds.has(each))) {
+    const items = await ignoreForbidden(listKind(session, kind, namespace, `${projectLabel}=${key}`));
+    // Devices have no namespace. A user of one namespace could not have created any.
+    if (items === undefined && kind !== "Device")
+      session.io.err(`Warning: objects of the kind ${kind} are not deleted, because you may not list them\n`);
+    found.push(...(items ?? []));
+  }
+  return planPrune(
+    found.map((live) => ({ live })),
+    new Set(),
+  ).remove.map(({ live }) => live);
+}
+
+function isUsedBy({ metadata }: PlainObject, workloads: readonly DataWorkload[]): boolean {
+  return workloadsUsing(metadata.name, workloads).length > 0;
+}
+
+interface Removal {
+  readonly claims: readonly PlainObject[];
+  readonly workloads: readonly DataWorkload[];
+}
+
+/** Chooses the claims that `--volumes` deletes. As with Docker, folders, external volumes and volumes in use stay. */
+async function chooseVolumes(
+  session: ObjectSession,
+  { namespace }: LiveProject,
+  { claims, workloads }: Removal,
+  listOwn: () => Promise<readonly string[]>,
+): Promise<readonly PlainObject[]> {
+  const lists = await Promise.all(Array.from(workloadKinds.keys(), (kind) => listKind(session, kind, namespace, "")));
+  const staying = parseWorkloads(lists.flat()).filter(
+    ({ object }) => !workloads.some((each) => each.object.metadata.uid === object.metadata.uid),
+  );
+  const unused = claims.filter((claim) => !isUsedBy(claim, staying) && !readConvertedName(claim).startsWith("folder-"));
+  // Earlier releases did not record on a claim whether its volume is external. Only the file has that.
+  const isUnknown = (claim: PlainObject) => !hasCurrentRules(claim) && readImageVolumeRecord(claim) === undefined;
+  const own = unused.some(isUnknown) ? await listOwn() : [];
+  return unused.filter((claim) =>
+    isUnknown(claim) ? own.includes(readConvertedName(claim)) : !claim.metadata.annotations?.[externalAnnotation],
+  );
+}
+
+/** Lists the claims that the project's Compose file has, except external ones. Without that file, it lists none. */
+async function listOwnVolumes({ namespace, key }: LiveProject, flags: DownFlags, actions: CliActions & ComposeActions) {
+  const paths = flags.projectName && flags.file === undefined ? undefined : findProjectPaths(flags);
+  const converted = paths && (await readProject(paths, { ...flags, namespace }, actions)).convert();
+  if (converted?.key !== key) return [];
+  const names = converted.objects.flatMap(({ object }) => (isClaimObject(object) && object.metadata.name) || []);
+  return names.filter((name) => converted.shared.get(name)?.isExternal !== true);
+}

@@ -1,0 +1,183 @@
+/** `bramble compose stop`, `start` and `restart`. */
+
+import { z } from "zod";
+import { podStatusText } from "../../../../api/kinds/pod.ts";
+import { isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { stoppedReplicasAnnotation } from "../../../../api/rules/stopped-workload.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
+import { askEveryMs } from "../../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../../cli/poll.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { annotationItems } from "../../contract/annotations.ts";
+import { restartsWithAnnotation } from "../../contract/lifecycle.ts";
+import { type DataWorkload, parseWorkloads } from "../../contract/workload-data.ts";
+import type { ComposeActions } from "../compose-options.ts";
+import { fetchLiveObjects, pathOfObject } from "../live-objects.ts";
+import { deleteFailedRuns } from "../run-again.ts";
+import { patchObject, setStopped } from "../set-stopped.ts";
+import { warnOfSource } from "../source-warning.ts";
+import { type EndFlags, listPodsToEnd, waitUntilEnded } from "./end-pods.ts";
+import {
+  chooseWorkloads,
+  findProject,
+  isChosen,
+  isPodOf,
+  listPods,
+  listServiceNames,
+  type ProjectChoice,
+} from "./find-project.ts";
+import { isActive, readWorkloadState } from "./workload-state.ts";
+
+export interface WaitFlags {
+  readonly wait?: boolean;
+  readonly waitTimeout?: number;
+}
+
+const settleMs = 2_000;
+
+export async function stopServices(
+  session: ObjectSession,
+  flags: ProjectChoice & EndFlags,
+  actions: ComposeActions,
+): Promise<void> {
+  const chosen = chooseWorkloads(await findProject(session, flags, actions), flags.names);
+  const active = chosen.filter(isActive);
+  const pods = await listPodsToEnd(session, chosen, flags);
+  warnOfSharedPods(session, active, flags.names);
+  await warnOfSource(
+    session,
+    active.map(({ object }) => object),
+  );
+  for (const { object } of active) await setStopped(session, object, true);
+  await waitUntilEnded(session, chosen, pods, flags);
+  for (const workload of chosen) printOutcome(session, workload, "stopped");
+}
+
+export async function startServices(
+  session: ObjectSession,
+  flags: ProjectChoice & WaitFlags,
+  actions: ComposeActions,
+): Promise<void> {
+  const project = await findProject(session, flags, actions);
+  const chosen = chooseWorkloads(project, flags.names);
+  const lasting = chosen.map(({ object }) => object).filter(({ kind }) => kind !== "Job");
+  await deleteFailedRuns(session, project.namespace, lasting, false);
+  for (const workload of chosen)
+    if (!isActive(workload)) await startWorkload(session, workload, flags.names.length > 0);
+  await waitUntilReady(session, chosen, flags);
+}
+
+export async function restartServices(
+  session: ObjectSession,
+  flags: ProjectChoice & EndFlags & { readonly deps?: boolean },
+  actions: ComposeActions,
+): Promise<void> {
+  const project = await findProject(session, flags, actions);
+  const chosen = new Set(chooseWorkloads(project, flags.names));
+  warnOfSharedPods(session, [...chosen], flags.names);
+  const others = parseWorkloads(project.objects).filter(
+    ({ object }) => !chosen.values().some((each) => each.object === object),
+  );
+  // The loop also visits the workloads that it adds.
+  for (const { service } of flags.deps === false ? [] : chosen)
+    for (const other of others)
+      if (isActive(other) && annotationItems(other.object.metadata, restartsWithAnnotation).includes(service))
+        chosen.add(other);
+  await restartWorkloads(session, [...chosen], flags);
+}
+
+export async function restartWorkloads(
+  session: ObjectSession,
+  workloads: readonly DataWorkload[],
+  flags: Pick<ProjectChoice, "names"> & EndFlags,
+): Promise<void> {
+  const active = workloads.filter(isActive);
+  const pods = await listPodsToEnd(session, active, flags);
+  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date(session.io.nowMs()).toISOString() };
+  for (const workload of workloads) {
+    if (!isActive(workload)) await startWorkload(session, workload, flags.names.length > 0);
+    else if (workload.object.kind === "Job") await recreateJob(session, workload.object);
+    else await patchObject(session, workload.object, { spec: { template: { metadata: { annotations } } } });
+  }
+  await waitUntilEnded(session, active, pods, flags);
+  for (const workload of active) printOutcome(session, workload, "restarted");
+}
+
+/** Starts a workload that is stopped or has ended. One that has completed, or has no replicas, must be named for that. */
+async function startWorkload(session: ObjectSession, workload: DataWorkload, isNamed: boolean): Promise<void> {
+  const { object } = workload;
+  const state = readWorkloadState(workload);
+  const hasNoReplicas = object.kind === "Deployment" && !object.metadata.annotations?.[stoppedReplicasAnnotation];
+  if (!isNamed && (state === "completed" || hasNoReplicas)) {
+    printOutcome(session, workload, `${hasNoReplicas ? "has no replicas" : "has completed"}: name it to start it`);
+    return;
+  }
+  await (state === "stopped" ? setStopped(session, object, false) : recreateJob(session, object));
+  printOutcome(session, workload, "started");
+}
+
+const jobSchema = z.looseObject({
+  template: z.looseObject({ metadata: z.looseObject({ labels: z.record(z.string(), z.string()) }) }),
+});
+
+/** A Job cannot run twice, so it is replaced. The copy has the same field manager, so that applies still change and prune it. */
+async function recreateJob(session: ObjectSession, job: PlainObject): Promise<void> {
+  const { apiVersion, kind } = job;
+  const { name, namespace, uid, labels, annotations, managedFields = [] } = job.metadata;
+  const { selector: _, template, ...spec } = jobSchema.parse(job["spec"]);
+  const given = Object.entries(template.metadata.labels).filter(([key]) => !/(controller-uid|job-name)$/.test(key));
+  const body = {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, labels, annotations },
+    spec: { ...spec, template: { ...template, metadata: { ...template.metadata, labels: Object.fromEntries(given) } } },
+  };
+  const path = pathOfObject(session, job);
+  const fieldManager = managedFields.find(({ operation }) => operation === "Apply")?.manager ?? "bramble";
+  await session.request({ method: "DELETE", path, body: { propagationPolicy: "Background", preconditions: { uid } } });
+  const contentType = "application/apply-patch+yaml";
+  await session.request({ method: "PATCH", path, contentType, query: { fieldManager }, body });
+}
+
+/** With `--wait`, waits until each workload is ready or has completed. Throws `UsageError` if one fails. */
+export async function waitUntilReady(
+  session: ObjectSession,
+  workloads: readonly DataWorkload[],
+  { wait, waitTimeout }: WaitFlags,
+): Promise<void> {
+  if (!wait) return;
+  // The first pause lets the fleet replace the pods that failed before this command.
+  await session.io.pause(settleMs);
+  const polling = { everyMs: askEveryMs, ...(waitTimeout && { timeoutMs: waitTimeout * 1_000 }) };
+  await poll(session.io, polling, async (isLate) => {
+    const live = parseWorkloads(
+      await fetchLiveObjects(
+        session,
+        workloads.map(({ object }) => object),
+      ),
+    );
+    const starting = live.filter((workload) => readWorkloadState(workload) === "starting");
+    const crashing = (await listPods(session, starting)).filter(
+      (pod) => !isTerminating(pod) && podStatusText(pod) === "CrashLoopBackOff",
+    );
+    const failed = live.find(
+      (workload) => readWorkloadState(workload) === "failed" || crashing.some((pod) => isPodOf(pod, workload)),
+    );
+    if (failed !== undefined)
+      throw new UsageError(`${failed.service} has failed: see \`bramble compose logs ${failed.service}\``);
+    if (starting.length > 0 && isLate())
+      throw new UsageError(`${starting[0]?.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
+    return starting.length === 0;
+  });
+}
+
+export function warnOfSharedPods({ io }: ObjectSession, workloads: readonly DataWorkload[], names: readonly string[]) {
+  for (const services of workloads.map(listServiceNames))
+    if (!services.every((service) => isChosen(service, names)))
+      io.err(`Warning: this affects all of ${services.join(", ")}, because they share a network and so a pod\n`);
+}
+
+function printOutcome({ io }: ObjectSession, workload: DataWorkload, outcome: string): void {
+  for (const service of listServiceNames(workload)) io.out(`${service} ${outcome}\n`);
+}

@@ -1,0 +1,131 @@
+/** `bramble compose`, with the real controllers and scheduler, and simulated boards. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { ApiTransport } from "../../src/api/exchange.ts";
+import { podResource } from "../../src/api/kinds/pod.ts";
+import { isPodReady } from "../../src/api/kinds/pod-state.ts";
+import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
+import { administrator, type Loose } from "../../src/apiserver/testing/test-api.ts";
+import { SmallFleet } from "../../src/boards/testing/small-fleet.ts";
+import { convertProject } from "../../src/capabilities/compose/contract/convert/convert-project.ts";
+import { readKeptProject } from "../../src/capabilities/compose/contract/kept-project.ts";
+import { loadProject } from "../../src/capabilities/compose/contract/load/load-project.ts";
+import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
+import { changeFiles } from "../support/git-server.ts";
+
+let fleet: SmallFleet;
+let home: string;
+let api: ApiTransport;
+
+const text = `name: shop
+services:
+  web: {image: web, scale: 2, ports: ["8080:80"], depends_on: [My_DB]}
+  My_DB: {image: "db:$TAG", volumes: [db:/db, ./data:/data, shared:/shared]}
+  probe: {image: probe, deploy: {mode: global}}
+volumes: {db: , shared: {external: true}}
+`;
+
+beforeEach(async () => {
+  fleet = await SmallFleet.start(["b1"]);
+  await fleet.pass(500);
+  api = fleet.test.api.asTransport(administrator);
+  home = mkdtempSync(join(tmpdir(), "bramble-compose-"));
+  changeFiles(home, { "compose.yaml": text, ".env": "TAG=1" });
+});
+afterEach(async () => {
+  rmSync(home, { recursive: true });
+  await fleet.stop();
+});
+
+function compose(line: string) {
+  const connect = async () => connectionTo(api);
+  return brambleCommand(`compose ${line}`, { actions: { connect }, meanwhile: (delayMs) => fleet.pass(delayMs) });
+}
+
+/** Runs a command that must succeed, and returns its output. */
+async function run(line: string): Promise<string> {
+  const { code, out, err } = await compose(line);
+  expect(code, err).toBe(0);
+  return out;
+}
+
+const listPods = async () => (await fleet.client.list(podResource)).items;
+const listNames = async (path: string): Promise<string[]> =>
+  (await fleet.test.get(path)).body.items.map(({ metadata }: Loose) => metadata.name);
+
+it("lists, stops, starts and restarts a project, and an apply starts it again", async () => {
+  await run(`-f ${home} up -d --wait-timeout 15`);
+  expect(await run("ls")).toMatch(new RegExp(`shop +shop +running\\(3\\) +${home}/compose.yaml`));
+  expect(await run(`ps -f ${home} web`)).toMatch(/^NAME.*\n(web-\S+ +web +web +Running +b1 +8080->80\/tcp\n){2}$/);
+  expect(await run("-p shop stop")).toBe("my-db stopped\nprobe stopped\nweb stopped\n");
+  expect(await listPods()).toEqual([]);
+  expect([await run("ls -q"), await run("ls -aq"), await run("-p shop ps -q")]).toEqual(["", "shop\n", ""]);
+  expect(await run("-p shop ps --status exited --services")).toBe("my-db\nprobe\nweb\n");
+  await run("-p shop start --wait-timeout 15");
+  const before = await listPods();
+  expect(before.filter(isPodReady)).toHaveLength(4);
+  expect(await run("-p shop restart -t 1 My_DB")).toBe("my-db restarted\n");
+  const stayed = (await listPods()).filter((pod) => before.some(({ metadata }) => metadata.uid === pod.metadata.uid));
+  expect(stayed.map(({ spec }) => spec.containers[0]?.name).sort()).toEqual(["probe", "web", "web"]);
+  await run("-p shop stop");
+  changeFiles(home, { "compose.yaml": text.replace("scale: 2", "scale: 1") });
+  await run(`-f ${home} up --wait-timeout 15`);
+  expect(await listPods()).toHaveLength(3);
+  expect((await compose("-p shop stop wbe")).err).toContain("has no service wbe: choose among my-db, probe, web");
+});
+
+it("works for a user of one namespace, and down deletes only the volumes that Docker would", async () => {
+  const core = "/api/v1/namespaces/default";
+  await fleet.test.send("POST", "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", {
+    metadata: { name: "edit" },
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "edit" },
+    subjects: [{ kind: "ServiceAccount", name: "default", namespace: "default" }],
+  });
+  await fleet.test.send("POST", `${core}/secrets`, { metadata: { name: "by-hand" } });
+  api = accountTransport(fleet.test.api, { namespace: "default", name: "default" });
+  expect((await compose(`-f ${home} up`)).err).toContain("name one of yours, as in -n default");
+  await run(`-f ${home} up -n default --wait-timeout 15 web`);
+  expect(await run(`-f ${home} ps --services`)).toBe("my-db\nweb\n");
+  expect(await run("ls -q")).toBe("shop\n");
+  expect(await run(`-f ${home} down`)).toContain("The data stays in these claims of default: db, folder-data, shared");
+  expect(await listPods()).toEqual([]);
+  expect(await listNames(`${core}/secrets`)).toEqual(["by-hand"]);
+  expect((await listNames(`${core}/services`)).filter((name) => name !== "kubernetes")).toEqual([]);
+  await run("-p shop down -v");
+  await fleet.pass(2_000);
+  expect(await listNames(`${core}/persistentvolumeclaims`)).toEqual(["folder-data", "shared"]);
+});
+
+it("stops a one-shot service, and runs it again as a Job that the next apply can replace", async () => {
+  const job = (image: string) => ({
+    "compose.yaml": `name: shop\nservices: {seed: {image: ${image}, deploy: {mode: replicated-job}}}`,
+  });
+  changeFiles(home, job("seed:1"));
+  await run(`-f ${home} up`);
+  await fleet.pass(2_000);
+  await run("-p shop stop");
+  expect(await listPods()).toEqual([]);
+  await run("-p shop start");
+  await fleet.pass(2_000);
+  const [first] = await listPods();
+  await run("-p shop restart");
+  await fleet.pass(2_000);
+  expect((await listPods()).map(({ metadata }) => metadata.uid === first?.metadata.uid)).toEqual([false]);
+  changeFiles(home, job("seed:2"));
+  expect(await run(`-f ${home} up`)).toMatch(/job.batch\/seed-\w+ pruned/);
+});
+
+it("keeps what the dashboard needs to convert the file again", async () => {
+  changeFiles(home, { "data/settings": "a" });
+  await run(`-f ${home} up`);
+  const kept = readKeptProject((await fleet.test.get("/api/v1/namespaces/shop/secrets/shop-compose-file")).body);
+  expect(new TextDecoder().decode(kept?.main)).toBe(text);
+  const inputs = kept?.withMain(kept.main);
+  const { objects } = inputs ? convertProject(loadProject(inputs.request), inputs.options) : { objects: [] };
+  const { body: live } = await fleet.test.get("/apis/apps/v1/namespaces/shop/deployments/my-db");
+  const { object } =
+    objects.find((each) => each.object.kind === "Deployment" && each.object.metadata.name === "my-db") ?? {};
+  expect(live).toMatchObject(object ?? { isConverted: true });
+});

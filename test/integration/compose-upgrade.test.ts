@@ -1,0 +1,123 @@
+/** A Compose project whose objects release 0.6.0 has written, under today's leader and today's command. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { administrator, type Loose } from "../../src/apiserver/testing/test-api.ts";
+import { converted } from "../../src/capabilities/compose/contract/testing/converted.ts";
+import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
+import { changeFiles } from "../support/git-server.ts";
+import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
+
+const released: Loose = JSON.parse(readFileSync(join(import.meta.dirname, "../fixtures/format-3/source.json"), "utf8"));
+const text: string = released.files["shop/compose.yaml"];
+const apps = "/apis/apps/v1/namespaces/default";
+const core = "/api/v1/namespaces/default";
+
+let fleet: SourceFleet;
+
+beforeEach(async () => {
+  fleet = await openSourceFleet();
+  changeFiles(fleet.home, released.files);
+});
+afterEach(() => fleet[Symbol.dispose]());
+
+async function restoreObjects(manager: "bramble" | "bramble-source"): Promise<void> {
+  for (const [path, stored] of Object.entries<Loose>(released.objects)) {
+    const object = structuredClone(stored);
+    if (manager === "bramble") delete object.metadata.annotations["bramble.io/source"];
+    // The server added this field, and does so again. The applier must not own it.
+    delete object.spec?.storageClassName;
+    const reply = await fleet.api.send(
+      "PATCH",
+      `${path}?fieldManager=${manager}`,
+      object,
+      "application/apply-patch+yaml",
+    );
+    expect(reply.status, reply.body.message).toBe(201);
+  }
+}
+
+async function restoreSource(): Promise<void> {
+  await restoreObjects("bramble-source");
+  await fleet.addSource({ folder: fleet.home });
+  await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status: released.status }, mergePatch);
+}
+
+/** The uid and the content of everything that decides how the project runs. */
+async function readProject() {
+  const lists = [
+    ...[`${apps}/deployments`, "/apis/batch/v1/jobs", "/apis/networking.k8s.io/v1/networkpolicies"],
+    ...[`${core}/services`, `${core}/secrets`, `${core}/persistentvolumeclaims`],
+  ];
+  const replies = await Promise.all(lists.map((path) => fleet.api.get(path)));
+  return replies.flatMap(({ body }) => body.items.map(({ metadata, spec, data }: Loose) => [metadata.uid, spec, data]));
+}
+
+const readRules = async () =>
+  (await fleet.api.get(`${apps}/deployments/web`)).body.metadata.annotations["bramble.io/compose-rules"];
+
+it("a source leaves the project as it is, also after other changes and under another leader, until its file changes", async () => {
+  await restoreSource();
+  const before = await readProject();
+  expect(await fleet.round()).toMatch(/^Synced: .* 10 objects\. The Compose project shop stays as an earlier release/);
+  await expect.poll(async () => (await fleet.events()).join()).toContain("ComposeChange: After that, ");
+  changeFiles(fleet.home, { "other.yaml": configMap("other") });
+  expect(await fleet.round()).toContain("11 objects");
+  await fleet.changeLeader();
+  await fleet.round();
+  expect(await readProject()).toEqual(before);
+  await fleet.api.send("DELETE", `${core}/services/db`);
+  await fleet.round();
+  expect((await fleet.api.get(`${core}/services/db`)).status).toBe(200);
+  changeFiles(fleet.home, { "shop/compose.yaml": text.replace("image: db", "image: db:2") });
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
+  expect(await readRules()).toBeDefined();
+  const { items } = (await fleet.api.get(`${core}/persistentvolumeclaims`)).body;
+  expect(items.map(({ metadata }: Loose) => metadata.name)).toEqual(["db", "folder-data"]);
+});
+
+it("a source applies today's rules once a person accepts them", async () => {
+  await restoreSource();
+  const [, revision] = /accept=(\w+)/.exec(await fleet.round()) ?? [];
+  expect(await readRules()).toBeUndefined();
+  await fleet.change({ metadata: { annotations: { "bramble.io/accept": revision } } });
+  await fleet.round();
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
+  expect(await readRules()).toBeDefined();
+});
+
+it("the first apply after the upgrade says what will behave otherwise, and later ones do not", async () => {
+  await restoreObjects("bramble");
+  const actions = { connect: async () => connectionTo(fleet.api.api.asTransport(administrator)) };
+  const bramble = (word: string) => brambleCommand(`${word} -n default -f ${fleet.home}/shop`, { actions });
+  const { changes } = converted(text);
+  expect(changes).not.toEqual([]);
+  const { err: unchanged } = await bramble("diff");
+  changeFiles(fleet.home, { "shop/compose.yaml": text.replace("image: db", "image: db:2") });
+  const { err: edited } = await bramble("apply");
+  for (const err of [unchanged, edited])
+    expect(err.match(/changed since an earlier release applied this file/g)).toHaveLength(changes.length);
+  expect(unchanged).not.toMatch(/this apply restarts .*db/);
+  expect(edited).toMatch(/this apply restarts .*db/);
+  expect(await bramble("apply")).toMatchObject({ code: 0, err: expect.not.stringContaining("earlier release") });
+});
+
+it("the commands work on the project, and say that its source takes a change back", async () => {
+  await restoreSource();
+  await fleet.round();
+  const actions = { connect: async () => connectionTo(fleet.api.api.asTransport(administrator)) };
+  const compose = (line: string) => brambleCommand(`compose ${line}`, { actions });
+  expect((await compose("ls")).out).toMatch(/shop +default .* ManifestSource default\/fleet/);
+  expect(await compose("-p shop stop db")).toEqual({
+    code: 0,
+    out: "db stopped\n",
+    err: expect.stringMatching(/the ManifestSource default\/fleet .* takes this change back in its next round/),
+  });
+  await fleet.round();
+  expect((await fleet.api.get(`${apps}/deployments/db`)).body.spec.replicas).toBe(1);
+  expect((await compose("-p shop down -v")).out).toContain(
+    "The data stays in these claims of default: db, folder-data",
+  );
+  expect((await compose(`-f ${fleet.home}/shop down -v`)).out).toContain('persistentvolumeclaim "db" deleted');
+});
