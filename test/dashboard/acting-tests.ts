@@ -59,14 +59,14 @@ export function actingTests(stage: () => Stage): void {
   it("deploys a Compose file with its .env, shows its notes, and removes a service that has left it", async () => {
     const { page, fixture } = stage();
     await page.goto(`${fixture.url}#/apply`);
-    const kept = "name: garden\nservices:\n  pump:\n    image: pump:$TAG\n    ulimits: {nofile: 9}\n";
+    const kept = "name: garden\nservices:\n  pump:\n    image: pump:$TAG\n    cgroup_parent: a\n";
     const files = Object.entries({ "docker-compose.yml": `${kept}  light: {image: light}\n`, ".env": "TAG=3" });
     await page
       .getByLabel("Open file")
       .setInputFiles(files.map(([name, text]) => ({ name, mimeType: "text/plain", buffer: Buffer.from(text) })));
     await page.getByRole("button", { name: "Apply" }).click();
     await page.getByRole("link", { name: "Deployment light" }).waitFor();
-    await page.getByRole("list", { name: "Notes" }).getByText("ulimits has no effect").waitFor();
+    await page.getByRole("list", { name: "Notes" }).getByText("cgroup_parent has no effect").waitFor();
     await page.getByRole("textbox", { name: "Manifest" }).fill(kept);
     await page.getByRole("button", { name: "Apply" }).click();
     await page.getByText("removed").first().waitFor();

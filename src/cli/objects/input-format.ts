@@ -65,7 +65,9 @@ export function addKustomizeOption(format: InputFormat, read: ReadKustomization)
       flags.kustomize === undefined
         ? format.batches(session, flags)
         : [{ objects: await readAlone(flags.kustomize, flags) }],
-    toDelete: async (flags) =>
-      flags.kustomize === undefined ? format.toDelete(flags) : { objects: await readAlone(flags.kustomize, flags) },
+    toDelete: async (session, flags) =>
+      flags.kustomize === undefined
+        ? format.toDelete(session, flags)
+        : { objects: await readAlone(flags.kustomize, flags) },
   };
 }
