@@ -57,6 +57,7 @@ it("gives a writable file from git to the service's user", () => {
 
 it.each([
   `${service("security_opt: [label:disable]\nuserns_mode: host\nattach: false")}volumes: {unused: }`,
+  `${service("volumes: [{type: volume, source: v, target: /v, volume: {labels: {a: b}}}]")}volumes: {v: {labels: [a]}}`,
   service("volumes: [/dev/net/tun:/dev/net/tun]\nlabels: [traefik.enable=false, traefik.port=80]"),
 ])("does not warn of what is the same with Docker: %#", (file) => {
   expect(converted(file).notes).toEqual([]);

@@ -85,6 +85,8 @@ function convertMount(mount: Mount, owner: Value): Fields {
   // Ignored: both options matter only on other operating systems.
   value.get("consistency");
   value.get("bind", "selinux");
+  // No container sees the labels of its volumes.
+  value.get("volume", "labels")?.toPlainData();
   if (type === "bind") return convertBindMount(mount, value.getRequired("source").text());
   if (type === "volume") return convertVolumeMount(mount, owner);
   if (type === "image") {

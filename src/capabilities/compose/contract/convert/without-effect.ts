@@ -34,6 +34,10 @@ const remedies: readonly (readonly [string, string])[] = [
   ["deploy.restart_policy", "boards wait from 10 s to 5 min between restarts; remove the key"],
   ["build", "build the image with `docker build`, load it with `bramble image load`, and keep only the key image"],
   ["use_api_socket", "mount /var/run/docker.sock if the service must control its board's engine"],
+  [
+    "volumes.bind.recursive",
+    "mounts below the path appear too, and are writable; mount only the folders that it needs",
+  ],
   ["models provider", "run it as a service with an image"],
   [
     "blkio_config cgroup_parent credential_spec pull_refresh_after storage_opt userns_mode",
@@ -71,12 +75,10 @@ export function warnOfUnreadKeys(conversion: Conversion): void {
   model.get("name");
   for (const { path, value } of model.unreadKeys()) {
     const [section = "", , key] = path.split(".");
-    // Docker Compose also says nothing about declarations that no running service uses.
-    if (key === undefined && ["services", "volumes", "secrets", "configs"].includes(section)) continue;
-    const remedy =
-      outerRemedies.get(section) ??
-      (key === "name" ? "objects are named after the key above it, so remove it" : "remove it");
-    conversion.note(value, `${path} has no effect: ${remedy}`);
+    // A service cannot observe unused declarations, or their labels and names.
+    const isDeclaration = ["services", "volumes", "secrets", "configs"].includes(section);
+    if (isDeclaration && [undefined, "labels", "name"].includes(key)) continue;
+    conversion.note(value, `${path} has no effect: ${outerRemedies.get(section) ?? "remove it"}`);
   }
 }
 
