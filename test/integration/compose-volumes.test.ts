@@ -33,7 +33,7 @@ afterEach(() => fleet.stop());
 
 async function apply(service: string, project = "home"): Promise<void> {
   const { all } = converted(`name: ${project}\nservices: {db: {${service}}}`, { namespace: "default" });
-  for (const object of all.filter(({ kind }) => kind !== "Service")) {
+  for (const object of all.filter(({ kind }) => kind !== "Service" && kind !== "NetworkPolicy")) {
     const path = `/apis/${object.apiVersion}/namespaces/default/${object.kind.toLowerCase()}s/${object.metadata.name}`;
     const reply = await fleet.test.send("PATCH", `${path}?fieldManager=test`, object, "application/apply-patch+yaml");
     expect(reply.status, reply.body.message).toBeLessThan(300);

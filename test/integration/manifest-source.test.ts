@@ -344,7 +344,7 @@ describe("a Compose file", () => {
   it("is applied with the files that it names, and its notes are shown", async () => {
     const others = { "shop/.env": "TAG=1", "shop/site/a/settings.yaml": "a: 1", "shop/map.yaml": configMap("beside") };
     const said = await save({ "shop/compose.yaml": project("  db: {image: db}"), ...others });
-    expect(said).toMatch(/^Synced: .* 6 objects\. .*shop\/compose.yaml:5: cgroup_parent has no effect/);
+    expect(said).toMatch(/^Synced: .* 10 objects\. .*shop\/compose.yaml:5: cgroup_parent has no effect/);
     expect(Object.values((await fleet.api.get(`${core}/configmaps/web-site`)).body.data)).toEqual(["a: 1"]);
     await save({ "shop/.env": "TAG=2" });
     expect((await container()).image).toBe("web:2");

@@ -4,10 +4,11 @@ import { readReferenceTable } from "../support/reference-table.ts";
 import { startTwoNamespaces } from "../support/two-namespaces.ts";
 import { dataTrials } from "./references/data-trials.ts";
 import { ingressTrials } from "./references/ingress-trials.ts";
+import { networkTrials } from "./references/network-trials.ts";
 import { podTrials } from "./references/pod-trials.ts";
 import { serviceTrials } from "./references/service-trials.ts";
 
-const trials = { ...podTrials, ...dataTrials, ...serviceTrials, ...ingressTrials };
+const trials = { ...networkTrials, ...podTrials, ...dataTrials, ...serviceTrials, ...ingressTrials };
 
 it("every row has a trial, and every trial a row", () => {
   expect(Object.keys(trials).sort()).toEqual(Array.from(readReferenceTable().keys()).sort());

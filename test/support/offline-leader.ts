@@ -4,6 +4,7 @@ import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange } from "../../src/api/services/service-range.ts";
 import { readRestoreRequest } from "../../src/capabilities/backups/contract/restoring.ts";
 import { composeLeader } from "../../src/capabilities/compose/leader/compose-leader.ts";
+import { composeNetworksLeader } from "../../src/capabilities/compose/leader/networks/networks-leader.ts";
 import { devicesLeader } from "../../src/capabilities/devices/leader/devices-leader.ts";
 import { noRegistry } from "../../src/capabilities/images/leader/image-pinner.ts";
 import { imagesLeader } from "../../src/capabilities/images/leader/images-leader.ts";
@@ -42,6 +43,7 @@ export function offlineLeader(
   const extensions: readonly (ControllerExtension & SchedulerExtension)[] = [
     rolloutsLeader(leader),
     composeLeader(leader),
+    composeNetworksLeader(leader),
     devicesLeader(leader),
     namesLeader(leader),
     ingressLeader(leader, new SimulatedAuthority(), () => undefined),

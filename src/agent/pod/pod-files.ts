@@ -1,6 +1,7 @@
 /** Renders the files that every container of a pod has in /etc. */
 import type { Pod } from "../../api/kinds/pod.ts";
-import { clusterDomain } from "../../api/services/cluster-dns.ts";
+import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../api/services/cluster-dns.ts";
+import { ownValue } from "../../lib/own-value.ts";
 import { parseResolvConf, type ResolvConf } from "../../lib/resolv-conf.ts";
 import { StepError } from "./step-error.ts";
 
@@ -65,7 +66,9 @@ export function hostsFile(pod: Pod, address: string | undefined, boardHosts: str
     address === undefined ? [] : [[address, ...(full === undefined ? [] : [full]), shortHostname(pod)].join("\t")];
   // The first line with the host name decides the pod's full name, so a first alias for its own address precedes it.
   const leading = aliases.slice(0, aliases[0]?.startsWith(`${address}\t`) ? 1 : 0);
-  return `${[...lines, ...leading, ...own, ...aliases.slice(leading.length)].join("\n")}\n`;
+  const ownNames = readNames(pod, ownNamesAnnotation);
+  const added = address === undefined || ownNames === undefined ? [] : [[address, ...ownNames].join("\t")];
+  return `${[...lines, ...leading, ...own, ...aliases.slice(leading.length), ...added].join("\n")}\n`;
 }
 
 export interface NameResolution {
@@ -88,7 +91,7 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
     resolver = {
       nameservers: [resolution.clusterDns],
       searches: [
-        `${pod.metadata.namespace}.svc.${clusterDomain}`,
+        ...(readNames(pod, searchDomainsAnnotation) ?? [`${pod.metadata.namespace}.svc.${clusterDomain}`]),
         `svc.${clusterDomain}`,
         clusterDomain,
         ...board.searches,
@@ -104,6 +107,13 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
   const allOptions = dedupeOptions([...resolver.options, ...options]);
   if (allOptions.length > 0) lines.push(`options ${allOptions.join(" ")}`);
   return `${lines.join("\n")}\n`;
+}
+
+/** Returns the valid DNS names in a comma-separated annotation; undefined if the pod does not have it. */
+function readNames({ metadata }: Pod, annotation: string): string[] | undefined {
+  return ownValue(metadata.annotations, annotation)
+    ?.split(",")
+    .filter((name) => /^[\w.-]+$/.test(name));
 }
 
 function aliasEntries({ spec }: Pod): string[] {

@@ -189,7 +189,11 @@ async function prepareContainer(
     container = changed?.container ?? container;
     addedMounts.push(...(changed?.mounts ?? []));
   }
-  const mounts = [...(await prepareMounts(pod, { ...step, container }, variables, context)), ...addedMounts];
+  const ownMounts = await prepareMounts(pod, { ...step, container }, variables, context);
+  const mounts = [
+    ...ownMounts.filter(({ target }) => !addedMounts.some((added) => added.target === target)),
+    ...addedMounts,
+  ];
   const additions: ContainerAdditions[] = [];
   for (const hooks of context.hooks) additions.push((await hooks.prepareContainer?.({ ...start, container })) ?? {});
   return { mounts, additions };

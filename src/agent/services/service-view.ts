@@ -6,6 +6,7 @@
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { readAllPorts } from "../../api/services/all-ports.ts";
 import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
 import { findFixedLanAddress, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
@@ -212,6 +213,7 @@ function toBoardService(service: Service, endpoints: readonly BoardServiceEndpoi
   const { metadata, spec, status } = service;
   const lanAddress = lanAddressOf(service) ?? findFixedLanAddress(service);
   const fixedAddresses = listFixedAddresses(service);
+  const allPorts = readAllPorts(metadata.annotations);
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name,
@@ -234,6 +236,7 @@ function toBoardService(service: Service, endpoints: readonly BoardServiceEndpoi
     externalLocal: spec.externalTrafficPolicy === "Local",
     healthCheckNodePort: spec.healthCheckNodePort === 0 ? undefined : spec.healthCheckNodePort,
     sourceRanges: spec.loadBalancerSourceRanges ?? [],
+    ...(allPorts !== undefined && { allPorts }),
     ...(metadata.annotations !== undefined && { annotations: metadata.annotations }),
     endpoints,
   };

@@ -3,6 +3,8 @@
  * rules, its DNS names and the variables in its pods are made from this.
  */
 
+import type { AllPorts } from "./all-ports.ts";
+
 export type ServiceProtocol = "TCP" | "UDP" | "SCTP";
 
 export interface BoardServicePort {
@@ -65,6 +67,8 @@ export interface BoardService {
   readonly healthCheckNodePort: number | undefined;
   /** The CIDRs that may connect to the load balancer's addresses. An empty list allows all clients. */
   readonly sourceRanges: readonly string[];
+  /** Set if the cluster IP forwards every port to one endpoint. */
+  readonly allPorts?: AllPorts | undefined;
   /** Only the annotations that boards need; the leader leaves out all others. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** The endpoints that this board can reach, or all endpoints if it can reach none. */

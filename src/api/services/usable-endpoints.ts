@@ -25,6 +25,13 @@ export function usableTargets(
   return chosen.map(({ endpoint: { address, isLocal }, port }) => ({ address, port, isLocal }));
 }
 
+/** Orders the endpoints of a Service with `allPorts`, healthy ones first. Terminating ones count only if all are. */
+export function rankEndpoints(endpoints: readonly BoardServiceEndpoint[]): readonly BoardServiceEndpoint[] {
+  const ready = endpoints.filter((endpoint) => endpoint.ready && isAllowedTarget(endpoint.address));
+  const staying = ready.filter(({ terminating }) => !terminating);
+  return (staying.length > 0 ? staying : ready).toSorted((one, other) => Number(other.serving) - Number(one.serving));
+}
+
 /**
  * Address ranges that a board never forwards to, such as loopback and metadata servers, whatever endpoints it receives.
  * The API also refuses such endpoints.

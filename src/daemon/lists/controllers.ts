@@ -2,6 +2,7 @@
 
 import { backupsLeader } from "../../capabilities/backups/linux/backups-leader.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
+import { composeNetworksLeader } from "../../capabilities/compose/leader/networks/networks-leader.ts";
 import { devicesLeader } from "../../capabilities/devices/leader/devices-leader.ts";
 import { openRegistryReader, registryImagesLeader } from "../../capabilities/images/linux/look-up-image.ts";
 import { acmeIngressLeader } from "../../capabilities/ingress/linux/acme-leader.ts";
@@ -20,6 +21,7 @@ import type { SchedulerExtension } from "../../scheduler/scheduler-plugin.ts";
 export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension & SchedulerExtension)[] = [
   rolloutsLeader,
   composeLeader,
+  composeNetworksLeader,
   devicesLeader,
   namesLeader,
   acmeIngressLeader,

@@ -1,7 +1,7 @@
 /** The parts of a board. They start in this order and stop in reverse; `startParts` checks their dependencies. */
 
 import { backupsPart } from "../../capabilities/backups/linux/backups-part.ts";
-import { composePart, podNamesPart } from "../../capabilities/compose/linux/compose-part.ts";
+import { composeNetworkPart, composePart, podNamesPart } from "../../capabilities/compose/linux/compose-part.ts";
 import { devicesPart } from "../../capabilities/devices/linux/devices-part.ts";
 import { imagesPart } from "../../capabilities/images/linux/images-part.ts";
 import { ingressPart } from "../../capabilities/ingress/linux/ingress-part.ts";
@@ -37,6 +37,8 @@ export const boardParts: readonly BoardPart[] = [
   imagesPart,
   volumesPart,
   backupsPart,
+  // Comes first, so that a restart policy overrides its decision to start a container.
+  composeNetworkPart,
   composePart,
   podNamesPart,
   devicesPart,

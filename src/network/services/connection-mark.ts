@@ -45,6 +45,11 @@ export const fixedAddressMark = connectionMark({
   isLocal: false,
 });
 
+/** The mark for an address that forwards every port. Only host ports have the same port index, and they are local. */
+export function allPortsMark(clusterAddress: number): string {
+  return connectionMark({ clusterAddress, protocol: "TCP", index: markedPortsMax, isLocal: false });
+}
+
 export function isMarkOfUdp(mark: string): boolean {
   return (Number.parseInt(mark.slice(4, 6), 16) & udpBit) !== 0;
 }

@@ -19,6 +19,8 @@ export interface GoneEndpoint {
 export type StaleFlow =
   /** UDP flows to an endpoint. */
   | ({ readonly type: "endpoint" } & GoneEndpoint)
+  /** UDP flows through an address that forwards every port, to its former endpoint. */
+  | { readonly type: "allPorts"; readonly mark: string; readonly address: string }
   /** TCP connections to an address that has not answered yet. Established connections stay. */
   | { readonly type: "attempts"; readonly address: string }
   /** UDP flows to a port that began before a Service took that port. An undefined `address` matches any address. */

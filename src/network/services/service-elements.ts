@@ -6,10 +6,10 @@
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardService, BoardServicePort } from "../../api/services/board-service.ts";
 import { markedPortsMax } from "../../api/services/port-limits.ts";
-import { type Target, usableTargets } from "../../api/services/usable-endpoints.ts";
+import { rankEndpoints, type Target, usableTargets } from "../../api/services/usable-endpoints.ts";
 import { contains, formatAddress, parseAddress, parseNetwork } from "../../lib/ipv4.ts";
 import type { Elements } from "../element-table/ports.ts";
-import { connectionMark, hostPortMark } from "./connection-mark.ts";
+import { allPortsMark, connectionMark, hostPortMark } from "./connection-mark.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 
 /** Returns a Service's elements; none for headless and ExternalName Services, which have no address. */
@@ -20,7 +20,7 @@ export function serviceElements(service: BoardService, rules: ForwardingRules): 
   if (clusterIP === undefined || clusterAddress === undefined || type === "ExternalName") return new Map();
   if (routedElsewhere.has(clusterIP)) return new Map();
   const sources = admittedSources(service.sourceRanges);
-  const elements = new Map<string, string>();
+  const elements = allPortsElements(service, clusterAddress);
   const counts = { udp: 0, other: 0 };
   for (const port of service.ports) {
     const kind = port.protocol === "UDP" ? "udp" : "other";
@@ -52,6 +52,19 @@ export function serviceElements(service: BoardService, rules: ForwardingRules): 
     }
   }
   return elements;
+}
+
+/** Returns the elements that forward every port. Without an endpoint there are none, and connections are refused. */
+function allPortsElements({ allPorts, endpoints }: BoardService, clusterAddress: number): Map<string, string> {
+  const ranked = allPorts === undefined ? [] : rankEndpoints(endpoints);
+  const target = ranked[(allPorts?.index ?? 0) % ranked.length];
+  if (target === undefined) return new Map();
+  const mark = allPortsMark(clusterAddress);
+  const elements = new Map([
+    [`all-ports ${formatAddress(clusterAddress)}`, mark],
+    [`all-ports-endpoint ${mark}`, target.address],
+  ]);
+  return target.isLocal ? elements.set(`selves ${target.address} . ${target.address}`, "") : elements;
 }
 
 function addPools(

@@ -13,6 +13,7 @@ export const serviceFeatures = [
   "sourceRanges",
   "sctp",
   "fixedAddresses",
+  "allPorts",
 ] as const;
 export type ServiceFeature = (typeof serviceFeatures)[number];
 export type ServiceFeatures = ReadonlySet<ServiceFeature>;
@@ -30,6 +31,7 @@ export const serviceFeatureEffects: Readonly<Record<ServiceFeature, string>> = {
   sourceRanges: "load balancers with loadBalancerSourceRanges are closed to all clients",
   sctp: "SCTP ports do not answer",
   fixedAddresses: "the fixed addresses of Services do not answer",
+  allPorts: "Compose services do not reach one another by their names",
 };
 
 /** The features that the Service uses, besides the common ones. */
@@ -41,6 +43,7 @@ export function featuresUsedBy(service: BoardService): ServiceFeatures {
     affinity: affinitySeconds !== undefined,
     sourceRanges: sourceRanges.length > 0 && loadBalancerIPs.length > 0,
     sctp: ports.some(({ protocol }) => protocol === "SCTP"),
+    allPorts: service.allPorts !== undefined,
   };
   return new Set(serviceFeatures.filter((feature) => uses[feature]));
 }
@@ -56,6 +59,7 @@ export function withoutFeatures(service: BoardService, refused: Pick<ServiceFeat
       .map((port) => (refused.has("boardPorts") ? { ...port, nodePort: undefined } : port)),
     ...(refused.has("externalLocal") && { externalLocal: false }),
     ...(refused.has("affinity") && { affinitySeconds: undefined }),
+    ...(refused.has("allPorts") && { allPorts: undefined }),
     ...(isClosed && {
       loadBalancerIPs: [],
       externalIPs: externalIPs.filter((address) => !loadBalancerIPs.includes(address)),

@@ -26,6 +26,7 @@ const sampleService: BoardService = {
   externalLocal: true,
   healthCheckNodePort: undefined,
   sourceRanges: ["198.51.100.0/24"],
+  allPorts: { index: 0, count: 1 },
   endpoints: ["10.42.1.2", "10.42.1.3"].map((address) => ({
     address,
     node: "sample",

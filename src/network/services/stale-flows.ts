@@ -52,6 +52,7 @@ export function staleFlows(
     ...Array.from(attempted, (address): StaleFlow => ({ type: "attempts", address })),
     ...opened,
     ...listFixedAddressFlows(removed),
+    ...listAllPortsFlows(difference),
   ];
 }
 
@@ -60,5 +61,16 @@ function listFixedAddressFlows(removed: Elements): readonly StaleFlow[] {
     const [map, client] = id.split(" ");
     if (map === "fixed-pods") return [{ type: "fixedAddress", client, pod }];
     return map === "lan-pods" ? [{ type: "fixedAddress", client: undefined, pod }] : [];
+  });
+}
+
+function listAllPortsFlows({ removed, adds }: Difference): readonly StaleFlow[] {
+  return Array.from(removed).flatMap(([id, address]): readonly StaleFlow[] => {
+    const [map, mark = ""] = id.split(" ");
+    if (map !== "all-ports-endpoint" || adds.get(id) === address) return [];
+    return [
+      { type: "allPorts", mark, address },
+      { type: "attempts", address },
+    ];
   });
 }

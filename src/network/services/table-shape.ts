@@ -22,6 +22,7 @@ export interface ShapeRequest {
 // Uses `ip protocol`: with `meta l4proto` in an interval set's key, nft 1.0 adds a conversion that Linux 7.3 refuses.
 const servicePort = "ip daddr . ip protocol . th dport";
 const nodePort = "fib daddr type local ct mark set meta l4proto . th dport";
+const forwardAllPorts = "ct mark set ip daddr map @all-ports dnat ip to ct mark map @all-ports-endpoint";
 const isService = `ct mark & ${serviceMark.mask} == ${serviceMark.value}`;
 
 const addressMap = "type ipv4_addr . inet_proto . inet_service : mark";
@@ -42,6 +43,8 @@ const maps: readonly (TableMap & { readonly needs: readonly ServiceFeature[] })[
     type: "type ipv4_addr . mark : ipv4_addr . inet_service; size 65536; flags dynamic,timeout",
     needs: ["affinity"],
   },
+  { name: "all-ports", kind: "map", type: "type ipv4_addr : mark", needs: ["allPorts"] },
+  { name: "all-ports-endpoint", kind: "map", type: "type mark : ipv4_addr", needs: ["allPorts"] },
   { name: "guarded", kind: "set", type: "type ipv4_addr . inet_proto . inet_service", needs: ["sourceRanges"] },
   {
     name: "admitted",
@@ -101,7 +104,7 @@ function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures):
       rules: features.has("rejection") ? ["meta l4proto tcp reject with tcp reset", "reject"] : ["drop"],
     },
     ...includeIf(hasFixed, fixedAddressChain),
-    { name: "lead", rules: lookups("") },
+    { name: "lead", rules: [...lookups(""), ...includeIf(features.has("allPorts"), forwardAllPorts)] },
     // Packets from outside the board. Services with `externalTrafficPolicy: Local` route them only to endpoints on
     // this board.
     ...includeIf(hasOuter, { name: "lead-outer", rules: [...lookups("outer-"), "goto lead"] }),

@@ -38,6 +38,8 @@ function toConntrackFilter(flow: StaleFlow): readonly string[] {
         ...["--proto", "udp", "--mark", flow.mark],
         ...["--reply-src", flow.address, "--reply-port-src", flow.port],
       ];
+    case "allPorts":
+      return ["--proto", "udp", "--mark", flow.mark, "--reply-src", flow.address];
     case "attempts":
       return ["--proto", "tcp", "--state", "SYN_SENT", ...ofServices, "--reply-src", flow.address];
     case "port":

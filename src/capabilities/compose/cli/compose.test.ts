@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { changeFiles } from "../../../../test/support/git-server.ts";
 import type { ApiTransport } from "../../../api/exchange.ts";
+import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
 import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
 
@@ -46,11 +47,15 @@ it("applies with notes, changes only what has changed, and removes services but 
   ]);
   changeFiles(home, file(web));
   const { out, err } = await bramble("apply");
-  expect(changes(out).sort()).toEqual(
-    ["deployment.apps/db", "device.bramble.io/shop-db-ttyusb0", "secret/db-environment", "service/db"].map(
-      (name) => `${name} pruned`,
-    ),
-  );
+  expect(changes(out).sort()).toEqual([
+    "deployment.apps/db pruned",
+    "device.bramble.io/shop-db-ttyusb0 pruned",
+    "networkpolicy.networking.k8s.io/db-networks pruned",
+    "networkpolicy.networking.k8s.io/web-networks configured",
+    "secret/db-environment pruned",
+    "service/db pruned",
+    "service/db-address pruned",
+  ]);
   expect(err).toContain("persistentvolumeclaim/db has left the manifests, and is not pruned");
   await bramble("delete --wait=false");
   expect((await fleet.get("/apis/apps/v1/namespaces/shop/deployments")).body.items).toEqual([]);
@@ -256,4 +261,28 @@ it("an account that may not list claims applies a project, which keeps its own c
   });
   const { template } = (await fleet.get("/apis/apps/v1/namespaces/shop/deployments/db")).body.spec;
   expect(template.spec.volumes[0].persistentVolumeClaim.claimName).toBe("shop-db");
+});
+
+it("applies nothing of a project that joins a network of a namespace that the user may not enter", async () => {
+  const project = (name: string) =>
+    `name: ${name}\nservices:\n  ${name}: {image: a, networks: [proxy]}\nnetworks: {proxy: {external: true}}`;
+  changeFiles(home, { "compose.yaml": project("shop") });
+  expect(await bramble("apply")).toMatchObject({ code: 0, err: "" });
+  const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
+  const metadata = { name: "user" };
+  await fleet.send("POST", `${rbac}/roles`, {
+    metadata,
+    rules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
+  });
+  await fleet.send("POST", `${rbac}/rolebindings`, {
+    metadata,
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "user" },
+    subjects: [{ kind: "ServiceAccount", namespace: "default", name: "user" }],
+  });
+  changeFiles(home, { "compose.yaml": project("blog") });
+  const connect = async () => connectionTo(accountTransport(fleet.api, { namespace: "default", name: "user" }));
+  const actions = { connect, boardOfFleet: async () => undefined };
+  const { code, out, err } = await brambleCommand(`apply -n default -f ${home}`, { actions });
+  expect(err).toMatch(/compose.yaml:3: .*the network proxy belongs to the namespace shop/);
+  expect({ code, out }).toEqual({ code: 1, out: "" });
 });

@@ -26,6 +26,7 @@ import { fetchLiveObjects, ignoreForbidden, readLiveObjects } from "./live-objec
 import { readWorkloadState } from "./project/workload-state.ts";
 import type { ProjectPaths } from "./read-input.ts";
 import { isFileOnDisk, printNotes, readProject } from "./read-project.ts";
+import { refuseForbiddenNetworks } from "./refused-networks.ts";
 import { deleteFailedRuns } from "./run-again.ts";
 import { setStopped } from "./set-stopped.ts";
 import { warnOfSource } from "./source-warning.ts";
@@ -67,6 +68,7 @@ export async function prepareProject(
     return flags.only === undefined ? adapted : keepServices(adapted, flags.only);
   };
   converted = adapt(converted);
+  await refuseForbiddenNetworks(session, converted, flags.fieldManager);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
     if (flags.builds) await buildAndLoad(session, build, flags, actions);

@@ -26,7 +26,7 @@ export async function warnOfOlderBoards({ api, io }: ObjectSession): Promise<voi
   if (older.length === 0) return;
   const names = older.slice(0, 3).map(({ metadata }) => metadata.name);
   io.err(
-    `Warning: boards with a release before ${keepsVolumesSince} (${names.join(", ")}${older.length > 3 ? ", …" : ""}) do not keep what a service writes to a VOLUME of its image, and ignore ulimits, other settings of the engine, and the owners of files: upgrade them\n`,
+    `Warning: boards with a release before ${keepsVolumesSince} (${names.join(", ")}${older.length > 3 ? ", …" : ""}) do not keep what a service writes to a VOLUME of its image, and ignore ulimits, other settings of the engine, the owners of files, and the names of shared networks: upgrade them\n`,
   );
 }
 

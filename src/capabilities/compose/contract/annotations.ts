@@ -23,6 +23,10 @@ export function perBoardFolder(namespace: string, name: string): string {
 export const startsAfterAnnotation = "bramble.io/starts-after";
 /** On a Service: additional DNS names in its namespace, which may contain `_` and `.`. */
 export const aliasesAnnotation = "bramble.io/aliases";
+/** On a Service: the Compose networks of its pods, with their names on each, as JSON. */
+export const networksAnnotation = "bramble.io/networks";
+/** On a pod: the container of another Compose project whose network it uses. Its Service must name the same one. */
+export const networkOfAnnotation = "bramble.io/network-of";
 /** On a pod: volumes whose claims, while empty, get the files that a container's image has at the mount's path. */
 export const fillAnnotation = "bramble.io/fill-from-image";
 

@@ -1,7 +1,18 @@
 /** The additions of this capability to the API server. */
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { networkRequest } from "../contract/networks.ts";
 import { containerWaitsFeature } from "./container-waits-feature.ts";
+import { grantNetworks } from "./networks/grant-networks.ts";
 
 export const composeApiPlugin: ApiPlugin = {
-  features: [containerWaitsFeature],
+  features: [
+    containerWaitsFeature,
+    {
+      name: "services in the network of another project's container",
+      since: "0.7.0",
+      onOlderBoards: "such a service has no network there",
+      isUsedBy: (object) => networkRequest.read(object).value?.networkOf !== undefined,
+    },
+  ],
+  admission: { afterDefaults: [grantNetworks] },
 };

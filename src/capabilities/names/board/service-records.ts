@@ -1,6 +1,8 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
+import { rankEndpoints } from "../../../api/services/usable-endpoints.ts";
 import { listServiceAliases } from "../../compose/contract/annotations.ts";
+import { formatNetworkDomain, readMembership } from "../../compose/contract/networks.ts";
 
 /** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
@@ -15,7 +17,25 @@ export function serviceRecords(service: BoardService, domain: string): readonly 
   const aliases = listServiceAliases(service).map((alias) => `${alias}.${suffix}`);
   const addresses = (alias: string) =>
     own.flatMap((record) => (record.startsWith(start) ? `${alias}. A ${record.slice(start.length)}` : []));
-  return [...own, ...aliases.filter(isDomainName).flatMap(addresses)];
+  return [...own, ...aliases.filter(isDomainName).flatMap(addresses), ...networkRecords(service, domain)];
+}
+
+/** Builds the names of a Compose service on each of its networks. As with Docker, they exist only while it has a pod. */
+function networkRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
+  const networks = readMembership(service)?.networks ?? [];
+  if (networks.length === 0) return [];
+  const { clusterIP, allPorts } = service;
+  const pods = rankEndpoints(service.endpoints);
+  if (pods.length === 0) return [];
+  // Pods that were added by scaling have no lasting address, so the names also lead to their own ones.
+  const addresses =
+    clusterIP === undefined || allPorts === undefined
+      ? pods.map(({ address }) => address)
+      : [clusterIP, ...pods.slice(allPorts.count).flatMap(({ address, serving }) => (serving ? address : []))];
+  return networks
+    .flatMap((network) => network.aliases.map((alias) => `${alias}.${formatNetworkDomain(network, domain)}`))
+    .filter(isDomainName)
+    .flatMap((name) => addresses.map((address) => `${name}. A ${address}`));
 }
 
 function recordsWithoutAliases(service: BoardService, domain: string): readonly ZoneRecord[] {

@@ -132,7 +132,13 @@ services:
 
   it("is used in place on a board", () => {
     const { template, names } = converted(files, { board: "shed", isOnBoard: true });
-    expect(names).toEqual(["Namespace home", "Service a", "Deployment a"]);
+    expect(names).toEqual([
+      "Namespace home",
+      "Service a",
+      "Service a-address",
+      "NetworkPolicy a-networks",
+      "Deployment a",
+    ]);
     expect(template("a").spec.nodeSelector).toEqual({ "kubernetes.io/hostname": "shed" });
     expect(template("a").spec.volumes.at(-1).hostPath).toEqual({ path: "/srv/home/app/data" });
   });

@@ -10,8 +10,10 @@ import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toK
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
 import { addFixedAddresses } from "./fixed-addresses.ts";
 import { warnOfWrittenHostPaths } from "./mounts.ts";
-import { addDnsNames, warnOfNetworkSettings } from "./network.ts";
+import { addDnsNames } from "./network.ts";
+import { addNetworkPolicies } from "./network-policies.ts";
 import { placementFields, placePods } from "./placement.ts";
+import { warnOfNetworkSettings } from "./project-networks.ts";
 import { publishPorts, readPorts } from "./published-ports.ts";
 import { addIngresses, isRedundantTraefik } from "./traefik.ts";
 import { warnOfUnreadKeys } from "./without-effect.ts";
@@ -58,6 +60,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     pod.namesBoardsOwn = ports.some(({ address }) => address !== undefined);
     return { pod, ports, containers: pod.services.map((service) => convertContainer(service, pod, conversion)) };
   });
+  addNetworkPolicies(drafts, conversion);
   const placements = placePods(pods, conversion);
   const fieldsByPod = new Map<DraftPod, PodFields>();
   for (const {
@@ -76,7 +79,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   addIngresses(pods, conversion);
   refuseDuplicateNames(pods);
   addWorkloads(fieldsByPod, conversion);
-  warnOfNetworkSettings(conversion);
+  warnOfNetworkSettings(pods, conversion);
   warnOfWrittenHostPaths(conversion);
   warnOfUnreadKeys(conversion);
   const inactive = project.inactive.map(toKubernetesName).filter((name) => !pods.some((pod) => pod.name === name));

@@ -39,6 +39,11 @@ export class DraftPod {
     return this.main.get("network_mode")?.text() === "host";
   }
 
+  /** The container of another project whose network the pod uses. */
+  get networkOf(): string | undefined {
+    return /^container:(.+)/.exec(this.main.get("network_mode")?.text() ?? "")?.[1];
+  }
+
   get replicas(): number {
     const scale = this.main.get("scale");
     const replicas = this.main.get("deploy", "replicas");
@@ -84,9 +89,10 @@ export function groupServicesIntoPods(services: readonly Value[]): DraftPod[] {
     const owner = services.find(
       (other) => (kind === "service" ? other.key : other.get("container_name")?.text()) === name,
     );
+    if (owner === undefined && kind === "container" && name !== "") return service;
     if (owner === undefined || seen.includes(owner))
       throw mode.error(
-        `network_mode names ${name}, which is not another service of this project: move both into one file`,
+        `network_mode names ${name}, which is not another service of this project: for a container of another project, write container:NAME`,
       );
     return findNetworkOwner(owner, [...seen, owner]);
   };

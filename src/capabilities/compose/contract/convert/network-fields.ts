@@ -26,9 +26,6 @@ const dockerGateway = "172.17.0.1";
 /** Returns the pod's network fields. Call it before the pod's annotations are read, because it adds some. */
 export function buildNetworkFields(pod: DraftPod, conversion: Conversion): Fields {
   const { main } = pod;
-  const mode = main.get("network_mode");
-  if (mode !== undefined && !/^(|host|none|bridge|default)$/.test(mode.text()))
-    conversion.note(mode, `network_mode ${mode.text()} has no effect, because all pods share one network: remove it`);
   const nameservers = convertNameServers(pod, conversion);
   const searches = listTexts(main, "dns_search").flatMap((domain) => domain.toLowerCase().replace(/\.$/, "") || []);
   const options = listTexts(main, "dns_opt").map((option) => option.split(":"));

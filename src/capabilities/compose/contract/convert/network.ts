@@ -1,9 +1,15 @@
-/** Converts the names and networks of Compose services to Services and NetworkPolicies. */
+/** Converts the names of Compose services to Services, whose addresses outlast the pods. */
 
-import { aliasesAnnotation, appNameLabel } from "../annotations.ts";
+import { allPortsAnnotation } from "../../../../api/services/all-ports.ts";
+import { aliasesAnnotation, appNameLabel, networkOfAnnotation, networksAnnotation } from "../annotations.ts";
+import type { NetworkRequest } from "../networks.ts";
 import type { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { type JoinedNetwork, readJoinedNetworks, shareNetwork } from "./project-networks.ts";
+
+/** The most replicas that get an address each. With more, the names resolve to the pods' own addresses. */
+const addressesMax = 8;
 
 export function addService(
   pod: DraftPod,
@@ -21,46 +27,124 @@ export function addService(
   return name;
 }
 
-/** Adds a headless Service for the pod's names. They resolve to the pods themselves, so every port works. */
+/**
+ * Adds a headless Service for the pod's names in its namespace, and a Service with a lasting address for each replica.
+ * The names on the pod's networks resolve to those addresses.
+ */
 export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
-  const { services, name: project } = conversion.project;
-  const links = services.flatMap((service) => service.itemsAt("links")).map((link) => link.text().split(":"));
-  const names = pod.services.flatMap((service) => {
-    service.get("expose");
-    const networks = service.get("networks")?.entries() ?? [];
-    return [
-      service.key,
-      ...["container_name", "hostname"].flatMap((key) => service.get(key)?.text() ?? []),
-      ...networks.flatMap(([, network]) => network.itemsAt("aliases").map((alias) => alias.text())),
-      ...links.flatMap(([name, alias]) => (name === service.key && alias) || []),
-      // Docker's default container names. Added only if an environment variable uses them, to keep manifests short.
-      ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) =>
-        appearsInEnvironment(name, services),
-      ),
-    ];
-  });
-  const aliases = [...new Set(names.map((name) => name.toLowerCase()))].filter(
-    (name) => name !== pod.name && /^[\w.-]+$/.test(name),
-  );
+  const networks = readJoinedNetworks(pod.main, conversion);
+  const count = hasLastingAddresses(pod) && networks.length > 0 ? Math.max(pod.replicas, 1) : 0;
+  const formatRequest = (replicas: readonly number[]) =>
+    JSON.stringify(buildRequest(pod, networks, replicas, conversion));
+  const replicas = Array.from({ length: Math.max(count, 1) }, (_, index) => index + 1);
   addService(
     pod,
     "",
     conversion,
     { clusterIP: "None", publishNotReadyAddresses: true },
-    { [aliasesAnnotation]: aliases.join(",") || undefined },
-  );
-  if (pod.main.get("network_mode")?.text() !== "none") return;
-  conversion.add(
     {
-      apiVersion: "networking.k8s.io/v1",
-      kind: "NetworkPolicy",
-      name: pod.name,
-      origin: pod.main.key,
-      at: pod.main.at,
-      app: pod.name,
+      [aliasesAnnotation]: listNamespaceAliases(pod, conversion).join(",") || undefined,
+      [networksAnnotation]: count > 0 || pod.isOnHostNetwork ? undefined : formatRequest(replicas),
     },
-    { spec: { podSelector: { matchLabels: { [appNameLabel]: pod.name } }, policyTypes: ["Ingress", "Egress"] } },
   );
+  for (const replica of replicas.slice(0, count))
+    addService(
+      pod,
+      replica === 1 ? "-address" : `-address-${replica}`,
+      conversion,
+      // A Service with an address must list a port.
+      { publishNotReadyAddresses: true, ports: [{ name: "all", port: 1 }] },
+      { [allPortsAnnotation]: `${replica}/${count}`, [networksAnnotation]: formatRequest([replica]) },
+    );
+  if (pod.networkOf !== undefined) pod.annotations.set(networkOfAnnotation, pod.networkOf);
+  for (const { scope, name, value } of networks.filter((network) => network.scope !== "project"))
+    conversion.noteChange(
+      value,
+      `the network ${name} now joins all projects that name it, and their short names resolve on it: ${scope === "named" ? "remove its name" : "remove external"} to keep it to this project`,
+    );
+}
+
+function hasLastingAddresses({ main, isGlobal, replicas }: DraftPod): boolean {
+  const mode = main.get("deploy", "endpoint_mode");
+  if (mode !== undefined && !/^(vip|dnsrr)$/.test(mode.text()))
+    throw mode.error(`endpoint_mode is ${mode.quotedText()}: write vip or dnsrr`);
+  return mode?.text() !== "dnsrr" && !isGlobal && replicas <= addressesMax;
+}
+
+function buildRequest(
+  pod: DraftPod,
+  networks: readonly JoinedNetwork[],
+  replicas: readonly number[],
+  conversion: Conversion,
+): NetworkRequest {
+  const containers = pod.services.flatMap(
+    (service) =>
+      service.get("container_name")?.text() ||
+      replicas.map((replica) => `${conversion.project.name}-${service.key}-${replica}`),
+  );
+  const common = [pod.name, ...containers, ...pod.services.flatMap((service) => listOwnNames(service, conversion))];
+  return {
+    networks: networks.map((network) => {
+      const { key, name, scope, internal } = network;
+      const aliases = pod.main.get("networks", key)?.itemsAt("aliases") ?? [];
+      const links = listLinkAliases(pod, conversion, (linker) =>
+        shareNetwork(readJoinedNetworks(findNetworkHolder(linker, conversion), conversion), [network]),
+      );
+      return {
+        name,
+        scope,
+        internal,
+        aliases: toDnsNames([...common, ...aliases.map((each) => each.text()), ...links]),
+      };
+    }),
+    containers,
+    networkOf: pod.networkOf,
+  };
+}
+
+/** Returns the service whose networks `service` uses: the one that its `network_mode` names, or itself. */
+function findNetworkHolder(service: Value, { project }: Conversion): Value {
+  const mode = service.get("network_mode")?.text();
+  return project.services.find(({ key }) => mode === `service:${key}`) ?? service;
+}
+
+/** Lists the names in the namespace's domain, which pods outside the project's networks use. */
+function listNamespaceAliases(pod: DraftPod, conversion: Conversion): string[] {
+  const names = pod.services.flatMap((service) => {
+    service.get("expose");
+    const networks = service.get("networks")?.entries() ?? [];
+    return [
+      ...listOwnNames(service, conversion),
+      ...networks.flatMap(([, network]) => network.itemsAt("aliases").map((alias) => alias.text())),
+    ];
+  });
+  return toDnsNames([...names, ...listLinkAliases(pod, conversion, () => true)]).filter((name) => name !== pod.name);
+}
+
+/** Lists the names that a service has on all its networks. */
+function listOwnNames(service: Value, { project: { name: project, services } }: Conversion): string[] {
+  return [
+    service.key,
+    ...["container_name", "hostname"].flatMap((key) => service.get(key)?.text() ?? []),
+    // Docker's default container names. Added only if an environment variable uses them, to keep manifests short.
+    ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) =>
+      appearsInEnvironment(name, services),
+    ),
+  ];
+}
+
+/** Lists the names that the `links` of the accepted services give to the pod. */
+function listLinkAliases(pod: DraftPod, { project }: Conversion, accepts: (linker: Value) => boolean): string[] {
+  return project.services.flatMap((linker) =>
+    linker.itemsAt("links").flatMap((link) => {
+      const [name, alias] = link.text().split(":");
+      return alias && pod.services.some(({ key }) => key === name) && accepts(linker) ? alias : [];
+    }),
+  );
+}
+
+function toDnsNames(names: readonly string[]): string[] {
+  return [...new Set(names.map((name) => name.toLowerCase()))].filter((name) => /^[\w.-]{1,253}$/.test(name));
 }
 
 function appearsInEnvironment(name: string, services: readonly Value[]): boolean {
@@ -71,39 +155,4 @@ function appearsInEnvironment(name: string, services: readonly Value[]): boolean
       .values()
       .some((value) => value.text().includes(name)),
   );
-}
-
-/** Warns of network settings that have no effect, because all pods share one network. */
-export function warnOfNetworkSettings(conversion: Conversion): void {
-  const { model, services } = conversion.project;
-  const joined = services
-    .map((service) => [...(service.get("networks")?.map().keys() ?? [])])
-    .filter((names) => names.length > 0);
-  const isDivided = joined.some((one) => joined.some((other) => !one.some((name) => other.includes(name))));
-  const networks = model.get("networks");
-  if (networks !== undefined && isDivided)
-    conversion.note(
-      networks,
-      "networks do not separate the services, which all reach one another: restrict that with a NetworkPolicy",
-    );
-  for (const [name, network] of networks?.entries() ?? []) {
-    const [external, driver, internal] = ["external", "driver", "internal", "name", "attachable"].map((key) =>
-      network.get(key),
-    );
-    if (external !== undefined && (external.isMap ? external.toPlainData() : external.asBoolean()))
-      conversion.note(
-        external,
-        `the external network ${name} is not needed: other projects reach these services as SERVICE.${conversion.namespace}`,
-      );
-    if (internal?.asBoolean())
-      conversion.note(
-        internal,
-        `the network ${name} is not internal: block its services' access to the internet with a NetworkPolicy`,
-      );
-    if (driver !== undefined && !/^(bridge|overlay|macvlan|ipvlan)$/.test(driver.text()))
-      conversion.note(
-        driver,
-        `the driver ${driver.text()} has no effect: use network_mode: host, or give published ports an address of the LAN`,
-      );
-  }
 }

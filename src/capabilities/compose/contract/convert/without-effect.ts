@@ -30,7 +30,6 @@ const remedies: readonly (readonly [string, string])[] = [
   ["post_start.privileged pre_stop.privileged", "a hook has its container's privileges; give the service cap_add"],
   ["secrets configs", "the file keeps its own owner and mode, as with Docker Compose; use chown and chmod"],
   ["deploy.update_config deploy.rollback_config", "give the converted workload a rollout policy"],
-  ["deploy.endpoint_mode", "a service's name always resolves to its pods, so remove it"],
   ["deploy.restart_policy", "boards wait from 10 s to 5 min between restarts; remove the key"],
   ["build", "build the image with `docker build`, load it with `bramble image load`, and keep only the key image"],
   ["use_api_socket", "mount /var/run/docker.sock if the service must control its board's engine"],
@@ -49,7 +48,7 @@ const remedies: readonly (readonly [string, string])[] = [
 const needlessKeys = ["profiles", "attach", "cpu_count", "cpu_percent", "isolation"];
 
 const outerRemedies = new Map([
-  ["networks", "all pods share one network, so remove it"],
+  ["networks", "the boards set up the network of all pods, so remove it"],
   ["version", "Docker Compose ignores it too, so remove it"],
 ]);
 

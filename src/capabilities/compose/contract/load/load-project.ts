@@ -40,6 +40,8 @@ export interface Project {
   readonly services: readonly Value[];
   /** The names of the services whose profiles are not active. */
   readonly inactive: readonly string[];
+  /** Those services as they are written. */
+  readonly inactiveServices: readonly Value[];
   readonly variables: Variables;
   readonly reader: FileReader;
   readonly notes: Notes;
@@ -72,7 +74,7 @@ export function loadProject(request: ProjectRequest): Project {
   const merged = loadFiles(paths, loading, start);
   merged.set("name", name);
   const profiles = request.profiles?.length ? request.profiles : (variables("COMPOSE_PROFILES")?.text ?? "").split(",");
-  const names = [...(merged.get("services")?.map().keys() ?? [])];
+  const all = [...(merged.get("services")?.map().values() ?? [])];
   const order = chooseServices(
     merged,
     profiles.map((profile) => profile.trim()),
@@ -82,8 +84,9 @@ export function loadProject(request: ProjectRequest): Project {
   // The copy marks all keys as unread, so that only keys that the converter reads count as used.
   const model = merged.copy();
   const services = order.map(({ key }) => model.getRequired("services").getRequired(key));
-  const inactive = names.filter((each) => !services.some(({ key }) => key === each));
-  return { name, folder, home, model, services, inactive, variables, reader, notes };
+  const inactiveServices = all.filter((service) => !order.includes(service));
+  const inactive = inactiveServices.map(({ key }) => key);
+  return { name, folder, home, model, services, inactive, inactiveServices, variables, reader, notes };
 }
 
 /** Adds the override file to a single file with a default name, as `docker compose up` does. */

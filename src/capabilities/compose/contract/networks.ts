@@ -1,0 +1,77 @@
+/** How Services record the Compose networks of their pods, for the API server, the leader and the boards. */
+import { z } from "zod";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { hashName } from "../../../lib/hash-name.ts";
+import { type Annotated, networksAnnotation } from "./annotations.ts";
+
+const networkSchema = z.object({
+  /** The name that Docker would give the network, such as `home_default`. */
+  name: z.string().min(1).max(253),
+  /** `project`: a network without `name:` and `external:`. It always belongs to the Service's own namespace. */
+  scope: z.enum(["project", "named", "external"]),
+  internal: z.boolean().optional(),
+  /** The pod's names on this network, in lower case. */
+  aliases: z.array(z.string().regex(/^[a-z\d_.-]{1,253}$/)).max(256),
+});
+export type RequestedNetwork = z.infer<typeof networkSchema>;
+
+const requestSchema = z.object({
+  networks: z.array(networkSchema).max(64),
+  /** Docker's names of the pod's containers. */
+  containers: z.array(z.string()).optional(),
+  /** The container of another project whose network the pod uses instead of its own. */
+  networkOf: z.string().optional(),
+});
+export type NetworkRequest = z.infer<typeof requestSchema>;
+export const networkRequest = defineJsonAnnotation(networksAnnotation, requestSchema);
+
+/** Whether the request may concern other namespaces. */
+export function isSharing({ networks, networkOf }: NetworkRequest): boolean {
+  return networkOf !== undefined || networks.some(({ scope }) => scope !== "project");
+}
+
+const grantSchema = z.object({
+  /** Each network with the namespace that it belongs to. Networks of equal names in two namespaces are separate. */
+  networks: z.array(z.object({ name: z.string(), namespace: z.string(), internal: z.boolean() })),
+  /** The namespace of the container that `networkOf` names. */
+  containerIn: z.string().optional(),
+});
+export type NetworkGrant = z.infer<typeof grantSchema>;
+export type GrantedNetwork = NetworkGrant["networks"][number];
+
+/** On a Service with `bramble.io/networks`, written only by the API server: the namespace of each network, as JSON. */
+export const networkGrant = defineJsonAnnotation("bramble.io/granted-networks", grantSchema);
+
+export interface Membership extends Omit<NetworkRequest, "networks">, Omit<NetworkGrant, "networks"> {
+  readonly networks: readonly (RequestedNetwork & GrantedNetwork)[];
+}
+
+/** Caches the result for each set of annotations. Objects are immutable, and each pod reads those of many Services. */
+const known = new WeakMap<object, Membership>();
+
+/** Combines a Service's request with the API server's grant; undefined if one of them is missing. */
+export function readMembership({ annotations }: Annotated): Membership | undefined {
+  if (annotations === undefined) return undefined;
+  const before = known.get(annotations);
+  if (before !== undefined) return before;
+  const request = networkRequest.read({ metadata: { annotations } }).value;
+  const grant = networkGrant.read({ metadata: { annotations } }).value;
+  if (request === undefined || grant === undefined) return undefined;
+  const networks = request.networks.flatMap((network) => {
+    const granted = grant.networks.find(({ name }) => name === network.name);
+    return granted === undefined ? [] : { ...network, ...granted };
+  });
+  const membership = { ...request, ...grant, networks };
+  known.set(annotations, membership);
+  return membership;
+}
+
+/** Identifies a network in the fleet. */
+export function formatNetworkKey({ namespace, name }: GrantedNetwork): string {
+  return `${namespace}/${name}`;
+}
+
+/** The DNS domain with the names of a network's members. It is short, because musl limits the search list's length. */
+export function formatNetworkDomain({ namespace, name }: GrantedNetwork, clusterDomain: string): string {
+  return `n-${hashName(name).slice(-8)}.${namespace}.svc.${clusterDomain}`;
+}

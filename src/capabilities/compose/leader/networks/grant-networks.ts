@@ -1,0 +1,134 @@
+/**
+ * The admission step that decides to which namespace each network of a Service belongs. Joining a network of another
+ * namespace needs a right there. The decision is stored on the Service, so it outlasts the network's owner.
+ */
+import { ApiError } from "../../../../api/api-error.ts";
+import { isService } from "../../../../api/kinds/kind-guards.ts";
+import { type Service, serviceResource } from "../../../../api/kinds/service.ts";
+import { forbidden } from "../../../../api/validation/cause.ts";
+import type { AdmissionContext, AdmissionRequest, MutatingStep } from "../../../../apiserver/admission/admission.ts";
+import { hasRight } from "../../../../apiserver/admission/has-right.ts";
+import { readCollection } from "../../../../apiserver/storage/object-store.ts";
+import {
+  type GrantedNetwork,
+  isSharing,
+  type Membership,
+  type NetworkGrant,
+  type NetworkRequest,
+  networkGrant,
+  networkRequest,
+  type RequestedNetwork,
+  readMembership,
+} from "../../contract/networks.ts";
+import { listMembers, type Member } from "./members.ts";
+
+interface Joining {
+  readonly context: AdmissionContext;
+  readonly request: AdmissionRequest;
+  readonly namespace: string;
+  /** The Service's networks before this request. */
+  readonly before: Membership | undefined;
+  /** All other members in the fleet, the oldest first. */
+  readonly others: readonly Member[];
+}
+
+export const grantNetworks: MutatingStep = (context, request) => {
+  const { object, resource, name } = request;
+  if (!isService(object)) return object;
+  const { state, value } = networkRequest.read(object);
+  if (state === "unreadable") {
+    const why = "it is not a valid list of at most 64 networks with 256 names each: apply the Compose file again";
+    throw ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${networkRequest.key}]`, why)]);
+  }
+  if (value !== undefined) return decideGrant(context, request, value).then((grant) => withGrant(object, grant));
+  return networkGrant.read(object).state === "absent" ? object : withGrant(object, undefined);
+};
+
+function withGrant(service: Service, grant: NetworkGrant | undefined): Service {
+  const { [networkGrant.key]: _, ...others } = service.metadata.annotations ?? {};
+  return {
+    ...service,
+    metadata: { ...service.metadata, annotations: { ...others, ...(grant && networkGrant.entry(grant)) } },
+  };
+}
+
+async function decideGrant(
+  context: AdmissionContext,
+  request: AdmissionRequest,
+  wanted: NetworkRequest,
+): Promise<NetworkGrant> {
+  const { namespace = "", oldObject } = request;
+  const others = isSharing(wanted) ? await readOtherMembers(context, request) : [];
+  const joining = { context, request, namespace, others, before: oldObject && readMembership(oldObject.metadata) };
+  return {
+    networks: await Promise.all(wanted.networks.map((network) => grantNetwork(network, joining))),
+    containerIn: wanted.networkOf === undefined ? undefined : await grantContainer(wanted.networkOf, joining),
+  };
+}
+
+async function readOtherMembers({ fleet }: AdmissionContext, request: AdmissionRequest): Promise<readonly Member[]> {
+  const stored = await readCollection(fleet, serviceResource, undefined);
+  const services = stored
+    .map(({ object }) => object)
+    .filter(isService)
+    .filter(({ metadata }) => metadata.namespace !== request.namespace || metadata.name !== request.name);
+  const created = ({ metadata }: Service) => metadata.creationTimestamp ?? "";
+  return listMembers(services.sort((one, other) => created(one).localeCompare(created(other))));
+}
+
+async function grantNetwork(wanted: RequestedNetwork, joining: Joining): Promise<GrantedNetwork> {
+  const { name, scope, internal = false } = wanted;
+  if (scope === "project") return { name, namespace: joining.namespace, internal };
+  const namesakes = joining.others.flatMap((member) =>
+    member.networks.filter((each) => each.name === name).map((network) => ({ network, joinedFrom: member.namespace })),
+  );
+  // A namespace that has entered the network stays in it, and needs no right for its further services.
+  const entered =
+    joining.before?.networks.find((each) => each.name === name && each.scope !== "project") ??
+    namesakes.find(({ joinedFrom }) => joinedFrom === joining.namespace)?.network;
+  const existing = entered ?? namesakes[0]?.network;
+  const namespace = existing?.namespace ?? joining.namespace;
+  if (entered === undefined && namespace !== joining.namespace) await requireNetworkRight(name, namespace, joining);
+  if (scope === "named") return { name, namespace, internal };
+  const declared = namesakes.find(
+    ({ network, joinedFrom }) =>
+      joinedFrom === namespace && network.namespace === namespace && network.scope !== "external",
+  );
+  return { name, namespace, internal: (declared?.network ?? existing)?.internal ?? false };
+}
+
+async function requireNetworkRight(name: string, namespace: string, { context, request }: Joining): Promise<void> {
+  if (await hasRight(context, request, { verb: "create", group: "", resource: "pods", namespace })) return;
+  if (await hasRight(context, request, { verb: "use", group: "bramble.io", resource: "networks", namespace, name }))
+    return;
+  throw ApiError.forbidden(
+    request.resource,
+    request.name,
+    `the network ${name} belongs to the namespace ${namespace}, in which you may not create pods: give your network another name, or ask for a Role there with the verb use on networks.bramble.io`,
+  );
+}
+
+/** Returns the namespace of the container whose network the Service's pod may use. */
+async function grantContainer(name: string, { context, request, namespace, before, others }: Joining): Promise<string> {
+  const holders = others.filter(({ containers, networks }) => containers?.includes(name) && networks.length > 0);
+  const places = new Set(holders.map((holder) => holder.namespace));
+  const granted = before?.networkOf === name ? before.containerIn : undefined;
+  const known = [granted, namespace].find((place) => place !== undefined && places.has(place));
+  if (known !== undefined) return known;
+  const [place, second] = places;
+  if (place === undefined) {
+    request.warn(
+      `no Compose project has a container ${name} with a network, so this service waits: apply that project, and then this one again`,
+    );
+    return granted ?? namespace;
+  }
+  const refuse = (why: string) => ApiError.forbidden(request.resource, request.name, why);
+  if (second !== undefined)
+    throw refuse(
+      `the namespaces ${place} and ${second} both have a container ${name}: change the container_name of one`,
+    );
+  if (await hasRight(context, request, { verb: "create", group: "", resource: "pods", namespace: place })) return place;
+  throw refuse(
+    `the container ${name} is in the namespace ${place}, in which you may not create pods: run that container in your own project`,
+  );
+}

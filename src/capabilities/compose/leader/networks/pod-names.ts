@@ -1,0 +1,45 @@
+/** Computes the name settings that a voter adds to a Compose service's pod when it sends the pod to its board. */
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import type { Service } from "../../../../api/kinds/service.ts";
+import { readAllPorts } from "../../../../api/services/all-ports.ts";
+import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../../api/services/cluster-dns.ts";
+import { appNameLabel } from "../../contract/annotations.ts";
+import { formatNetworkDomain, formatNetworkKey } from "../../contract/networks.ts";
+import { isPodOfMember, listMembers, type Member } from "./members.ts";
+
+/** The space for these domains in the search list. musl ignores a list of more than 256 characters. */
+const domainsLengthMax = 180;
+
+/** Returns the annotations for the pod; undefined if it is on no network. `services` are those of its namespace. */
+export function planPodNames(pod: Pod, services: readonly Service[]): Readonly<Record<string, string>> | undefined {
+  const members = listMembers(services);
+  const own = members.find((member) => isPodOfMember(pod, member));
+  if (own === undefined || own.networks.length === 0) return undefined;
+  // A program may listen at its service's name, which must then be the pod's own address.
+  const isOnlyReplica = readAllPorts(own.service.metadata.annotations)?.count === 1;
+  const names = new Set(own.networks.flatMap(({ aliases }) => aliases));
+  return {
+    [searchDomainsAnnotation]: listSearchDomains(own, members, services).join(","),
+    ...(isOnlyReplica && { [ownNamesAnnotation]: [...names].join(",") }),
+  };
+}
+
+function listSearchDomains(own: Member, members: readonly Member[], services: readonly Service[]): readonly string[] {
+  const namespaceDomain = `${own.namespace}.svc.${clusterDomain}`;
+  // The project's own networks come first, so that another project cannot take over a name such as `db`.
+  const domains = own.networks
+    .toSorted((one, other) => Number(other.scope === "project") - Number(one.scope === "project"))
+    .map((network) => formatNetworkDomain(network, clusterDomain));
+  const joined = new Set(own.networks.map(formatNetworkKey));
+  const hasStrangers = members.some(({ networks }) => !networks.some((each) => joined.has(formatNetworkKey(each))));
+  const apps = new Set<string | undefined>(members.map(({ app }) => app));
+  const hasPlainServices = services.some(({ spec }) => !apps.has(spec.selector?.[appNameLabel]));
+  // The namespace's domain would reveal the services of other networks, but Services of manifests have no other one.
+  if (hasStrangers && !hasPlainServices && domains.join(" ").length <= domainsLengthMax) return domains;
+  // If the list is too long, leave out the project's own networks first: the namespace's domain has their names.
+  const all = [...domains, namespaceDomain];
+  if (all.join(" ").length <= domainsLengthMax) return all;
+  const shared = own.networks.filter(({ scope }) => scope !== "project");
+  const short = [namespaceDomain, ...shared.map((network) => formatNetworkDomain(network, clusterDomain))];
+  return short.filter((_, index) => short.slice(0, index + 1).join(" ").length <= domainsLengthMax);
+}
