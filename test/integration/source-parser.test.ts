@@ -23,7 +23,8 @@ it("the process finds the objects and the mistakes, and is started only after a 
     return parserProcess(program)(request, signal);
   };
   using fleet = await openWithFiles(parse, {
-    "map.yaml": configMap("a"),
+    "maps/kustomization.yaml": "resources: [map.yaml]",
+    "maps/map.yaml": configMap("a"),
     "shop/compose.yaml": "services: {web: {image: web:$TAG, cgroup_parent: a}}",
     "shop/.env": "TAG=1",
   });
