@@ -75,6 +75,8 @@ describe("the addresses of a Compose project", { tags: "long", timeout: 180_000,
     expect(await inside("filter", "cat /etc/hosts")).toContain(`${lanAddress(1)}\thost.docker.internal`);
     expect(await inside("filter", "wget -qO- http://host.docker.internal:8085/")).toContain("from web-");
     expect(await askFrom("filter", "resolver")).toContain("from Dns_1");
+    // The printer is on another network.
+    expect(await inside("filter", "cat /etc/hosts")).not.toContain("printer");
   });
 
   it("keeps addresses and names when their services move to another board", async () => {

@@ -3,8 +3,10 @@
 import { podHostname } from "../../../agent/pod/pod-files.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { BoardService } from "../../../api/services/board-service.ts";
+import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../api/services/cluster-dns.ts";
 import { isAddress } from "../../../lib/resolv-conf.ts";
 import { annotationItems, listServiceAliases } from "../contract/annotations.ts";
+import { formatNetworkDomain, listMemberAddresses, readMembership } from "../contract/networks.ts";
 import {
   domainNameAnnotation,
   extraHostsAnnotation,
@@ -38,14 +40,14 @@ export function changePodNames(pod: Pod, facts: NameFacts): Pod {
     ...listExtraHosts(pod, facts),
   ];
   // As with Docker, an extra host replaces a service of the same name.
-  const taken = new Set(hostAliases.flatMap(({ hostnames = [] }) => hostnames));
+  const listed = hostAliases.flatMap(({ hostnames = [] }) => hostnames);
   return {
     ...pod,
     spec: {
       ...spec,
       ...(hostname !== undefined && { hostnameOverride: hostname }),
       ...(hasOwnServers && { dnsPolicy: "None", dnsConfig: { ...spec.dnsConfig, nameservers } }),
-      hostAliases: [...hostAliases, ...(hasOwnServers ? listServiceHosts(pod, facts, taken) : [])],
+      hostAliases: [...hostAliases, ...(hasOwnServers ? listServiceHosts(pod, facts, listed) : [])],
     },
   };
 }
@@ -66,14 +68,31 @@ function listExtraHosts({ metadata }: Pod, { boardAddress = "" }: NameFacts): Ho
   });
 }
 
-/** Lists the names that the board's name server would have answered, without those in `taken`. */
-function listServiceHosts({ metadata }: Pod, { services }: NameFacts, taken: ReadonlySet<string>): HostAlias[] {
-  return Array.from(services)
-    .filter(({ namespace }) => namespace === metadata.namespace)
-    .flatMap((service) => {
-      const { name, clusterIP, endpoints } = service;
-      const hostnames = [name, ...listServiceAliases(service)].filter((each) => isHostsName(each) && !taken.has(each));
-      const addresses = clusterIP ? [clusterIP] : endpoints.filter(({ ready }) => ready).map(({ address }) => address);
-      return hostnames.length === 0 ? [] : addresses.map((ip) => ({ ip, hostnames }));
-    });
+/** Lists the names that the pod would have found through its search list, without those in `listed`. */
+function listServiceHosts({ metadata }: Pod, facts: NameFacts, listed: readonly string[]): HostAlias[] {
+  const services = Array.from(facts.services);
+  const searched = annotationItems(metadata, searchDomainsAnnotation);
+  const taken = new Set([...listed, ...annotationItems(metadata, ownNamesAnnotation)]);
+  const hosts: HostAlias[] = [];
+  for (const domain of searched.length > 0 ? searched : [`${metadata.namespace}.svc.${clusterDomain}`]) {
+    const found = services
+      .flatMap((service) => listHostsInDomain(service, domain))
+      .map(({ ip, hostnames }) => ({
+        ip,
+        hostnames: hostnames.filter((name) => isHostsName(name) && !taken.has(name)),
+      }));
+    hosts.push(...found.filter(({ hostnames }) => hostnames.length > 0));
+    // As in DNS, the first domain that has a name hides that name in the later ones.
+    for (const name of found.flatMap(({ hostnames }) => hostnames)) taken.add(name);
+  }
+  return hosts;
+}
+
+function listHostsInDomain(service: BoardService, domain: string): HostAlias[] {
+  const { namespace, name, clusterIP, endpoints } = service;
+  const network = readMembership(service)?.networks.find((each) => formatNetworkDomain(each, clusterDomain) === domain);
+  if (network !== undefined) return listMemberAddresses(service).map((ip) => ({ ip, hostnames: network.aliases }));
+  if (domain !== `${namespace}.svc.${clusterDomain}`) return [];
+  const addresses = clusterIP ? [clusterIP] : endpoints.filter(({ ready }) => ready).map(({ address }) => address);
+  return addresses.map((ip) => ({ ip, hostnames: [name, ...listServiceAliases(service)] }));
 }

@@ -1,6 +1,8 @@
 /** How Services record the Compose networks of their pods, for the API server, the leader and the boards. */
 import { z } from "zod";
 import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import type { BoardService } from "../../../api/services/board-service.ts";
+import { rankEndpoints } from "../../../api/services/usable-endpoints.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import { type Annotated, networksAnnotation } from "./annotations.ts";
 
@@ -74,4 +76,15 @@ export function formatNetworkKey({ namespace, name }: GrantedNetwork): string {
 /** The DNS domain with the names of a network's members. It is short, because musl limits the search list's length. */
 export function formatNetworkDomain({ namespace, name }: GrantedNetwork, clusterDomain: string): string {
   return `n-${hashName(name).slice(-8)}.${namespace}.svc.${clusterDomain}`;
+}
+
+/** Lists the addresses of a service on its networks. As with Docker, there are none while it has no pod. */
+export function listMemberAddresses(service: BoardService): readonly string[] {
+  const { clusterIP, allPorts } = service;
+  const pods = rankEndpoints(service.endpoints);
+  if (pods.length === 0) return [];
+  // Pods that were added by scaling have no lasting address, so the names also lead to their own ones.
+  return clusterIP === undefined || allPorts === undefined
+    ? pods.map(({ address }) => address)
+    : [clusterIP, ...pods.slice(allPorts.count).flatMap(({ address, serving }) => (serving ? address : []))];
 }

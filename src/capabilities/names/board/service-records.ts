@@ -1,8 +1,7 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
-import { rankEndpoints } from "../../../api/services/usable-endpoints.ts";
 import { listServiceAliases } from "../../compose/contract/annotations.ts";
-import { formatNetworkDomain, readMembership } from "../../compose/contract/networks.ts";
+import { formatNetworkDomain, listMemberAddresses, readMembership } from "../../compose/contract/networks.ts";
 
 /** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
@@ -20,18 +19,11 @@ export function serviceRecords(service: BoardService, domain: string): readonly 
   return [...own, ...aliases.filter(isDomainName).flatMap(addresses), ...networkRecords(service, domain)];
 }
 
-/** Builds the names of a Compose service on each of its networks. As with Docker, they exist only while it has a pod. */
+/** Builds the names of a Compose service on each of its networks. */
 function networkRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
   const networks = readMembership(service)?.networks ?? [];
   if (networks.length === 0) return [];
-  const { clusterIP, allPorts } = service;
-  const pods = rankEndpoints(service.endpoints);
-  if (pods.length === 0) return [];
-  // Pods that were added by scaling have no lasting address, so the names also lead to their own ones.
-  const addresses =
-    clusterIP === undefined || allPorts === undefined
-      ? pods.map(({ address }) => address)
-      : [clusterIP, ...pods.slice(allPorts.count).flatMap(({ address, serving }) => (serving ? address : []))];
+  const addresses = listMemberAddresses(service);
   return networks
     .flatMap((network) => network.aliases.map((alias) => `${alias}.${formatNetworkDomain(network, domain)}`))
     .filter(isDomainName)

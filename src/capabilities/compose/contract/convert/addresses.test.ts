@@ -22,7 +22,7 @@ describe("ipv4_address", () => {
     const { find, names, notes } = converted(project(`${at("192.168.1.50")}, ports: [53:53]`, "", networks));
     expect(find("Service", "a-fixed").spec.externalIPs).toEqual(["192.168.1.50"]);
     expect(names.includes("Service a-ports")).toBe(isPublished);
-    expect(notes).toContainEqual(expect.stringContaining("gets no broadcasts"));
+    expect(notes).toEqual([expect.stringContaining("gets no broadcasts")]);
   });
 });
 
@@ -43,7 +43,7 @@ it.each([
   [project("extra_hosts: [nas=nas.local]"), "is not an IP address"],
   [project("hostname: a b"), "at most 64 letters"],
 ])("warns of an address or name that cannot work: %#", (file, text) => {
-  expect(converted(file).notes).toContainEqual(expect.stringContaining(text));
+  expect(converted(file).notes).toEqual([expect.stringContaining(text)]);
 });
 
 it("does not warn of settings that work as with Docker", () => {
