@@ -75,6 +75,19 @@ export function actingTests(stage: () => Stage): void {
     await page.getByRole("textbox", { name: "Manifest" }).fill("");
   });
 
+  it("shows the Compose file that was applied, and applies an edit with the same .env", async () => {
+    const { page, fixture } = stage();
+    fixture.say({ about: "workload", namespace: "garden", resource: "deployments", name: "pump" }, sampleWorkload());
+    await page.goto(`${fixture.url}#/workloads/garden/deployments/pump`);
+    await page.getByRole("link", { name: "Show and edit the Compose file" }).click();
+    const text = page.getByRole("textbox", { name: "Manifest" });
+    await expect.poll(() => text.inputValue()).toContain("image: pump:$TAG");
+    await text.fill((await text.inputValue()).replace("pump:$TAG", "valve:$TAG"));
+    await page.getByRole("button", { name: "Apply" }).click();
+    await page.getByRole("list", { name: "Applied changes" }).getByText('"valve:3"').waitFor();
+    expect(await text.inputValue()).toContain("image: valve:$TAG");
+  });
+
   it("edits a workload as a whole, and not what somebody else has changed meanwhile", async () => {
     const { page, fixture } = stage();
     await page.goto(`${fixture.url}#/apply/shop/deployments/till`);
