@@ -32,7 +32,7 @@ interface ServiceLogsFlags extends ProjectChoice {
 
 /** A voter has 128 streams for all clients. */
 const streamsMax = 64;
-const lookEveryMs = 2_000;
+const checkEveryMs = 2_000;
 
 export async function printServiceLogs(
   session: ObjectSession,
@@ -48,7 +48,7 @@ export async function printServiceLogs(
   await printer.printNewRuns(pods);
   if (flags.follow)
     // As with Docker Compose, following ends when all chosen services have stopped.
-    await poll(session.io, { everyMs: lookEveryMs, signal: session.io.signal }, async () => {
+    await poll(session.io, { everyMs: checkEveryMs, signal: session.io.signal }, async () => {
       const now = (await listProjects(session, project.namespace)).find(({ key }) => key === project.key);
       const chosen = parseWorkloads(now?.objects ?? []).filter(({ service }) =>
         workloads.some((each) => each.service === service),
