@@ -42,7 +42,7 @@ export interface LiveProject {
 /** Finds the Compose file as Docker Compose does; undefined if there is none, and none is named. */
 export function findProjectPaths({ file, projectDirectory }: ProjectChoice): ProjectPaths | undefined {
   const named = file ?? env["COMPOSE_FILE"]?.split(env["COMPOSE_PATH_SEPARATOR"] || delimiter).filter(Boolean) ?? [];
-  requirePaths(named);
+  if (named.length > 0) requirePaths(named);
   const [first = findFileAbove(resolve(projectDirectory ?? ".")), ...overrides] = named.map((path) => {
     const found = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? findFileIn(path) : path;
     if (found === undefined) throw new UsageError(`there is no compose.yaml in ${path}: name the file with -f`);
