@@ -129,3 +129,21 @@ it("keeps what the dashboard needs to convert the file again", async () => {
     objects.find((each) => each.object.kind === "Deployment" && each.object.metadata.name === "my-db") ?? {};
   expect(live).toMatchObject(object ?? { isConverted: true });
 });
+
+it("finds the file above a folder, and prints each line of a log after its service's name", async () => {
+  const state = { running: { startedAt: "2023-11-14T22:13:20Z" } };
+  const status = { name: "web", state, ready: true, restartCount: 0, image: "", imageID: "" };
+  for (const board of fleet.boards.values()) board.statusOf = () => ({ phase: "Running", containerStatuses: [status] });
+  changeFiles(home, { "compose.yaml": "name: shop\nservices: {web: {image: web}}", "below/notes": "" });
+  await run(`--project-directory ${home}/below up`);
+  await fleet.pass(1_000);
+  async function* readLog(_: string, query: object) {
+    yield new TextEncoder().encode(`${JSON.stringify(query)}\nsecond\n`);
+  }
+  const actions = { connect: async () => connectionTo(api, { text: readLog }) };
+  expect(await brambleCommand(`compose --project-directory ${home}/below logs -n 5 -t web`, { actions })).toEqual({
+    code: 0,
+    out: 'web | {"container":"web","timestamps":"true","tailLines":"5"}\nweb | second\n',
+    err: "",
+  });
+});
