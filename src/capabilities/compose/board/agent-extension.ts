@@ -15,6 +15,7 @@ import {
   userAnnotation,
 } from "../contract/annotations.ts";
 import { dataLossCondition, imageVolumesAnnotation, imageVolumesKeptCondition } from "../contract/image-volumes.ts";
+import { hideApiVariables } from "./api-variables.ts";
 import { createLifecycleHooks } from "./lifecycle/lifecycle-hooks.ts";
 import { UnkeptVolumes } from "./unkept-volumes.ts";
 
@@ -45,7 +46,8 @@ export function composeExtension({ context }: ExtensionHost): AgentExtension {
       const additions = hasAnnotation(pod, engineSettingsKey(container.name))
         ? (await import("./engine-settings.ts")).readEngineAdditions(pod, container.name)
         : {};
-      return { ...additions, user: ownValue(pod.metadata.annotations, userAnnotation(container.name)) };
+      const user = ownValue(pod.metadata.annotations, userAnnotation(container.name));
+      return hideApiVariables(pod, container, { ...additions, user });
     },
     async podObserved(pod, observed) {
       if (!hasAnnotation(pod, imageVolumesAnnotation)) return;
