@@ -33,7 +33,7 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
     return malformedResult(invalid("apiVersion", named.apiVersion, `must be "${apiVersion}" at this path`));
   if (named.kind !== resource.kind)
     return malformedResult(invalid("kind", named.kind, `must be "${resource.kind}" at this path`));
-  const parsed = parseBody(resource.schema, named);
+  const parsed = parseBody(resource.schema, named, apiVersion === "v1" && resource.kind === "Secret");
   if (parsed.ok || resource.isCustom !== true) return parsed;
   // For custom objects, only errors in the metadata count as malformed, as in Kubernetes. Validation finds the rest.
   const isDecoded = ({ field }: Cause) => field === "" || /^metadata\b/.test(field);
@@ -41,13 +41,25 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
 }
 
 /** Parses a request body with any schema, such as that of DeleteOptions or Binding. */
-export function parseBody<T>(schema: z.ZodType<T>, body: unknown): Parsed<T> {
+export function parseBody<T>(schema: z.ZodType<T>, body: unknown, isSecret = false): Parsed<T> {
   const clean = withoutNulls(body, schema);
   if (clean === undefined) return malformedResult(invalid("", "…", `is ${tooDeepMessage()}`));
   const parsed = parseIgnoringEmptyStrings(schema, clean.value);
   if (parsed.success) return { ok: true, value: parsed.data };
   const { issues } = parsed.error;
-  return { ok: false, malformed: issues.some(isMalformed), causes: issues.map(issueToCause) };
+  return {
+    ok: false,
+    malformed: issues.some(isMalformed),
+    causes: issues.map(isSecret ? secretIssueToCause : issueToCause),
+  };
+}
+
+/** Leaves out a Secret's values, because sources and pipelines show the message to people who may not read them. */
+function secretIssueToCause(issue: z.core.$ZodIssue): Cause {
+  const cause = issueToCause(issue);
+  if (issue.path[0] !== "data" && issue.path[0] !== "stringData") return cause;
+  const detail = issue.code === "invalid_type" ? wrongTypeMessage(issue.expected, issue.input) : issue.message;
+  return { ...cause, message: invalid(cause.field, "<secret contents redacted>", detail).message };
 }
 
 /** Parses a value. As in Kubernetes, "" in an enum or a required string counts as absent, so that it gets its default. */
