@@ -50,6 +50,9 @@ const service = (fields: string, rest = "") => ({
   ".env": readEncrypted("project.env"),
 });
 
+const secretWith = (field: string) => ({ "a.yaml": `apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n${field}` });
+const withWholeEnv = (fields: string) => ({ ...service(fields), ".env": readEncrypted("whole.env") });
+
 async function applyBySource(files: FileChanges): Promise<string> {
   await createSecret("age", { "old.agekey": otherAgeKey, "age.agekey": ageKey });
   await fleet.addSource({ folder: fleet.home, decryption: { secretName: "age" } });
@@ -103,6 +106,16 @@ describe.each([
     });
   });
 
+  it("takes settings from a .env that is encrypted as a whole, and says which are not kept secret", async () => {
+    const fields = `ports: ["$KEYCLOAK_PORT:80"], user: $PUID, labels: [site=$DOMAIN], environment: [DB_PASSWORD]`;
+    const message = await apply(withWholeEnv(fields));
+    await expectNoLeak(message);
+    expect(message).toMatch(/compose.yaml:3: \w+ is not kept secret in services.web/);
+    expect(await getContainer()).toMatchObject({ image: "web:17", securityContext: { runAsUser: 1000 } });
+    expect(JSON.stringify(await list(`${core}/services`))).toContain('"port":8081');
+    expect(await readSecret("web-environment")).toEqual({ DB_PASSWORD: "hunter2" });
+  });
+
   it("puts mounted files into Secrets", async () => {
     const message = await apply({
       ...service("volumes: [./key.bin:/key:ro, ./conf:/conf:ro]"),
@@ -125,8 +138,13 @@ describe.each([
 
   it.each<[FileChanges, string]>([
     [{ "a.yaml": readEncrypted("config-map.yaml") }, "a.yaml:6: data.password is encrypted, but only a Secret"],
+    [secretWith("data: {a: hunter2!}"), 'data.a: Invalid value: "<secret contents redacted>": must be base64'],
+    [secretWith("stringData: {a: [hunter2]}"), "must be of type string"],
     [service("labels: [a=$DB_LOGIN]"), "compose.yaml:3: services.web.labels has a value from an encrypted file"],
-    [service("ports: [$DB_LOGIN]"), "services.web.ports has a value from an encrypted file"],
+    [service("ports: [$DB_LOGIN]"), "a secret value"],
+    [withWholeEnv("hostname: $DB_PASSWORD"), "services.web.hostname has a value from an encrypted file"],
+    [withWholeEnv("hostname: $COPY"), "services.web.hostname has a value from an encrypted file"],
+    [withWholeEnv("labels: [a=$DB_HOST]"), "services.web.labels has a value from an encrypted file"],
     [service("label_file: .env"), "services.web.labels.DB_LOGIN has a value from an encrypted file"],
     [service("environment: [$DB_LOGIN]"), "must begin with NAME="],
     [{ ...service(""), ".env": readEncrypted("project.env").replace("17", "18") }, ".env:1: the file was changed"],

@@ -8,6 +8,8 @@ export interface Place {
   readonly line: number;
   /** Whether the value here comes from an encrypted file or a Secret. No message may quote it. */
   readonly isSecret?: boolean;
+  /** The names of the secret variables in the value. Undefined if the value itself was encrypted. */
+  readonly secretNames?: readonly string[] | undefined;
 }
 
 /** A setting that has no effect, or a different effect than with Docker Compose. */

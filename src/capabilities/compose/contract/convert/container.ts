@@ -2,6 +2,7 @@
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
 import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
+import { isCredential } from "../load/secret-values.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -50,12 +51,6 @@ function convertCommand(service: Value, conversion: Conversion): Fields {
   if (args === undefined)
     conversion.note(entrypoint, "an empty entrypoint has no effect without a command: give the command");
   return { command: args };
-}
-
-/** Whether a variable looks like a credential. Those go into a Secret, because more people may read the workload. */
-function isCredential(name: string, value: string): boolean {
-  if (name.endsWith("_FILE")) return false;
-  return /PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|SALT/i.test(name) || /:\/\/[^/\s:]*:[^/\s@]+@/.test(value);
 }
 
 function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversion): Fields {

@@ -6,7 +6,7 @@ import type { Value } from "../value.ts";
 import { asList, type FileContext, resolveHostPath, toLongForm } from "./long-form.ts";
 import { mergeOverride } from "./merge.ts";
 import type { FileReader } from "./read-file.ts";
-import { refuseExposedSecrets } from "./secret-values.ts";
+import { checkSecretValues } from "./secret-values.ts";
 import { interpolateValues, parseEnvFile, type Variable, type Variables } from "./variables.ts";
 
 export interface Loading extends FileContext {
@@ -59,7 +59,7 @@ function readDocuments(path: string, loading: Loading, from: Place): Value[] {
     refuseUnknownKeys(document);
     refuseTooManyServices(document);
     interpolateValues(document, loading.variables, loading.notes);
-    refuseExposedSecrets(document);
+    checkSecretValues(document, loading.notes);
     loading.reader.count(document.weight, document.at);
     for (const service of document.get("services")?.map().values() ?? []) toLongForm(service, loading);
     for (const source of ["secrets", "configs"].flatMap((key) => [...(document.get(key)?.map().values() ?? [])])) {

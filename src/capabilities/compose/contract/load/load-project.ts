@@ -5,7 +5,7 @@ import { baseName, type ProjectFiles, parentFolder, relativePath, resolvePath } 
 import { Value } from "../value.ts";
 import { type Loading, loadFiles, withEnvFiles } from "./load-files.ts";
 import { FileReader } from "./read-file.ts";
-import { moveSecretsToEnvironment, refuseExposedSecrets } from "./secret-values.ts";
+import { checkSecretValues, moveSecretsToEnvironment } from "./secret-values.ts";
 import { chooseServices } from "./service-order.ts";
 import { assignVariable, interpolateValues, parseEnvFile, type Variable, type Variables } from "./variables.ts";
 
@@ -135,7 +135,8 @@ function completeService(service: Value, model: Value, loading: Loading, secrets
   fillFromVariables(service.get("environment"), loading.variables);
   mergeKeyValueFiles(service, "env_file", "environment", loading, secrets);
   mergeKeyValueFiles(service, "label_file", "labels", loading, new Map());
-  refuseExposedSecrets(service, ["services", service.key]);
+  // This finds the lines of label_file. The other values have their notes already.
+  checkSecretValues(service, undefined, ["services", service.key]);
   moveSecretsToEnvironment(service, loading.notes);
   for (const label of service.get("labels")?.map().values() ?? []) label.data ??= "";
   const networks = service.get("networks");

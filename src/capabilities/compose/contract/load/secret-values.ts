@@ -7,15 +7,48 @@ import { Value } from "../value.ts";
 const allowedKey =
   /^(services\.\*\.(environment|command|entrypoint|healthcheck\.test|x-.*)|configs\.\*\.content|x-.*)$/;
 
-/** Throws `ComposeError` for a secret value that would become part of a workload, a name or a message. */
-export function refuseExposedSecrets(value: Value, keys: readonly string[] = []): void {
-  if (allowedKey.test(keys.map((key, depth) => (depth === 1 ? "*" : key)).join("."))) return;
-  if (value.isMap) for (const [key, inner] of value.map()) refuseExposedSecrets(inner, [...keys, key]);
-  else if (value.isList) for (const item of value.items()) refuseExposedSecrets(item, keys);
-  else if (value.at.isSecret && value.data !== null)
-    throw value.error(
-      `${keys.join(".")} has a value from an encrypted file or a Secret, and cannot keep it secret: set that value unencrypted (sops --encrypted-regex chooses the keys to encrypt), or use it only in environment, command, entrypoint, a healthcheck or a config`,
+/** The keys whose values are settings, such as versions, ports, paths and sizes. They never hold a password. */
+const settingKeys = [
+  /^services\.\*\.(image|platform|pull_policy|profiles|restart|stop_\w+|healthcheck|user|group_add|working_dir)\./,
+  /^services\.\*\.(ports|expose|container_name|hostname|domainname|networks|network_mode|dns\w*|extra_hosts)\./,
+  /^services\.\*\.(volumes|tmpfs|devices|env_file|cpu\w+|mem\w+|shm_size|deploy\.(replicas|resources))\./,
+  /^(name|networks|volumes\.\*\.(name|external|driver_opts\.device)|(secrets|configs)\.\*\.(name|file))\./,
+];
+/** The names of variables that are settings under any key, such as the domain in a label for Traefik. */
+const settingName = /(^|_)(TAG|VERSION|IMAGE|PORT|DIR|HOST(NAME)?|(SUB)?DOMAIN(_?NAME)?|FQDN|IP|NETWORK|RESOLVER)$/i;
+
+/** Whether a variable looks like a credential. Those go into a Secret, because more people may read the workload. */
+export function isCredential(name: string, value: string): boolean {
+  if (name.endsWith("_FILE")) return false;
+  return /PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|SALT/i.test(name) || /:\/\/[^/\s:]*:[^/\s@]+@/.test(value);
+}
+
+/**
+ * Throws `ComposeError` for a secret value that would become part of a workload, a name or a message. SOPS encrypts
+ * every line of `.env` by default, so a variable that is only a setting gets a note instead.
+ */
+export function checkSecretValues(value: Value, notes: Notes | undefined, keys: readonly string[] = []): void {
+  const path = keys.map((key, depth) => (depth === 1 ? "*" : key)).join(".");
+  if (allowedKey.test(path)) return;
+  if (value.isMap) for (const [key, inner] of value.map()) checkSecretValues(inner, notes, [...keys, key]);
+  else if (value.isList) for (const item of value.items()) checkSecretValues(item, notes, keys);
+  else if (value.at.isSecret && value.data !== null) {
+    const { secretNames } = value.at;
+    if (!secretNames?.every((name) => isSetting(name, path, value.text())))
+      throw value.error(
+        `${keys.join(".")} has a value from an encrypted file or a Secret, and cannot keep it secret: set that value unencrypted (sops --encrypted-regex chooses the keys to encrypt), or use it only in environment, command, entrypoint, a healthcheck or a config`,
+      );
+    notes?.add(
+      value.at,
+      `${secretNames.join(", ")} is not kept secret in ${keys.join(".")}: everybody who may read the project's objects sees it`,
+      { isAdvice: true },
     );
+  }
+}
+
+function isSetting(name: string, path: string, text: string): boolean {
+  if (isCredential("", text)) return false;
+  return settingName.test(name) || (!isCredential(name, "") && settingKeys.some((keys) => keys.test(`${path}.`)));
 }
 
 /**

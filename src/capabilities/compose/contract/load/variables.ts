@@ -8,6 +8,8 @@ export interface Variable {
   readonly text: string;
   /** Whether a part of the text comes from an encrypted file or a Secret. */
   readonly isSecret?: boolean | undefined;
+  /** The names of the secret variables that the text was made from. */
+  readonly secretNames?: readonly string[];
 }
 
 export type Variables = (name: string) => Variable | undefined;
@@ -17,26 +19,31 @@ const textLengthMax = 1_000_000;
 const nestingMax = 32;
 
 export function interpolateValues(value: Value, variables: Variables, notes: Notes): void {
-  if (typeof value.data === "string") assignVariable(value, expandText(value.data, variables, value.at, notes));
+  if (typeof value.data === "string") {
+    const { at } = value;
+    const { text, isSecret, secretNames } = expandText(value.data, variables, at, notes);
+    value.data = text;
+    if (isSecret && !at.isSecret) value.at = { ...at, isSecret, secretNames };
+  }
   const inner = value.isMap ? value.map().values() : value.isList ? value.items() : [];
   for (const item of inner) interpolateValues(item, variables, notes);
 }
 
 export function assignVariable(value: Value, { text, isSecret }: Variable): void {
   value.data = text;
-  if (isSecret) value.at = { ...value.at, isSecret };
+  if (isSecret) value.at = { ...value.at, isSecret, secretNames: undefined };
 }
 
 /** Interpolates a text. The result is secret if the text or one of its variables is. */
 function expandText(written: string, variables: Variables, at: Place, notes: Notes): Variable {
-  let { isSecret } = at;
+  const names = new Set<string>();
   const lookUp = (name: string) => {
     const variable = variables(name);
-    isSecret ||= variable?.isSecret;
+    if (variable?.isSecret) for (const each of [name, ...(variable.secretNames ?? [])]) names.add(each);
     return variable?.text;
   };
   const text = interpolate(written, lookUp, at, notes);
-  return { text, isSecret };
+  return { text, isSecret: at.isSecret || names.size > 0, secretNames: [...names] };
 }
 
 /** Replaces the messages that would quote a part of a secret value. */
