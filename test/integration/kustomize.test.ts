@@ -114,6 +114,21 @@ describe("a source", () => {
     },
   );
 
+  it("of an earlier release changes nothing for a kustomization which that release has ignored", async () => {
+    await save({ ...plain, "compose.yaml": "services: {web: {image: web}}" });
+    await fleet.forgetFiles();
+    const files = {
+      "kustomization.yaml": "resources: [a.yaml, b.yaml]\npatches: [{path: .a}]",
+      ".a": configMap("a", "2"),
+    };
+    expect(await save(files)).toContain("earlier releases did not build kustomization.yaml");
+    fleet.state.hasKustomize = false;
+    expect(await fleet.round()).toMatch(/^MissingProgram: .* spec.exclude$/);
+    await fleet.change({ spec: { exclude: ["kustomization.yaml"] } });
+    expect(await fleet.round()).toMatch(/^Synced/);
+    expect(await fleet.values()).toEqual(both);
+  });
+
   it("decrypts files before Kustomize changes them, and only into Secrets", async () => {
     const secrets = "/api/v1/namespaces/default/secrets";
     await fleet.create(secrets, { metadata: { name: "age" }, stringData: { "age.agekey": ageKey } });

@@ -101,6 +101,17 @@ describe("a broken manifest", () => {
     expect(await fleet.values()).toEqual({ a: "2" });
   });
 
+  it.each([
+    ["c.yaml", new Uint8Array(64)],
+    ["c.yaml", "\n"],
+    ["c.json", "<html>Bad gateway</html>"],
+    ["shop/c.yaml", configMap("b").replace("kind", "knid")],
+  ])("is noticed when it moves to %s in the same commit (%#)", async (path, content) => {
+    await save({ "shop/compose.yaml": "services: {web: {image: web}}" });
+    expect(await save({ "b.yaml": null, [path]: content })).toContain(`${path}, which may be b.yaml under a new name`);
+    expect(await fleet.values()).toEqual(both);
+  });
+
   it("is noticed in the folder of a Compose project", async () => {
     await save({ "shop/compose.yaml": "services: {web: {image: web}}", "shop/c.yaml": configMap("c") });
     expect(await save({ "shop/c.yaml": configMap("c").replace("kind", "knid") })).toContain("lacks the ConfigMap c");

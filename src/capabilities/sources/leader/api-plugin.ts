@@ -14,6 +14,13 @@ export const sourcesApiPlugin: ApiPlugin = {
       since: "0.7.0",
       isUsedBy: (object) => isOfKind(manifestSourceResource, object) && object.spec.exclude !== undefined,
     },
+    {
+      // An older leader would apply ciphertext, and take the variables for empty.
+      name: "decryption and variables from Secrets",
+      since: "0.7.0",
+      isUsedBy: (object) =>
+        isOfKind(manifestSourceResource, object) && (object.spec.decryption ?? object.spec.variablesFrom) !== undefined,
+    },
   ],
   clusterRoles: [
     clusterRole("bramble:manifest-source-reader", [rule(readVerbs, "bramble.io", "manifestsources")], ["view"]),

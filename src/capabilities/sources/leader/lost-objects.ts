@@ -11,15 +11,27 @@ export function describeLostObjects(snapshot: Snapshot, source: ManifestSource):
   return `it lacks the ${first.kind} ${first.name}${more.length > 0 ? ` and ${more.length} more` : ""}, and ${cause}`;
 }
 
+/**
+ * Returns a kustomization that an earlier release has ignored while it applied the files beside it. Building it may
+ * change pods. An upgrade changes a folder's revision, so a folder counts as unchanged.
+ */
+export function findIgnoredKustomization({ revision, kustomizations }: Snapshot, { spec, status }: ManifestSource) {
+  const isOfEarlierRelease = status.objects !== undefined && status.files === undefined;
+  return isOfEarlierRelease && (spec.git === undefined || revision === status.revision) ? kustomizations[0] : undefined;
+}
+
 function findUnreadFile(
-  { revision, passedOver, kustomizations }: Snapshot,
+  { revision, passedOver, kustomizations, files: present }: Snapshot,
   { files, revision: applied }: ManifestSource["status"],
 ): string | undefined {
   if (files !== undefined) {
     const hadObjects = (path: string) =>
       files.some((file) => path === "." || file === path || file.startsWith(`${path}/`));
     const found = passedOver.find(({ path }) => hadObjects(path));
-    return found && `${found.path}, which had objects before, is passed over (${found.why})`;
+    if (found !== undefined) return `${found.path}, which had objects before, is passed over (${found.why})`;
+    const gone = files.find((file) => !present.includes(file));
+    const damaged = gone === undefined ? undefined : passedOver.find(({ mayBeManifest }) => mayBeManifest);
+    return damaged && `${damaged.path}, which may be ${gone} under a new name, is passed over (${damaged.why})`;
   }
   // Earlier releases did not record the files. They ran no Kustomize, and stopped at a file that they could not read,
   // except in the folder of a Compose project.

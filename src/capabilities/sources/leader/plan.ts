@@ -18,7 +18,7 @@ import {
   syncedCondition,
   undoneReason,
 } from "../contract/manifest-source.ts";
-import { describeLostObjects, listAppliedFiles } from "./lost-objects.ts";
+import { describeLostObjects, findIgnoredKustomization, listAppliedFiles } from "./lost-objects.ts";
 import { type PassedOver, type Snapshot, SourceError } from "./ports.ts";
 
 export function revisionName({ spec }: ManifestSource, revision: string): string {
@@ -47,13 +47,9 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
   if (isAccepted(source, revision)) return undefined;
   const shown = revisionName(source, revision);
   const accept = formatAcceptCommand(source, revision);
-  // After a failure nothing is pruned, and the objects of the failed project are missing for a known reason.
-  const lost = snapshot.failures.length === 0 ? describeLostObjects(snapshot, source) : undefined;
-  if (lost !== undefined)
-    return new SourceError(
-      "InvalidManifest",
-      `${shown} is not applied, because ${lost}. Correct the files, or accept the loss of these objects: ${accept}`,
-    );
+  const risk = describeFileRisk(snapshot, source);
+  if (risk !== undefined)
+    return new SourceError("InvalidManifest", `${shown} is not applied, because ${risk}: ${accept}`);
   if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
   if (objects.length === 0) {
     const remedy = status.objects === undefined ? "" : `. To remove all objects of this source, run: ${accept}`;
@@ -76,6 +72,18 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
       `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${accept}`,
     );
   return undefined;
+}
+
+/** Describes how reading the files in another way than before would harm objects, and the remedies. */
+function describeFileRisk(snapshot: Snapshot, source: ManifestSource): string | undefined {
+  // After a failure nothing is pruned, and the objects of the failed project are missing for a known reason.
+  const lost = snapshot.failures.length === 0 ? describeLostObjects(snapshot, source) : undefined;
+  if (lost !== undefined) return `${lost}. Correct the files, or accept the loss of these objects`;
+  const ignored = findIgnoredKustomization(snapshot, source);
+  return (
+    ignored &&
+    `earlier releases did not build ${ignored}, and building it may restart pods. Add its name to spec.exclude to go on as before, or accept it`
+  );
 }
 
 /** Whether the object is a workload that the fleet can roll back. */

@@ -65,6 +65,8 @@ export interface PassedOver {
   readonly why: string;
   /** Set for an unused file in the folder of a Compose project. */
   readonly isOfProject?: boolean;
+  /** Whether the file may be a damaged manifest, and not the settings of another tool. */
+  readonly mayBeManifest?: boolean;
 }
 
 export interface Snapshot {

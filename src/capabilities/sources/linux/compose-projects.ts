@@ -12,7 +12,7 @@ import { loadProject } from "../../compose/contract/load/load-project.ts";
 import { ComposeError, formatNote, type Note } from "../../compose/contract/notes.ts";
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
 import { type PassedOver, SourceError } from "../leader/ports.ts";
-import { foreignReason } from "./foreign-files.ts";
+import { foreignReason, resemblesManifestFile } from "./foreign-files.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
 import { findSecretVariables } from "./source-decrypter.ts";
@@ -76,11 +76,9 @@ export async function* convertComposeProjects(
   const unused = files.filter(({ path }) => !used.has(path) && !isIn(path, failedFolders));
   // A project's folder often has empty or encrypted files of its applications.
   const isOfProject = ({ path, bytes }: ManifestFile) => isIn(path, folders) && !hasManifestKeys(bytes);
-  passedOver.push(
-    ...unused
-      .filter(isOfProject)
-      .map(({ path }) => ({ path, why: "its Compose project does not use it", isOfProject: true })),
-  );
+  const why = "its Compose project does not use it";
+  for (const file of unused.filter(isOfProject))
+    passedOver.push({ path: file.path, why, isOfProject: true, mayBeManifest: resemblesManifestFile(file) });
   return { files: unused.filter((file) => !isOfProject(file)), used };
 }
 

@@ -32,8 +32,24 @@ export function isForeignFile({ bytes }: ManifestFile): boolean {
     return versions.length > 0 && versions.every((version) => toolGroups.test(version));
   }
   const documents = parseDocuments(text);
-  if (documents === undefined) return !mentionsManifestKeys(text);
-  return documents.length > 0 && !documents.flat().some(resemblesManifest);
+  return documents?.length !== 0 && !hasSignsOfManifest(text, documents);
+}
+
+/** Whether the file has no keys and values at all, such as zeros or a line of text. No tool's settings look like that. */
+export function isGarbageFile({ bytes }: ManifestFile): boolean {
+  const text = decodeLeniently(bytes);
+  if (/[\w"']:(\s|["[{\d])/.test(text) && !text.includes("\0")) return false;
+  return !parseDocuments(text)?.some((document) => typeof document === "object" && document !== null);
+}
+
+/** Whether the file has signs of a manifest, although it may lack `apiVersion` or `kind`. */
+export function resemblesManifestFile({ bytes }: ManifestFile): boolean {
+  const text = decodeLeniently(bytes);
+  return hasSignsOfManifest(text, parseDocuments(text));
+}
+
+function hasSignsOfManifest(text: string, documents: readonly unknown[] | undefined): boolean {
+  return documents?.flat().some(resemblesManifest) ?? mentionsManifestKeys(text);
 }
 
 /** Whether the file is the `Chart.yaml` of a Helm chart. */

@@ -56,7 +56,7 @@ export const limits = {
 
 const linksMax = 20;
 
-export const excludeAdvice = "If the source should ignore it, add it to spec.exclude";
+export const excludeAdvice = "To ignore it, and prune any objects that it had, add it to spec.exclude";
 
 export function isKustomizationName(name: string): boolean {
   return /^kustomization\.ya?ml$/i.test(name) || name === "Kustomization";

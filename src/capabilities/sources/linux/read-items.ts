@@ -7,7 +7,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { isComposeFile } from "../../compose/contract/is-compose.ts";
 import type { PassedOver } from "../leader/ports.ts";
 import { compileExcludePatterns } from "./exclude-patterns.ts";
-import { foreignReason, isChartFile, isForeignFile, isLockFile } from "./foreign-files.ts";
+import { foreignReason, isChartFile, isForeignFile, isGarbageFile, isLockFile } from "./foreign-files.ts";
 import { excludeAdvice, findManifestPaths, isKustomizationName, limits } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
 import { createSourceDecrypter } from "./source-decrypter.ts";
@@ -38,7 +38,8 @@ export async function* readItems(request: ParseRequest): AsyncGenerator<SourceIt
   for (const path of paths)
     if (!isOwn(path) && !used.has(path)) passedOver.push({ path, why: "no applied kustomization names it" });
   for (const file of files) {
-    if (isForeignFile(file)) passedOver.push({ path: file.path, why: foreignReason });
+    if (isForeignFile(file))
+      passedOver.push({ path: file.path, why: foreignReason, mayBeManifest: isGarbageFile(file) });
     else if (!used.has(file.path)) yield* readManifest(file, decrypter);
   }
   yield { type: "files", passedOver, kustomizations };

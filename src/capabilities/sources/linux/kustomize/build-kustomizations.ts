@@ -28,7 +28,7 @@ export async function* buildKustomizations(
     if (program === undefined)
       throw new SourceError(
         "MissingProgram",
-        `${input.path} needs the program kustomize, which the leader lacks and could not install. On every voter, run \`apt-get install kustomize\` (Debian 13 and newer), or put the program from kustomize.io into /usr/local/bin. Or commit what \`kubectl kustomize\` prints, instead of the kustomization`,
+        `${input.path} needs the program kustomize, which the leader lacks and could not install. On every voter, run \`apt-get install kustomize\` (Debian 13 and newer), or put the program from kustomize.io into /usr/local/bin. Or commit what \`kubectl kustomize\` prints, instead of the kustomization. To apply the files beside it as they are, add its name to spec.exclude`,
       );
     const objects = await runKustomize(input, { program, scratch, decrypter, isSandboxed: process.getuid?.() === 0 });
     for (const found of objects) yield { type: "manifest", found };
