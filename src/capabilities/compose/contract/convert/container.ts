@@ -2,11 +2,11 @@
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
 import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
-import { isCredential } from "../load/secret-values.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
+import { isCredential } from "./credentials.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { addEngineSettings } from "./engine-keys.ts";
 import { encodeBase64 } from "./file-volumes.ts";
@@ -27,7 +27,7 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     readinessProbe: convertHealthCheck(service, pod, conversion),
     resources: convertResources(service, pod, conversion),
     securityContext: containerSecurityContext(service, pod, conversion),
-    lifecycle: convertHooksAndSignal(service, pod),
+    lifecycle: convertHooksAndSignal(service, pod, conversion),
     stdin: service.get("stdin_open")?.asBoolean() || undefined,
     tty: service.get("tty")?.asBoolean() || undefined,
   };

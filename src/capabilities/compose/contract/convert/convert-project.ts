@@ -104,7 +104,7 @@ function servicesWithoutTraefik(conversion: Conversion) {
     service.toPlainData();
     conversion.note(
       service,
-      `the service ${service.key} is left out, because the boards' own proxy serves the hosts of Traefik's labels, without Traefik's own settings and certificates: remove it`,
+      `the service ${service.key} is left out, because the boards' own proxy serves the hosts of Traefik's labels, without Traefik's own files and certificates: remove it`,
     );
     return false;
   });

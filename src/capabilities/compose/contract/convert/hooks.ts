@@ -2,22 +2,29 @@
 
 import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
 import type { Value } from "../value.ts";
-import { type Fields, omitIfEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
+import { isCredential } from "./credentials.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** Returns the container's `lifecycle` field. */
-export function convertHooksAndSignal(service: Value, pod: DraftPod): Fields | undefined {
+export function convertHooksAndSignal(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
   const signal = service.get("stop_signal");
   return omitIfEmpty({
-    postStart: convertHooks(service, "post_start", "postStart", pod),
-    preStop: convertHooks(service, "pre_stop", "preStop", pod),
+    postStart: convertHooks(service, "post_start", "postStart", pod, conversion),
+    preStop: convertHooks(service, "pre_stop", "preStop", pod, conversion),
     stopSignal: signal?.text() ? toSignalName(signal) : undefined,
   });
 }
 
 /** Kubernetes has one command with the container's own settings. The lifecycle annotation has anything beyond that. */
-function convertHooks(service: Value, key: string, name: "postStart" | "preStop", pod: DraftPod): Fields | undefined {
-  const hooks = service.itemsAt(key).map(readHook);
+function convertHooks(
+  service: Value,
+  key: string,
+  name: "postStart" | "preStop",
+  pod: DraftPod,
+  conversion: Conversion,
+): Fields | undefined {
+  const hooks = service.itemsAt(key).map((hook) => readHook(hook, service, conversion));
   const [first] = hooks;
   if (first === undefined) return undefined;
   const { command, ...settings } = first;
@@ -26,9 +33,18 @@ function convertHooks(service: Value, key: string, name: "postStart" | "preStop"
   return { exec: { command: hooks.length === 1 ? command : ["/bin/sh", "-c", script] } };
 }
 
-function readHook(hook: Value) {
+function readHook(hook: Value, service: Value, conversion: Conversion) {
   const words = hook.getRequired("command").items();
-  const variables = (hook.get("environment")?.entries() ?? []).filter(([, value]) => value.data !== null);
+  // A hook inherits the container's variables, so a repeated one need not be in the annotation.
+  const variables = (hook.get("environment")?.entries() ?? []).filter(
+    ([name, value]) => value.data !== null && value.text() !== service.get("environment", name)?.text(),
+  );
+  for (const [name, value] of variables)
+    if (isCredential(name, value.text()))
+      conversion.note(
+        value,
+        `everyone who may view the pod can read the hook's variable ${name}: move it to the service's environment, which keeps it in a Secret`,
+      );
   return {
     command: words.map((word) => word.text()),
     user: hook.get("user")?.text() || undefined,

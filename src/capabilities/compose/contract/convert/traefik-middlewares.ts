@@ -25,12 +25,12 @@ const harmlessType = /^(redirect|headers|compress|buffering|retry|stripprefix|ad
 
 /** `project` has the labels of all services, because each one may define middlewares. `paths` are those of the router. */
 export function readMiddlewares(
-  list: Value | undefined,
+  names: readonly string[],
   project: readonly TraefikLabels[],
   paths: readonly string[],
 ): Middlewares {
   let all: Middlewares = { settings: {}, passwords: undefined, strippedPrefix: undefined, ignored: [], guards: [] };
-  for (const name of splitLabel(list)) {
+  for (const name of new Set(names)) {
     const prefix = `http.middlewares.${name.toLowerCase().replace(/@docker$/, "")}.`;
     const options: Options = new Map(
       project.flatMap((labels) => labels.namesBelow(prefix).map((key) => [key, labels.get(prefix + key)] as const)),
@@ -44,6 +44,10 @@ export function readMiddlewares(
     else all = { ...all, guards: [...all.guards, name] };
   }
   return all;
+}
+
+export function mayRestrictAccess({ guards, passwords, settings }: Middlewares): boolean {
+  return guards.length > 0 || passwords !== undefined || "allowlist-source-range" in settings;
 }
 
 /** Returns undefined unless an Ingress can apply all options of the middleware. */

@@ -8,14 +8,20 @@ import { encodeBase64 } from "./file-volumes.ts";
 import { isEngineSocket } from "./mounts.ts";
 import { addService } from "./network.ts";
 import { splitLabel, TraefikLabels } from "./traefik-labels.ts";
-import { type Middlewares, readMiddlewares } from "./traefik-middlewares.ts";
+import { type Middlewares, mayRestrictAccess, readMiddlewares } from "./traefik-middlewares.ts";
 import { parseRouterRule, type Route } from "./traefik-rule.ts";
+import {
+  listEntryPointMiddlewares,
+  needsEnableLabel,
+  plainEntryPoint,
+  readTraefikSettings,
+  secureEntryPoint,
+  type TraefikSettings,
+} from "./traefik-settings.ts";
 
-interface Router {
+interface WrittenRouter {
   readonly name: string;
   readonly rule: Value;
-  readonly routes: readonly Route[];
-  readonly port: number;
   /** The beginning of the labels of the router's service. */
   readonly backend: string;
   readonly isSecure: boolean;
@@ -23,17 +29,20 @@ interface Router {
   readonly middlewares: Middlewares;
 }
 
+/** A router that an Ingress can express. */
+interface Router extends WrittenRouter {
+  readonly routes: readonly Route[];
+  readonly port: number;
+}
+
 /** One service of the project, with its labels. */
 interface Site {
   readonly service: Value;
   readonly pod: DraftPod;
   readonly labels: TraefikLabels;
+  readonly traefik: TraefikSettings;
   readonly conversion: Conversion;
 }
-
-/** The usual names of Traefik's entry points for the ports 80 and 443. */
-const plainEntryPoint = /^(web|http)$/i;
-const secureEntryPoint = /^(web-?secure|https)$/i;
 
 /** Whether the service is Traefik itself, which would find no labels and take the ports of the boards' proxy. */
 export function isRedundantTraefik(service: Value, services: readonly Value[]): boolean {
@@ -45,28 +54,53 @@ export function isRedundantTraefik(service: Value, services: readonly Value[]): 
 }
 
 export function addIngresses(pods: readonly DraftPod[], conversion: Conversion): void {
-  const project = new Map(conversion.project.services.map((service) => [service, new TraefikLabels(service)]));
+  const { services } = conversion.project;
+  const traefik = readTraefikSettings(services.find((service) => isRedundantTraefik(service, services)));
+  const project = new Map(services.map((service) => [service, new TraefikLabels(service)]));
   const sites = pods.flatMap((pod) =>
     pod.services.map((service) => ({
       service,
       pod,
       labels: project.get(service) ?? new TraefikLabels(service),
+      traefik,
       conversion,
     })),
   );
-  for (const site of sites) {
-    const routers = site.labels.listRouters().flatMap((name) => readRouter(name, site, [...project.values()]) ?? []);
-    const served = new Set<string>();
-    // Take TLS routers first: one Ingress serves both ports, and the plain router usually only redirects.
-    for (const router of routers.toSorted((one, other) => Number(other.isSecure) - Number(one.isSecure))) {
-      const routes = router.routes.filter((route) => !served.has(JSON.stringify(route)));
-      for (const route of routes) served.add(JSON.stringify(route));
-      if (routes.length > 0) addIngress({ ...router, routes }, routers, site);
-    }
-  }
+  for (const site of sites) addSite(site, [...project.values()]);
   for (const { labels } of sites)
     for (const [key, value] of labels.listUnused())
       conversion.note(value, `traefik.${key} has no effect: ${findRemedy(key)}`);
+}
+
+function addSite(site: Site, project: readonly TraefikLabels[]): void {
+  const written = site.labels.listRouters().flatMap((name) => readRouter(name, site, project) ?? []);
+  const routers = written.filter(isConverted);
+  const leftOut = written.filter((router) => !isConverted(router));
+  const served = new Set<string>();
+  // Take TLS routers first: one Ingress serves both ports, and the plain router usually only redirects.
+  // Among the rest, a protected router goes first, because an open one with its rule is meant for a private entry point.
+  const rank = ({ isSecure, middlewares }: Router) => 2 * Number(isSecure) + Number(mayRestrictAccess(middlewares));
+  for (const router of routers.toSorted((one, other) => rank(other) - rank(one))) {
+    const routes = router.routes.filter((route) => !served.has(JSON.stringify(route)));
+    for (const route of routes) served.add(JSON.stringify(route));
+    if (routes.length === 0) continue;
+    const bypassed = leftOut.filter((other) => mayBypass(router, other)).map(({ name }) => `the router ${name}`);
+    const middlewares = { ...router.middlewares, guards: [...router.middlewares.guards, ...bypassed] };
+    warnOfMiddlewares({ ...router, middlewares }, site);
+    addIngress({ ...router, routes, middlewares }, routers, site);
+  }
+}
+
+function isConverted(router: WrittenRouter): router is Router {
+  return "routes" in router;
+}
+
+/** Whether `router` may get requests that Traefik would give to `leftOut`, and lacks the protection of that one. */
+function mayBypass(router: Router, leftOut: WrittenRouter): boolean {
+  if (!mayRestrictAccess(leftOut.middlewares) || sameJson(router.middlewares, leftOut.middlewares)) return false;
+  if (router.backend !== leftOut.backend || (router.isSecure && !leftOut.isSecure)) return false;
+  const rule = leftOut.rule.text().toLowerCase();
+  return !rule.includes("host(") || router.routes.some(({ host = "" }) => rule.includes(host));
 }
 
 function findRemedy(key: string): string {
@@ -77,9 +111,9 @@ function findRemedy(key: string): string {
   return "use the Ingress's annotations, or remove it";
 }
 
-/** Returns undefined, with a note, if no Ingress can express the router. */
-function readRouter(name: string, site: Site, project: readonly TraefikLabels[]): Router | undefined {
-  const { service, labels, conversion } = site;
+/** Returns a router without routes, and adds a note, if it gets no Ingress. */
+function readRouter(name: string, site: Site, project: readonly TraefikLabels[]): Router | WrittenRouter | undefined {
+  const { service, labels, traefik, conversion } = site;
   const get = (key: string) => labels.get(`http.routers.${name}.${key}`);
   const [rule, named, list, entryPoints, tls] = ["rule", "service", "middlewares", "entrypoints", "tls"].map(get);
   if (rule === undefined) return undefined;
@@ -93,12 +127,22 @@ function readRouter(name: string, site: Site, project: readonly TraefikLabels[])
   }.loadbalancer`;
   const port = labels.get(`${backend}.server.port`)?.asCount() ?? lowestContainerPort(service);
   const paths = (routes ?? []).map(({ path, pathType }) => (pathType === "Prefix" ? path : ""));
-  const middlewares = readMiddlewares(list, project, paths);
   const certificateResolver = get("tls.certresolver")?.text() || undefined;
   const hasTls = labels.namesBelow(`http.routers.${name}.tls.`).length > 0 || /^(true|)$/i.test(tls?.text() ?? "no");
   const points = splitLabel(entryPoints);
   const isSecure = hasTls || (points.length > 0 && points.every((point) => secureEntryPoint.test(point)));
-  const leaveOut = (at: Value, text: string) => void conversion.note(at, text);
+  const names = [...listEntryPointMiddlewares(traefik, points, isSecure), ...splitLabel(list)];
+  const middlewares = withTlsOptions(readMiddlewares(names, project, paths), get("tls.options"));
+  const written = { name, rule, backend, isSecure, certificateResolver, middlewares };
+  const leaveOut = (at: Value, text: string) => {
+    conversion.note(at, text);
+    return written;
+  };
+  if (needsEnableLabel(traefik) && labels.peek("enable") === undefined)
+    return leaveOut(
+      rule,
+      "this rule has no effect, as with your Traefik: to serve it, add the label traefik.enable=true",
+    );
   if (routes === undefined)
     return leaveOut(
       rule,
@@ -117,15 +161,22 @@ function readRouter(name: string, site: Site, project: readonly TraefikLabels[])
       entryPoints ?? rule,
       `the site is served at the ports 80 and 443 instead of the entry point ${others.join(", ")}: if it must stay private, add an ipallowlist middleware`,
     );
-  if (list !== undefined) warnOfMiddlewares(list, middlewares, conversion);
-  return { name, rule, routes, port, backend, isSecure, certificateResolver, middlewares };
+  return { ...written, routes, port };
 }
 
-function warnOfMiddlewares(list: Value, { guards, ignored }: Middlewares, conversion: Conversion): void {
+/** Traefik's TLS options are in its own files, and may demand a certificate from each visitor. */
+function withTlsOptions(middlewares: Middlewares, options: Value | undefined): Middlewares {
+  const name = options?.text() || "default";
+  return name === "default" ? middlewares : { ...middlewares, guards: [...middlewares.guards, `tls.options=${name}`] };
+}
+
+function warnOfMiddlewares({ name, rule, middlewares }: Router, { labels, conversion }: Site): void {
+  const { guards, ignored } = middlewares;
+  const list = labels.peek(`http.routers.${name}.middlewares`) ?? rule;
   if (guards.length > 0)
     conversion.note(
       list,
-      `the site answers 503, because ${guards.join(", ")} may protect it, and is not converted: protect it with the Ingress's annotations, or remove the label`,
+      `the site answers 503, because ${guards.join(", ")} may protect it, and is not converted: protect it with the Ingress's annotations, or remove that setting`,
     );
   if (ignored.length > 0)
     conversion.note(
@@ -145,7 +196,9 @@ function addIngress(router: Router, all: readonly Router[], { pod, labels, conve
     const auth = encodeBase64(new TextEncoder().encode(middlewares.passwords?.join("\n")));
     conversion.add({ apiVersion: "v1", kind: "Secret", name: users, ...object }, { data: { auth } });
   }
+  const wide = routes.filter((route) => mustMatchLongerNames(route, router, all));
   const settings = {
+    ...(wide.length > 0 && { "use-regex": "true" }),
     ...readBackendSettings(backend, labels),
     ...middlewares.settings,
     ...(router.isSecure && chooseRedirect(router, all)),
@@ -162,13 +215,20 @@ function addIngress(router: Router, all: readonly Router[], { pod, labels, conve
   const tls = router.isSecure && hosts.length > 0 ? [{ hosts, secretName: issuer && `${name}-tls` }] : undefined;
   conversion.add(
     { apiVersion: "networking.k8s.io/v1", kind: "Ingress", name, annotations, ...object },
-    { spec: { tls, rules: toIngressRules(routes, { service }, middlewares.strippedPrefix) } },
+    { spec: { tls, rules: toIngressRules(routes, { service }, middlewares.strippedPrefix, wide) } },
   );
-  if (router.isSecure || Object.keys(middlewares.settings).length > 0)
+  if (router.isSecure || Object.keys(middlewares.settings).length + middlewares.guards.length > 0)
     conversion.noteChange(
       rule,
       `the TLS and the middlewares of the router ${router.name} now apply, so HTTP may be redirected to HTTPS: remove those labels to keep the site as it is`,
     );
+}
+
+/** Traefik's prefix `/admin` also matches `/admin.php`. An Ingress's does not, so another router would serve that page. */
+function mustMatchLongerNames({ path, pathType }: Route, { middlewares }: Router, all: readonly Router[]): boolean {
+  if (pathType !== "Prefix" || path.endsWith("/") || middlewares.strippedPrefix !== undefined) return false;
+  const isShorter = (other: Route) => other.path !== path && path.startsWith(other.path);
+  return mayRestrictAccess(middlewares) && all.some(({ routes }) => routes.some(isShorter));
 }
 
 /** HTTP is redirected to HTTPS, unless a plain router serves the same routes with the same middlewares. */
@@ -201,9 +261,20 @@ function lowestContainerPort(service: Value): number | undefined {
   return ports.length > 0 ? Math.min(...ports) || undefined : undefined;
 }
 
-function toIngressRules(routes: readonly Route[], backend: Fields, strippedPrefix: string | undefined): Fields[] {
-  const toPath = ({ path, pathType }: Route) =>
-    path === strippedPrefix ? { path: `${path}(/|$)(.*)`, pathType: "ImplementationSpecific" } : { path, pathType };
+/** The paths of the `wide` routes also match longer names. */
+function toIngressRules(
+  routes: readonly Route[],
+  backend: Fields,
+  strippedPrefix: string | undefined,
+  wide: readonly Route[],
+): Fields[] {
+  const toPath = (route: Route) => {
+    const { path, pathType } = route;
+    if (wide.includes(route)) return { path: `${path}.*`, pathType: "ImplementationSpecific" };
+    return path === strippedPrefix
+      ? { path: `${path}(/|$)(.*)`, pathType: "ImplementationSpecific" }
+      : { path, pathType };
+  };
   return [...Map.groupBy(routes, ({ host }) => host)].map(([host, same]) => ({
     host,
     http: { paths: same.map((route) => ({ ...toPath(route), backend })) },

@@ -50,6 +50,13 @@ it.each([
   expect(container.lifecycle).toEqual({ stopSignal });
 });
 
+it("keeps a service's credential out of its hook's annotation, and warns of the hook's own", () => {
+  const { find, notes } = convert(`a: {image: a, environment: [DB_PASS=hunter],
+    post_start: [{command: seed, environment: [DB_PASS=hunter, TOKEN=own, MODE=fast]}]}`);
+  expect(JSON.stringify(find("Deployment", "a"))).not.toContain("hunter");
+  expect(notes).toEqual([expect.stringContaining("can read the hook's variable TOKEN")]);
+});
+
 it("gives a shared pod the longest grace period of its services, also if that is the default", () => {
   const { template } = convert('a: {image: a, stop_grace_period: 1s}, b: {image: a, network_mode: "service:a"}');
   expect(template("a").spec.terminationGracePeriodSeconds).toBe(10);
