@@ -6,7 +6,6 @@ import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
-import { isCredential } from "./credentials.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { addEngineSettings } from "./engine-keys.ts";
 import { encodeBase64 } from "./file-volumes.ts";

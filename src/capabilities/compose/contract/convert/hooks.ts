@@ -1,9 +1,9 @@
 /** A service's `post_start`, `pre_stop` and `stop_signal`. */
 
 import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
+import { isCredential } from "../load/secret-values.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
-import { isCredential } from "./credentials.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** Returns the container's `lifecycle` field. */
