@@ -2,6 +2,7 @@
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
 import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
+import { isCredential } from "../load/secret-values.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
