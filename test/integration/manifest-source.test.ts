@@ -450,12 +450,26 @@ describe("Compose projects in one source", () => {
     expect(await places()).toEqual({ wiki: "folder-data", photos: "folder-pictures" });
   });
 
-  it.each([
-    ["a service", "a/compose.yaml", "{a: {image: a}, wiki: {image: a, volumes: [./data:/d]}}", "the project wiki has"],
-    ["the name", "a/wiki/compose.yaml", "{a: {image: a, volumes: [./data:/d]}}", "another project is also called wiki"],
-  ])("are not applied if they have %s of another one", async (_, path, services, why) => {
+  it("get a prefix for a service that another one has, and keep it whichever goes or is renamed", async () => {
+    const text = "services: {db: {image: a, volumes: [./data:/d]}}";
+    expect(await save({ "shop/compose.yaml": text, "wiki/compose.yaml": text })).toMatch(/^Synced/);
+    const { transactions } = fleet.api.store;
+    await fleet.changeLeader();
+    await fleet.round();
+    expect(fleet.api.store.transactions).toBe(transactions);
+    expect(await save({ "a/compose.yaml": text })).toMatch(/^Synced/);
+    const prefixed = { "wiki-db": "wiki-folder-data", "a-db": "a-folder-data" };
+    expect(await places()).toEqual({ db: "folder-data", ...prefixed });
+    await save({ "shop/compose.yaml": null });
+    expect(await save({ "wiki/compose.yaml": `name: notes\n${text}` })).toMatch(/^Synced/);
+    expect(await places()).toEqual(prefixed);
+  });
+
+  it("are not applied if they have the name of another one", async () => {
     await save(project("wiki"));
-    expect(await save({ [path]: `services: ${services}` })).toContain(`this project is not applied, because ${why}`);
+    expect(await save({ "a/wiki/compose.yaml": "services: {a: {image: a, volumes: [./data:/d]}}" })).toContain(
+      "this project is not applied, because another project is also called wiki",
+    );
     expect(await places()).toEqual({ wiki: "folder-data" });
     expect((await fleet.api.get(`${apps}/deployments/wiki`)).body.metadata.generation).toBe(1);
   });

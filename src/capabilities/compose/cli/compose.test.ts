@@ -89,11 +89,9 @@ const claimOf = async (name: string) =>
   (await fleet.get(`${apps}/default/deployments/${name}`)).body.spec.template.spec.volumes[0].persistentVolumeClaim
     .claimName;
 
-it("gives each project in a namespace its own claims, and lets none replace another's service", async () => {
+it("gives each project in a namespace its own claims", async () => {
   changeFiles(home, file(web));
   await bramble("apply -n default");
-  const { code, err } = await bramble("apply -n default -p blog");
-  expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining("the project shop has a service web, too") });
   changeFiles(home, {
     ...file("  page: {image: web, volumes: [./data:/data]}\n"),
     "data/large": "x".repeat(1_100_000),
@@ -102,6 +100,44 @@ it("gives each project in a namespace its own claims, and lets none replace anot
   expect(changes((await bramble("apply -n default -p blog")).out)).toEqual([]);
   expect((await bramble("apply -n default -p diary --force-conflicts")).code).toBe(0);
   expect([await claimOf("web"), await claimOf("page")]).toEqual(["folder-data", "blog-folder-data"]);
+});
+
+it("gives a service the project's prefix if another project has its name, and keeps each name", async () => {
+  const waiting = "  web: {image: web, depends_on: [db]}\n";
+  const vpn = "  client: {image: a, network_mode: 'service:db', environment: [PASSWORD=1]}\n";
+  const getDeployment = async (name: string) => (await fleet.get(`${apps}/default/deployments/${name}`)).body;
+  changeFiles(home, file(db, vpn));
+  await bramble("apply -n default");
+  changeFiles(home, file(waiting, db, vpn));
+  const { code, out, err } = await bramble("apply -n default -p blog");
+  expect({ code, err }).toEqual({ code: 0, err: expect.stringContaining("the objects of db are called blog-db") });
+  expect(out.split("\n").filter((line) => line !== "" && !line.endsWith(" created"))).toEqual([]);
+  expect((await getDeployment("web")).spec.template.metadata.annotations).toEqual({
+    "bramble.io/starts-after": "blog-db=started",
+  });
+  expect([await claimOf("db"), await claimOf("blog-db")]).toEqual(["db", "blog-db"]);
+  // The running project gets a prefix only for its new service.
+  expect((await bramble("apply -n default")).out).toMatch(
+    /apps.db unchanged.*shop-web created|shop-web created.*apps.db unchanged/s,
+  );
+  expect((await bramble("delete -n default")).code).toBe(0);
+  expect(changes((await bramble("apply -n default -p blog")).out)).toEqual([]);
+  await bramble("delete -n default -p blog");
+  expect((await fleet.get(`${apps}/default/deployments`)).body.items).toEqual([]);
+});
+
+it("warns of a network whose project is missing, and joins it at the next apply", async () => {
+  const joining = {
+    "compose.yaml": "services: {a: {image: a, networks: [shop_default]}}\nnetworks: {shop_default: {external: true}}",
+  };
+  changeFiles(home, joining);
+  expect((await bramble("apply -p blog")).err).toContain("no project has the network shop_default now");
+  changeFiles(home, file(web));
+  await bramble("apply");
+  changeFiles(home, joining);
+  expect((await bramble("apply -p blog")).err).toBe("");
+  const { annotations } = (await fleet.get("/api/v1/namespaces/blog/services/a-address")).body.metadata;
+  expect(JSON.parse(annotations["bramble.io/granted-networks"]).networks).toMatchObject([{ namespace: "shop" }]);
 });
 
 it.each([

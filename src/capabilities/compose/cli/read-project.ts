@@ -7,6 +7,7 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import { type DecryptNow, FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import type { ConvertOptions } from "../contract/convert/conversion.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { type Build, readBuildSettings } from "../contract/convert/image.ts";
 import { InputRecorder } from "../contract/kept-project.ts";
@@ -17,9 +18,12 @@ import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
 import { toProjectPath, toSystemPath } from "./project-paths.ts";
 import type { ProjectPaths } from "./read-input.ts";
 
+/** The options that depend on the state of the fleet. */
+type FleetOptions = Pick<ConvertOptions, "builds" | "names">;
+
 export interface ReadProject {
   readonly builds: readonly Build[];
-  convert(builds?: ReadonlyMap<string, string>): Converted;
+  convert(more?: FleetOptions): Converted;
   /** Builds the Secret that keeps the files which the conversion has read. */
   buildSecret(converted: Converted, builds: ReadonlyMap<string, string>): PlainObject;
 }
@@ -45,12 +49,11 @@ export async function readProject(
     throw new UsageError(
       "only root can read this board's name, which the project's folders need: use sudo, or name this board with --board",
     );
-  const convert = (decrypt: DecryptNow, builds?: ReadonlyMap<string, string>) =>
-    convertProject(load(decrypt), { ...options, builds });
+  const convert = (decrypt: DecryptNow, more?: FleetOptions) => convertProject(load(decrypt), { ...options, ...more });
   const converted = await decrypter.runWithDecryption(convert);
   return {
     builds: project.services.flatMap((service) => readBuildSettings(service, project) ?? []).map(withSystemPaths),
-    convert: (builds) => (builds === undefined ? converted : convert(decrypter.decryptAgain, builds)),
+    convert: (more) => (more === undefined ? converted : convert(decrypter.decryptAgain, more)),
     buildSecret: (converted, builds) => recorder.buildSecret(converted, { ...options, builds }),
   };
 }

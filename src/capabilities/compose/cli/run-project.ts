@@ -13,7 +13,7 @@ import { contentVersion } from "../../../lib/content-version.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import type { Converted } from "../contract/convert/convert-project.ts";
-import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
+import { adaptProjectToNamespace, type FitOptions, findServiceNames } from "../contract/convert/fit-project.ts";
 import type { Build } from "../contract/convert/image.ts";
 import { keepServices, type ServiceChoice } from "../contract/convert/some-services.ts";
 import { listOutdatedWorkloads } from "../contract/earlier-rules.ts";
@@ -25,7 +25,7 @@ import { findKeptSecret, keepProject } from "./keep-project.ts";
 import { fetchLiveObjects, ignoreForbidden, readLiveObjects } from "./live-objects.ts";
 import { readWorkloadState } from "./project/workload-state.ts";
 import type { ProjectPaths } from "./read-input.ts";
-import { isFileOnDisk, printNotes, readProject } from "./read-project.ts";
+import { isFileOnDisk, printNotes, type ReadProject, readProject } from "./read-project.ts";
 import { refuseForbiddenNetworks } from "./refused-networks.ts";
 import { deleteFailedRuns } from "./run-again.ts";
 import { setStopped } from "./set-stopped.ts";
@@ -56,18 +56,17 @@ export async function prepareProject(
     throw new UsageError("-l does not select within a Compose file: give its services profiles");
   const client = new ApiClient(session.api);
   const project = await readProject(paths, flags, actions);
-  // Convert first, to fail before minutes are spent on builds.
-  let converted = project.convert();
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
-  const forbidden = await findForbiddenNamespace(session, converted, flags.fieldManager);
-  const live = await readLiveObjects(session, converted);
+  const forbidden = await findForbiddenNamespace(session, project.convert(), flags.fieldManager);
+  const { named, names, live } = await nameServices(session, project, { earlier, isForced: flags.forceConflicts });
   const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts", isFile: isFileOnDisk };
   const adapt = (whole: Converted) => {
     const adapted = adaptProjectToNamespace(whole, options);
     return flags.only === undefined ? adapted : keepServices(adapted, flags.only);
   };
-  converted = adapt(converted);
+  // Adapt first, to fail before minutes are spent on builds.
+  let converted = adapt(named);
   await refuseForbiddenNetworks(session, converted, flags.fieldManager);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
@@ -75,7 +74,7 @@ export async function prepareProject(
     const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
     if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
   }
-  if (versions.size > 0) converted = adapt(project.convert(versions));
+  if (versions.size > 0) converted = adapt(project.convert({ builds: versions, names }));
   await refuseDataLoss(session, converted, flags);
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);
@@ -92,6 +91,20 @@ export async function prepareProject(
       await keepProject(session, project.buildSecret(converted, versions));
     },
   };
+}
+
+/** Converts the project with the names that its services have or get in the namespace, and reads the live objects. */
+async function nameServices(
+  session: ObjectSession,
+  project: ReadProject,
+  options: Pick<FitOptions, "earlier" | "isForced">,
+) {
+  const plain = project.convert();
+  const live = await readLiveObjects(session, plain);
+  const names = findServiceNames(plain, { ...options, live });
+  if (names === undefined) return { named: plain, names, live };
+  const named = project.convert({ names });
+  return { named, names, live: await readLiveObjects(session, named) };
 }
 
 /** Returns the project's Namespace if the user may only work inside it. Throws `ComposeError` if not even that is allowed. */
@@ -146,7 +159,8 @@ export async function objectsToDelete(
   flags: ComposeFlags,
   actions: CliActions & ComposeActions,
 ): Promise<PlainObject[]> {
-  const converted = (await readProject(paths, flags, actions)).convert();
+  const project = await readProject(paths, flags, actions);
+  const { named: converted } = await nameServices(session, project, { earlier: [], isForced: false });
   const objects = converted.objects
     .map(({ object }) => object)
     .filter(({ kind }) => kind !== "Namespace" && kind !== "PersistentVolumeClaim")

@@ -23,6 +23,8 @@ const requestSchema = z.object({
   containers: z.array(z.string()).optional(),
   /** The container of another project whose network the pod uses instead of its own. */
   networkOf: z.string().optional(),
+  /** Whether the service's name leads to another project's service in the namespace's domain. */
+  isRenamed: z.boolean().optional(),
 });
 export type NetworkRequest = z.infer<typeof requestSchema>;
 export const networkRequest = defineJsonAnnotation(networksAnnotation, requestSchema);
@@ -68,6 +70,18 @@ export function readMembership({ annotations }: Annotated): Membership | undefin
   return membership;
 }
 
+/** Whether Docker would give the network this name in a project that has the name of its namespace. */
+export function isNamedAfterNamespace({ name, namespace }: GrantedNetwork): boolean {
+  return name.replaceAll("_", "-").startsWith(`${namespace}-`);
+}
+
+/** Whether a Service is on an external network such as `shop_default`, which may yet be declared in another namespace. */
+export function mayAwaitNetworkOwner(service: Annotated): boolean {
+  return (readMembership(service)?.networks ?? []).some(
+    (network) => network.scope === "external" && network.name.includes("_") && !isNamedAfterNamespace(network),
+  );
+}
+
 /** Identifies a network in the fleet. */
 export function formatNetworkKey({ namespace, name }: GrantedNetwork): string {
   return `${namespace}/${name}`;
@@ -82,7 +96,8 @@ export function formatNetworkDomain({ namespace, name }: GrantedNetwork, cluster
 export function listMemberAddresses(service: BoardService): readonly string[] {
   const { clusterIP, allPorts } = service;
   const pods = rankEndpoints(service.endpoints);
-  if (pods.length === 0) return [];
+  // Without an answer here, the search would go on to the namespace's domain, and find the other project's service.
+  if (pods.length === 0) return clusterIP !== undefined && readMembership(service)?.isRenamed ? [clusterIP] : [];
   // Pods that were added by scaling have no lasting address, so the names also lead to their own ones.
   return clusterIP === undefined || allPorts === undefined
     ? pods.map(({ address }) => address)

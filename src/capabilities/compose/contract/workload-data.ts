@@ -32,7 +32,7 @@ export interface DataWorkload {
   readonly object: PlainObject;
   /** The workload's Compose project, or undefined if it does not come from a Compose file. */
   readonly project: string | undefined;
-  /** The name of the workload's service. A Job's own name differs from it. */
+  /** The name of the workload's service, with the project's prefix if it has one. A Job's own name differs from it. */
   readonly service: string;
   readonly containers: readonly z.infer<typeof containerSchema>[];
   readonly volumes: readonly DataVolume[];
@@ -55,6 +55,11 @@ export function parseWorkloads(objects: readonly PlainObject[]): readonly DataWo
     const service = project === undefined ? `${object.kind} ${name}` : (labels?.[appNameLabel] ?? name);
     return { object, project, service, containers: pod.containers, volumes: pod.volumes ?? [] };
   });
+}
+
+/** Returns the name of the workload's first service, without a prefix. */
+export function readMainService({ containers, service }: DataWorkload): string {
+  return containers[0]?.name ?? service;
 }
 
 export function withVolumes(workload: PlainObject, volumes: readonly DataVolume[]): PlainObject {

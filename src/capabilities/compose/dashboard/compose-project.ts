@@ -11,7 +11,7 @@ import type { ObjectPlace } from "../../../dashboard/routes.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import { appNameLabel, nameKeptSecret } from "../contract/annotations.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
-import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
+import { adaptProjectToNamespace, findServiceNames } from "../contract/convert/fit-project.ts";
 import { mustRunAgain, restartedKinds } from "../contract/failed-services.ts";
 import { projectKinds } from "../contract/is-compose.ts";
 import { InputRecorder, keepQuery, type ProjectInputs, readKeptProject } from "../contract/kept-project.ts";
@@ -77,13 +77,16 @@ async function planProject(
   const toLineMessage = (note: Note) =>
     isInText(note) ? { line: note.line, message: note.text } : { line: 1, message: formatNote(note) };
   try {
-    const converted = convertProject(loadProject(recorder.request), options);
-    const problem = findNameProblem(converted);
+    const plain = convertProject(loadProject(recorder.request), options);
+    const problem = findNameProblem(plain);
     if (problem !== undefined) throw new ManifestError(problem, 1);
-    const { namespace, selector } = converted;
+    const { namespace } = plain;
     const found = await listObjects(api, new Map([...projectKinds, ...workloadKinds]), namespace, {});
     const live = found.map((each) => each.live);
-    const { objects, notes } = adaptProjectToNamespace(converted, {
+    const names = findServiceNames(plain, { live, earlier: [], isForced: false });
+    const converted =
+      names === undefined ? plain : convertProject(loadProject(recorder.request), { ...options, names });
+    const { objects, notes, selector } = adaptProjectToNamespace(converted, {
       live,
       earlier: [],
       isForced: false,

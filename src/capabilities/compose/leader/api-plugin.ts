@@ -13,6 +13,12 @@ export const composeApiPlugin: ApiPlugin = {
       onOlderBoards: "such a service has no network there",
       isUsedBy: (object) => networkRequest.read(object).value?.networkOf !== undefined,
     },
+    {
+      name: "Compose services of one name in one namespace",
+      since: "0.7.0",
+      onOlderBoards: "that name resolves to the first project's service there",
+      isUsedBy: (object) => networkRequest.read(object).value?.isRenamed === true,
+    },
   ],
   admission: { afterDefaults: [grantNetworks] },
 };

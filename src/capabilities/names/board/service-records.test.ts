@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { networkGrant, networkRequest } from "../../compose/contract/networks.ts";
 import { serviceRecords } from "./service-records.ts";
 import { anEndpoint, aService } from "./testing/services.ts";
 
@@ -72,4 +73,21 @@ db.default.svc.cluster.local. CNAME ${target}
       expect(serviceRecords(aService({ type: "ExternalName", externalName }), "cluster.local")).toEqual([]);
     },
   );
+});
+
+describe("a Compose service's records", () => {
+  const buildAnnotations = (isRenamed: boolean) => ({
+    ...networkRequest.entry({ networks: [{ name: "Shop_back", scope: "project", aliases: ["db"] }], isRenamed }),
+    ...networkGrant.entry({ networks: [{ name: "Shop_back", namespace: "default", internal: false }] }),
+  });
+
+  it("have its name, also followed by the network's", () => {
+    const text = records({ annotations: buildAnnotations(false), endpoints: [anEndpoint({})] });
+    expect(text.match(/^db.*(?=\.n-)/gm)).toEqual(["db", "db.shop_back"]);
+  });
+
+  it("exist without a pod only if another project has the same name", () => {
+    expect(records({ annotations: buildAnnotations(false) })).not.toContain("db.n-");
+    expect(records({ annotations: buildAnnotations(true) })).toMatch(/^db\.n-\S+ A 10\.43\.0\.7$/m);
+  });
 });

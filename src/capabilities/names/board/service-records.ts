@@ -19,13 +19,17 @@ export function serviceRecords(service: BoardService, domain: string): readonly 
   return [...own, ...aliases.filter(isDomainName).flatMap(addresses), ...networkRecords(service, domain)];
 }
 
-/** Builds the names of a Compose service on each of its networks. */
+/** Builds the names of a Compose service on each of its networks. As with Docker, each is also `NAME.NETWORK`. */
 function networkRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
   const networks = readMembership(service)?.networks ?? [];
   if (networks.length === 0) return [];
   const addresses = listMemberAddresses(service);
   return networks
-    .flatMap((network) => network.aliases.map((alias) => `${alias}.${formatNetworkDomain(network, domain)}`))
+    .flatMap((network) =>
+      network.aliases
+        .flatMap((alias) => [alias, `${alias}.${network.name.toLowerCase()}`])
+        .map((name) => `${name}.${formatNetworkDomain(network, domain)}`),
+    )
     .filter(isDomainName)
     .flatMap((name) => addresses.map((address) => `${name}. A ${address}`));
 }

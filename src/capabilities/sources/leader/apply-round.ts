@@ -10,6 +10,7 @@ import { isConflict } from "../../../client/refusal.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { isFailedComposeJob } from "../../compose/contract/failed-services.ts";
+import { mayAwaitNetworkOwner, networkRequest } from "../../compose/contract/networks.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
 import { isOfHeldProject, planHeldObject } from "./hold-projects.ts";
 import { type Holding, type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
@@ -47,7 +48,7 @@ export async function applyRound(
   const { source, settled } = options;
   const progress: Progress = { kept: new Map(), uids: new Set(), failures: [...known], undone: [] };
   const places = new Map<string, PlacedObject>();
-  for (const manifest of manifests.toSorted((one, other) => applyOrderOf(one.object) - applyOrderOf(other.object))) {
+  for (const manifest of sortForApply(manifests)) {
     await options.pause();
     try {
       const located = await locateManifest(options, manifest);
@@ -70,6 +71,19 @@ export async function applyRound(
     appliedObjectKey(one) < appliedObjectKey(other) ? -1 : 1,
   );
   return { objects, failures: progress.failures, undone: progress.undone };
+}
+
+/** Sorts by kind. Within a kind, Services that declare Compose networks come before those that only join them. */
+function sortForApply(manifests: readonly PlacedObject[]): readonly PlacedObject[] {
+  const joining = new Set(
+    manifests.filter(({ object }) =>
+      networkRequest.read(object).value?.networks.some(({ scope }) => scope === "external"),
+    ),
+  );
+  return manifests.toSorted(
+    (one, other) =>
+      applyOrderOf(one.object) - applyOrderOf(other.object) || Number(joining.has(one)) - Number(joining.has(other)),
+  );
 }
 
 async function locateManifest({ source, objects }: RoundOptions, { object, name }: PlacedObject): Promise<Located> {
@@ -116,14 +130,16 @@ async function applyIfChanged(
 ): Promise<PlainObject> {
   const version = contentVersion(configuration);
   const versionFingerprint = ({ metadata }: PlainObject) => `${version} ${metadata.resourceVersion}`;
-  if (live !== undefined && settled.get(located.path) === versionFingerprint(live)) return live;
+  // Only another apply moves a Service to the network of a project that came later.
+  const mayMove = live !== undefined && mayAwaitNetworkOwner(live.metadata);
+  if (live !== undefined && !mayMove && settled.get(located.path) === versionFingerprint(live)) return live;
   const { object, warnings } = await objects.apply(located, configuration, live);
   // A changed Secret of the source changes manifests within one revision, which is not a repair.
   const wasApplied = settled.get(located.path)?.startsWith(`${version} `);
   settled.set(located.path, versionFingerprint(object));
   if (object.metadata.resourceVersion === live?.metadata.resourceVersion) return object;
   const shown = kindAndName(located.ref);
-  if (isRepair && wasApplied) {
+  if (isRepair && wasApplied && !mayMove) {
     const message = `${shown} was ${live === undefined ? "deleted" : "changed"}, and is again as ${manifest.placeOf()} says`;
     record({ type: "Normal", reason: "Repaired", message });
   } else {

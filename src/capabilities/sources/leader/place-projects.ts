@@ -2,7 +2,12 @@
 
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { parseWorkloads, readProjectLabel } from "../../compose/contract/workload-data.ts";
+import {
+  type DataWorkload,
+  parseWorkloads,
+  readMainService,
+  readProjectLabel,
+} from "../../compose/contract/workload-data.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";
 
 export interface PlacementFacts {
@@ -46,13 +51,19 @@ function getsOwnNamespace(project: SourceProject, snapshot: Snapshot, facts: Pla
 
 /** Whether the project has a running service that has left another project, as after a renaming. */
 function continuesOtherProject(project: SourceProject, { projects = [] }: Snapshot, facts: PlacementFacts): boolean {
-  const hasService = ({ objects }: SourceProject, name: string) =>
-    parseWorkloads(objects.map(({ object }) => object)).some(({ service }) => service === name);
   return parseWorkloads(facts.live).some(
-    ({ object, service, project: key }) =>
-      object.metadata.annotations?.[sourceAnnotation] === facts.sourceKey &&
-      hasService(project, service) &&
-      !projects.some((each) => each.key === key && hasService(each, service)),
+    (workload) =>
+      workload.project !== undefined &&
+      workload.object.metadata.annotations?.[sourceAnnotation] === facts.sourceKey &&
+      project.services.includes(readMainService(workload)) &&
+      hasLeftProject(workload, projects),
+  );
+}
+
+/** Whether the files no longer have the workload's service in the workload's project. */
+export function hasLeftProject(workload: DataWorkload, projects: readonly SourceProject[]): boolean {
+  return !projects.some(
+    ({ key, services }) => key === workload.project && services.includes(readMainService(workload)),
   );
 }
 

@@ -2,6 +2,8 @@
 
 import type { ApiTransport } from "../../../api/exchange.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
+import type { ServiceNames } from "../../compose/contract/convert/conversion.ts";
+import type { ProjectServices } from "../../compose/contract/name-services.ts";
 import type { ProjectObjects } from "../../compose/contract/separate-project.ts";
 import type { GitManifests } from "../contract/manifest-source-spec.ts";
 
@@ -32,6 +34,8 @@ export interface ReadSettings {
   readonly exclude: readonly string[];
   /** Whether Compose projects are also converted for namespaces of their own. */
   readonly convertsAlone: boolean;
+  /** The renamed services of the Compose projects in the source's namespace, by the projects' keys. */
+  readonly serviceNames?: Readonly<Record<string, ServiceNames>>;
   readonly secrets: SourceSecrets;
 }
 
@@ -49,7 +53,7 @@ export interface RepositoryRequest {
   readonly after: string | undefined;
 }
 
-export interface SourceProject extends Pick<ProjectObjects, "key" | "shared"> {
+export interface SourceProject extends ProjectServices, Pick<ProjectObjects, "shared"> {
   readonly objects: readonly PlacedObject[];
   /** Notes on settings that have no effect, each with file and line. */
   readonly notes: readonly string[];

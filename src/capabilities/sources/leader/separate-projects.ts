@@ -3,7 +3,9 @@
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import type { ServiceNames } from "../../compose/contract/convert/conversion.ts";
 import { findAbandonedData } from "../../compose/contract/left-data.ts";
+import { chooseServiceNames, listChosenNames } from "../../compose/contract/name-services.ts";
 import { describeNamesake } from "../../compose/contract/same-name.ts";
 import {
   findProjectConflict,
@@ -12,6 +14,7 @@ import {
   withClaimNames,
 } from "../../compose/contract/separate-project.ts";
 import { type DataWorkload, parseWorkloads } from "../../compose/contract/workload-data.ts";
+import { hasLeftProject } from "./place-projects.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";
 
 export interface Separation {
@@ -24,7 +27,7 @@ export interface Separation {
   readonly warnings: readonly string[];
 }
 
-interface Namespace {
+export interface Namespace {
   readonly name: string;
   /** The namespace's claims and workloads, and other objects that have the names of the projects' new objects. */
   readonly live: readonly PlainObject[];
@@ -32,6 +35,33 @@ interface Namespace {
   isOwnSource(key: string): boolean;
   /** Whether the current source has applied this object before. */
   wasApplied(object: PlainObject): boolean;
+}
+
+/** Chooses the names of services that other projects have, too. The result has only projects with such a service. */
+export function nameProjectServices(
+  projects: readonly SourceProject[],
+  namespace: Pick<Namespace, "live" | "isOwnSource">,
+): Readonly<Record<string, ServiceNames>> {
+  const mayTakeOver = (workload: DataWorkload) => isLeftBehind(workload, projects, namespace);
+  const chosen = new Map<string, ServiceNames>();
+  const reserved: string[] = [];
+  // A second project with the same name is refused later.
+  for (const project of projects.filter((each) => each === projects.find(({ key }) => key === each.key))) {
+    const names = chooseServiceNames(project, { live: namespace.live, reserved, mayTakeOver });
+    reserved.push(...listChosenNames(project, names));
+    if (Object.keys(names).length > 0) chosen.set(project.key, names);
+  }
+  return Object.fromEntries(chosen);
+}
+
+/** Whether the source has applied the workload, and its project was renamed or its service has moved since then. */
+function isLeftBehind(
+  workload: DataWorkload,
+  projects: readonly SourceProject[],
+  { isOwnSource }: Pick<Namespace, "isOwnSource">,
+): boolean {
+  const source = workload.object.metadata.annotations?.[sourceAnnotation] ?? "";
+  return isOwnSource(source) && hasLeftProject(workload, projects);
 }
 
 export function separateProjects(snapshot: Snapshot, namespace: Namespace): Separation {
@@ -45,12 +75,9 @@ export function separateProjects(snapshot: Snapshot, namespace: Namespace): Sepa
   const plain = parseWorkloads(beside).map(({ object }) => object);
   const serviceNames = ({ objects }: SourceProject) =>
     parseWorkloads(objects.map(({ object }) => object)).map(({ service }) => service);
-  // A workload is taken over if its project was renamed, or its service has moved to another project. That is
-  // unknown while a project cannot be converted.
-  const mayTakeOver = ({ object, project, service }: DataWorkload) =>
-    snapshot.failures.length === 0 &&
-    namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
-    !projects.some((each) => each.key === project && serviceNames(each).includes(service));
+  // While a project cannot be converted, it is unknown whether a workload was left behind.
+  const mayTakeOver = (workload: DataWorkload) =>
+    snapshot.failures.length === 0 && isLeftBehind(workload, projects, namespace);
   const mayReplace = (object: PlainObject) =>
     namespace.wasApplied(object) || namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "");
   const running = new Set(parseWorkloads(live).map(({ service }) => service));

@@ -28,7 +28,7 @@ import {
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound, hasApplied, type RoundOptions } from "./apply-round.ts";
 import { holdProjects } from "./hold-projects.ts";
-import { placeProjects } from "./place-projects.ts";
+import { type PlacementFacts, placeProjects } from "./place-projects.ts";
 import {
   buildSourceStatus,
   findApprovalError,
@@ -38,8 +38,8 @@ import {
   type SyncCondition,
   withoutApproval,
 } from "./plan.ts";
-import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
-import { type Separation, separateProjects } from "./separate-projects.ts";
+import { type ReadSettings, type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
+import { type Namespace, nameProjectServices, type Separation, separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 import { readSourceSecrets } from "./source-secrets.ts";
 
@@ -60,6 +60,8 @@ export class SourceSync {
   readonly #events: EventRecorder;
   readonly #settled = new Map<string, string>();
   readonly #closing = new AbortController();
+  /** The names that the last round has chosen. They follow from the live objects, so a new leader finds them again. */
+  #serviceNames: ReadSettings["serviceNames"] = {};
 
   private constructor(context: ControllerContext, ports: SourcePorts, uid: string, reader: SourceReader) {
     this.uid = uid;
@@ -131,13 +133,40 @@ export class SourceSync {
     const convertsAlone =
       status.objects?.some(({ kind }) => kind === "Namespace") === true ||
       (await this.#actAsAccount(source, "", signal).mayCreateNamespaces());
-    const settings = { exclude: spec.exclude ?? [], secrets, convertsAlone };
-    const snapshot = await (git === undefined
-      ? this.#reader.readFolder({ folder, settings }, signal)
-      : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after, settings }, signal));
+    const snapshot = await this.#readWithServiceNames(source, signal, (serviceNames = {}) => {
+      const settings = { exclude: spec.exclude ?? [], secrets, convertsAlone, serviceNames };
+      return git === undefined
+        ? this.#reader.readFolder({ folder, settings }, signal)
+        : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after, settings }, signal);
+    });
     const objection = findApprovalError(snapshot, source);
     if (objection !== undefined) throw objection;
     return snapshot;
+  }
+
+  /** Reads the manifests, and does so again if their Compose services need other names than in the last round. */
+  async #readWithServiceNames(
+    source: ManifestSource,
+    signal: AbortSignal,
+    read: (names: ReadSettings["serviceNames"]) => Promise<Snapshot>,
+  ): Promise<Snapshot> {
+    const snapshot = await read(this.#serviceNames);
+    if (snapshot.projects === undefined) return snapshot;
+    const facts = await this.#readPlacementFacts(source, snapshot, signal);
+    const { projects = [] } = placeProjects(snapshot, facts).get(facts.namespace) ?? {};
+    const names = nameProjectServices(projects, {
+      live: facts.live,
+      isOwnSource: (key) => this.#isOwnSource(source, key),
+    });
+    if (sameJson(names, this.#serviceNames)) return snapshot;
+    this.#serviceNames = names;
+    return read(names);
+  }
+
+  /** Whether the ManifestSource with this key is `source`, or has been deleted. */
+  #isOwnSource(source: ManifestSource, key: string): boolean {
+    const { cache } = this.#context.informers.for(manifestSourceResource);
+    return key === objectKey(source) || (key !== "" && cache.get(key) === undefined);
   }
 
   #actAsAccount({ metadata: { namespace = "" }, spec }: ManifestSource, author: string, signal: AbortSignal) {
@@ -164,14 +193,13 @@ export class SourceSync {
     };
     if (snapshot.projects === undefined) return applyRound(options, snapshot.objects, snapshot.failures);
     return projectRounds.run(namespace, async () => {
-      const live = await this.#listClaimsAndWorkloads(namespace, signal);
-      const namespaceOwners = await this.#findNamespaceOwners(snapshot, signal);
-      const mayCreateNamespaces = await options.objects.mayCreateNamespaces();
-      const facts = { namespace, sourceKey: objectKey(source), live, namespaceOwners, mayCreateNamespaces };
+      const facts = await this.#readPlacementFacts(source, snapshot, signal);
+      const { live } = facts;
+      const isOwnSource = (key: string) => this.#isOwnSource(source, key);
       const parts: Separation[] = [];
       for (const [name, part] of placeProjects(snapshot, facts)) {
         const there = name === namespace ? live : await this.#listClaimsAndWorkloads(name, signal);
-        parts.push(await separateInNamespace(options, part, name, there));
+        parts.push(await separateInNamespace(options, part, { name, live: there, isOwnSource }));
       }
       for (const message of parts.flatMap(({ warnings }) => warnings).slice(0, notesMax))
         this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message });
@@ -188,13 +216,20 @@ export class SourceSync {
     });
   }
 
-  async #findNamespaceOwners({ projects = [] }: Snapshot, signal: AbortSignal) {
-    const owners = new Map<string, string | undefined>();
+  async #readPlacementFacts(
+    source: ManifestSource,
+    { projects = [] }: Snapshot,
+    signal: AbortSignal,
+  ): Promise<PlacementFacts> {
+    const { namespace = "" } = source.metadata;
+    const live = await this.#listClaimsAndWorkloads(namespace, signal);
+    const namespaceOwners = new Map<string, string | undefined>();
     for (const name of projects.flatMap(({ alone }) => alone?.key ?? [])) {
       const found = await this.#context.client.find(namespaceResource, { name }, signal);
-      if (found !== undefined) owners.set(name, found.metadata.annotations?.[sourceAnnotation]);
+      if (found !== undefined) namespaceOwners.set(name, found.metadata.annotations?.[sourceAnnotation]);
     }
-    return owners;
+    const mayCreateNamespaces = await this.#actAsAccount(source, "", signal).mayCreateNamespaces();
+    return { namespace, sourceKey: objectKey(source), live, namespaceOwners, mayCreateNamespaces };
   }
 
   /** Lists claims and workloads with the leader's rights, which the source may lack. Skips the cache, which may lag. */
@@ -257,21 +292,19 @@ export class SourceSync {
   }
 }
 
-/** Decides what to apply of the projects of one namespace. `running` has that namespace's claims and workloads. */
+/** Decides what to apply of the projects of one namespace. `place.live` has that namespace's claims and workloads. */
 async function separateInNamespace(
-  { source, sourceAt, objects }: Pick<RoundOptions, "source" | "sourceAt" | "objects">,
+  { source, objects }: Pick<RoundOptions, "source" | "objects">,
   snapshot: Snapshot,
-  name: string,
-  running: readonly PlainObject[],
+  place: Omit<Namespace, "wasApplied">,
 ): Promise<Separation> {
   const wasApplied = ({ apiVersion, kind, metadata }: PlainObject) =>
     hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
   const added = (snapshot.projects ?? [])
     .flatMap((project) => project.objects.map(({ object }) => object))
     .filter((object) => !wasApplied(object) && !workloadKinds.has(object.kind));
-  const live = [...running, ...(await objects.findReadable(added))];
-  const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !sourceAt(key));
-  return separateProjects(snapshot, { name, live, isOwnSource, wasApplied });
+  const live = [...place.live, ...(await objects.findReadable(added))];
+  return separateProjects(snapshot, { ...place, live, wasApplied });
 }
 
 function conditionReasons({ conditions = [] }: ManifestSource["status"]): unknown {

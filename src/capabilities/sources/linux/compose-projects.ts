@@ -5,7 +5,9 @@ import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-f
 import type { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { tooDeepMessage } from "../../../lib/nesting.ts";
+import { ownValue } from "../../../lib/own-value.ts";
 import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
+import { toProjectKey } from "../../compose/contract/convert/conversion.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
@@ -34,7 +36,7 @@ interface Remaining {
 
 /** Yields the projects with their objects or their mistake. Adds unused files of their folders to `passedOver`. */
 export async function* convertComposeProjects(
-  { tree, namespace, secrets, convertsAlone }: ParseRequest,
+  { tree, namespace, secrets, convertsAlone, serviceNames }: ParseRequest,
   files: readonly ManifestFile[],
   decrypter: FileDecrypter,
   passedOver: PassedOver[],
@@ -55,9 +57,11 @@ export async function* convertComposeProjects(
     const request = { paths: [path], workingFolder: root, defaultName, secretVariables } as const;
     const convertFor = (target: string | undefined) =>
       lazy.convertWithLoading((files) =>
-        decrypter.runWithDecryption((decrypt) =>
-          convertProject(loadProject({ ...request, files, decrypt }), { namespace: target }),
-        ),
+        decrypter.runWithDecryption((decrypt) => {
+          const project = loadProject({ ...request, files, decrypt });
+          const names = target === undefined ? undefined : ownValue(serviceNames, toProjectKey(project.name, target));
+          return convertProject(project, { namespace: target, names });
+        }),
       );
     const converted = await convertFor(namespace);
     if (!(converted instanceof ComposeError)) {
@@ -107,8 +111,8 @@ function* listVariantItems(converted: Converted | ComposeError, folder: string):
   for (const each of converted.objects) yield { type: "ofVariant", converted: toObjectInFile(each) };
 }
 
-function describeProject({ key, shared, notes, changes }: Converted) {
-  return { key, shared, notes: formatNotes(notes), changes: formatNotes(changes) };
+function describeProject({ key, services, shared, notes, changes }: Converted) {
+  return { key, services, shared, notes: formatNotes(notes), changes: formatNotes(changes) };
 }
 
 function toObjectInFile({ object, at }: Converted["objects"][number]) {

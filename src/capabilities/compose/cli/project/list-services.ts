@@ -10,7 +10,7 @@ import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
 import { textTable } from "../../../../cli/output.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { findAppliedFile } from "../../contract/same-name.ts";
-import { type DataWorkload, parseWorkloads } from "../../contract/workload-data.ts";
+import { type DataWorkload, parseWorkloads, readMainService } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import { ignoreForbidden } from "../live-objects.ts";
 import {
@@ -131,7 +131,7 @@ function describeContainers(
       Service: name,
       ...(pod === undefined ? withoutPod : describeState(pod, name, nowMs)),
       Board: pod?.spec.nodeName ?? "",
-      Ports: name === workload.service ? formatPorts(workload, services) : "",
+      Ports: name === readMainService(workload) ? formatPorts(workload, services) : "",
     })),
   );
 }

@@ -11,7 +11,7 @@ import { poll } from "../../../../cli/poll.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { annotationItems } from "../../contract/annotations.ts";
 import { restartsWithAnnotation } from "../../contract/lifecycle.ts";
-import { type DataWorkload, parseWorkloads } from "../../contract/workload-data.ts";
+import { type DataWorkload, parseWorkloads, readMainService } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import { fetchLiveObjects, pathOfObject } from "../live-objects.ts";
 import { deleteFailedRuns } from "../run-again.ts";
@@ -165,7 +165,7 @@ export async function waitUntilReady(
       (workload) => readWorkloadState(workload) === "failed" || crashing.some((pod) => isPodOf(pod, workload)),
     );
     if (failed !== undefined)
-      throw new UsageError(`${failed.service} has failed: see \`bramble compose logs ${failed.service}\``);
+      throw new UsageError(`${failed.service} has failed: see \`bramble compose logs ${readMainService(failed)}\``);
     if (starting.length > 0 && isLate())
       throw new UsageError(`${starting[0]?.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
     return starting.length === 0;

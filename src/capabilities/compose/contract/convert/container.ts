@@ -69,7 +69,8 @@ function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversio
     else env.push({ name, value: escapeDollars(value.text()) });
   }
   if (hidden.size === 0) return { env: omitIfEmpty(env) };
-  const name = `${toKubernetesName(service.key)}-environment`;
+  const owner = pod.isRenamed && service !== pod.main ? `${pod.name}-${service.key}` : service.key;
+  const name = `${conversion.nameService(owner)}-environment`;
   const data = Object.fromEntries(hidden);
   const origin = `the service ${service.key}`;
   conversion.add(

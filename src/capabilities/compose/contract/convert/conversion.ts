@@ -2,6 +2,7 @@
 
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
+import { ownValue } from "../../../../lib/own-value.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import { currentRules, rulesAnnotation } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";
@@ -10,6 +11,9 @@ import { fileAnnotation } from "../same-name.ts";
 import type { SharedVolume } from "../separate-project.ts";
 import type { Value } from "../value.ts";
 import { workloadKinds } from "../workload-data.ts";
+
+/** For each service whose name another project of the namespace has: the name of its objects. */
+export type ServiceNames = Readonly<Record<string, string>>;
 
 export interface ConvertOptions {
   /** Where the Compose file is, to tell the project from another one with the same name. */
@@ -22,6 +26,7 @@ export interface ConvertOptions {
   readonly isOnBoard?: boolean;
   /** Identifies the image of each service that was built, so that a new build replaces its pods. */
   readonly builds?: ReadonlyMap<string, string> | undefined;
+  readonly names?: ServiceNames | undefined;
 }
 
 export interface ConvertedObject {
@@ -62,6 +67,12 @@ export class Conversion {
     this.options = options;
     this.namespace = options.namespace ?? toKubernetesName(project.name);
     this.projectKey = toProjectKey(project.name, this.namespace);
+  }
+
+  /** Returns the name of the objects of the service with this key, which is also the label of its pods. */
+  nameService(key: string): string {
+    const name = toKubernetesName(key);
+    return ownValue(this.options.names, name) ?? name;
   }
 
   note({ at }: Value, text: string): void {

@@ -29,6 +29,8 @@ export interface Converted {
   readonly at: Place;
   /** The volumes that other projects may use, by the names of their claims. */
   readonly shared: ReadonlyMap<string, SharedVolume>;
+  /** The main service of each pod, in all profiles, without a prefix. */
+  readonly services: readonly string[];
   /** The names of the services whose profiles are not active. */
   readonly inactive: readonly string[];
   /** The generated objects, in dependency order. */
@@ -49,7 +51,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
       { apiVersion: "v1", kind: "Namespace", name: namespace, origin: "the project", at: project.model.at },
       {},
     );
-  const pods = groupServicesIntoPods(servicesWithoutTraefik(conversion));
+  const pods = groupServicesIntoPods(servicesWithoutTraefik(conversion), conversion);
   const hasHostNetwork = pods.some((pod) => pod.isOnHostNetwork && !pod.isGlobal);
   const drafts = pods.map((pod) => {
     addDnsNames(pod, conversion);
@@ -82,13 +84,16 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   warnOfNetworkSettings(pods, conversion);
   warnOfWrittenHostPaths(conversion);
   warnOfUnreadKeys(conversion);
-  const inactive = project.inactive.map(toKubernetesName).filter((name) => !pods.some((pod) => pod.name === name));
+  const inactive = project.inactive
+    .map((key) => conversion.nameService(key))
+    .filter((name) => !pods.some((pod) => pod.name === name));
   return {
     namespace,
     key: projectKey,
     file: options.file,
     at: project.model.at,
     shared: conversion.shared,
+    services: [...new Set([...pods.map(({ mainName }) => mainName), ...project.inactive.map(toKubernetesName)])],
     inactive,
     objects: conversion.objects().toSorted((one, other) => applyOrderOf(one.object) - applyOrderOf(other.object)),
     notes: project.notes.sorted(),

@@ -96,7 +96,7 @@ function addContainerWaits(service: Value, pod: DraftPod, own: readonly Dependen
   const inPod = own.filter((each) => each.service === service && each.otherPod === pod);
   const startsAfter = Object.fromEntries(inPod.map((each) => [formatAwaitedName(each), each.state]));
   pod.addToLifecycle(service, {
-    networkOwner: pod.name,
+    networkOwner: pod.mainName,
     startsAfter: omitIfEmpty(startsAfter),
     optional: listOptionalNames(inPod),
   });

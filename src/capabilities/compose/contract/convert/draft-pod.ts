@@ -1,10 +1,12 @@
 /** A pod under construction: one service, and the services that share its network. */
 import type { ContainerLifecycle } from "../lifecycle.ts";
 import type { Value } from "../value.ts";
-import { type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 
 export class DraftPod {
   readonly name: string;
+  /** The name of the main service's container. Unlike the pod's name, it never has the project's prefix. */
+  readonly mainName: string;
   readonly main: Value;
   readonly services: Value[];
   readonly annotations = new Map<string, string>();
@@ -25,10 +27,15 @@ export class DraftPod {
   /** Whether the pod uses a claim in place of a folder of the project. */
   hasFolderClaim = false;
 
-  constructor(main: Value) {
-    this.name = toKubernetesName(main.key);
+  constructor(main: Value, name: string) {
+    this.name = name;
+    this.mainName = toKubernetesName(main.key);
     this.main = main;
     this.services = [main];
+  }
+
+  get isRenamed(): boolean {
+    return this.name !== this.mainName;
   }
 
   get isGlobal(): boolean {
@@ -81,7 +88,7 @@ export class DraftPod {
 }
 
 /** The pods, in the order of the services. A service with `network_mode: service:vpn` joins the pod of `vpn`. */
-export function groupServicesIntoPods(services: readonly Value[]): DraftPod[] {
+export function groupServicesIntoPods(services: readonly Value[], conversion: Conversion): DraftPod[] {
   const findNetworkOwner = (service: Value, seen: readonly Value[]): Value => {
     const mode = service.get("network_mode");
     const [, kind, name] = /^(service|container):(.*)/.exec(mode?.text() ?? "") ?? [];
@@ -98,7 +105,7 @@ export function groupServicesIntoPods(services: readonly Value[]): DraftPod[] {
   };
   const owners = Map.groupBy(services, (service) => findNetworkOwner(service, [service]));
   return [...owners].map(([main, members]) => {
-    const pod = new DraftPod(main);
+    const pod = new DraftPod(main, conversion.nameService(main.key));
     pod.services.push(...members.filter((member) => member !== main));
     return pod;
   });

@@ -3,10 +3,12 @@
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { listOutdatedWorkloads } from "../earlier-rules.ts";
 import { findAbandonedData } from "../left-data.ts";
+import { chooseServiceNames } from "../name-services.ts";
 import { ComposeError, type Note } from "../notes.ts";
 import { describeNamesake } from "../same-name.ts";
 import { findProjectConflict, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
 import { parseWorkloads } from "../workload-data.ts";
+import type { ServiceNames } from "./conversion.ts";
 import type { Converted } from "./convert-project.ts";
 import { explainDataMove } from "./data-place.ts";
 
@@ -21,6 +23,18 @@ export interface FitOptions {
   readonly force: string | undefined;
   /** Whether this machine has a file at the path. */
   isFile(path: string): boolean;
+}
+
+/** Returns the names to convert the project with again; undefined if its services can have their own names. */
+export function findServiceNames(
+  converted: Converted,
+  { live, earlier, isForced }: Pick<FitOptions, "live" | "earlier" | "isForced">,
+): ServiceNames | undefined {
+  const reserved = parseWorkloads(earlier)
+    .filter(({ object, project }) => object.metadata.namespace === converted.namespace && project !== converted.key)
+    .map(({ service }) => service);
+  const names = chooseServiceNames(converted, { live, reserved, mayTakeOver: () => isForced });
+  return Object.keys(names).length > 0 ? names : undefined;
 }
 
 /** Throws `ComposeError` if the project would replace another project's services, or detach its own from data. */

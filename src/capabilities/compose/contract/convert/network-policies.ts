@@ -1,7 +1,7 @@
 /** Converts a project's networks to NetworkPolicies. The leader adds the members from other projects. */
 import { proxyNamespaces } from "../../../../api/rules/network-policy/proxy-peers.ts";
 import { appNameLabel } from "../annotations.ts";
-import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
+import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { isOnLan } from "./fixed-addresses.ts";
 import { isOnlyInternal, type JoinedNetwork, readJoinedNetworks, shareNetwork } from "./project-networks.ts";
@@ -57,7 +57,7 @@ export function addNetworkPolicies(pods: readonly PodWithPorts[], conversion: Co
 /** Lists the services of profiles that are not chosen. They may still run, because an apply leaves them alone. */
 function readInactiveMembers(conversion: Conversion): Member[] {
   return conversion.project.inactiveServices.map((service) => ({
-    name: toKubernetesName(service.key),
+    name: conversion.nameService(service.key),
     networks: readJoinedNetworks(service, conversion),
   }));
 }

@@ -56,11 +56,21 @@ export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
       { publishNotReadyAddresses: true, ports: [{ name: "all", port: 1 }] },
       { [allPortsAnnotation]: `${replica}/${count}`, [networksAnnotation]: formatRequest([replica]) },
     );
+  adviseOnNames(pod, conversion);
   if (pod.networkOf !== undefined) pod.annotations.set(networkOfAnnotation, pod.networkOf);
   for (const { scope, name, value } of networks.filter((network) => network.scope !== "project"))
     conversion.noteChange(
       value,
       `the network ${name} now joins all projects that name it, and their short names resolve on it: ${scope === "named" ? "remove its name" : "remove external"} to keep it to this project`,
+    );
+}
+
+function adviseOnNames({ main, name, isRenamed }: DraftPod, { project, namespace }: Conversion): void {
+  if (isRenamed)
+    project.notes.add(
+      main.at,
+      `the objects of ${main.key} are called ${name}, to keep them apart from another project's in the namespace ${namespace}. On its networks, it is still ${main.key}`,
+      { isAdvice: true },
     );
 }
 
@@ -82,7 +92,12 @@ function buildRequest(
       service.get("container_name")?.text() ||
       replicas.map((replica) => `${conversion.project.name}-${service.key}-${replica}`),
   );
-  const common = [pod.name, ...containers, ...pod.services.flatMap((service) => listOwnNames(service, conversion))];
+  const common = [
+    pod.name,
+    pod.mainName,
+    ...containers,
+    ...pod.services.flatMap((service) => listOwnNames(service, conversion)),
+  ];
   return {
     networks: networks.map((network) => {
       const { key, name, scope, internal } = network;
@@ -99,6 +114,7 @@ function buildRequest(
     }),
     containers,
     networkOf: pod.networkOf,
+    isRenamed: pod.isRenamed || undefined,
   };
 }
 
@@ -118,7 +134,11 @@ function listNamespaceAliases(pod: DraftPod, conversion: Conversion): string[] {
       ...networks.flatMap(([, network]) => network.itemsAt("aliases").map((alias) => alias.text())),
     ];
   });
-  return toDnsNames([...names, ...listLinkAliases(pod, conversion, () => true)]).filter((name) => name !== pod.name);
+  // The other names of a renamed service may be those of another project's service, too.
+  const aliases = pod.isRenamed
+    ? pod.services.flatMap((service) => service.get("container_name")?.text() ?? [])
+    : [...names, ...listLinkAliases(pod, conversion, () => true)];
+  return toDnsNames(aliases).filter((name) => name !== pod.name);
 }
 
 /** Lists the names that a service has on all its networks. */

@@ -15,8 +15,12 @@ export interface JoinedNetwork extends Omit<RequestedNetwork, "aliases"> {
 export function readJoinedNetworks(service: Value, conversion: Conversion): JoinedNetwork[] {
   const mode = service.get("network_mode")?.text() ?? "";
   if (/^(host$|none$|service:|container:)/.test(mode)) return [];
-  if (mode === "bridge" || mode === "default")
-    return [{ key: "bridge", name: "bridge", scope: "project", value: service }];
+  if (mode === "bridge" || mode === "default") {
+    // Projects of one namespace share this network, unless two of their services would have one name on it.
+    const isApart = Object.keys(conversion.options.names ?? {}).length > 0;
+    const name = isApart ? `${conversion.project.name}_bridge` : "bridge";
+    return [{ key: "bridge", name, scope: "project", value: service }];
+  }
   // Any other mode is the name of an existing network.
   if (mode !== "") return [{ key: mode, name: mode, scope: "external", value: service }];
   const keys =

@@ -22,7 +22,7 @@ export function keepServices(converted: Converted, { names, withDependencies }: 
   for (const name of names) {
     const wanted = toKubernetesName(name);
     const found = workloads.find(({ containers }) => containers.some((container) => container.name === wanted));
-    const why = converted.inactive.includes(wanted) ? "is in a profile: add --profile" : "is not in this file";
+    const why = converted.services.includes(wanted) ? "is in a profile: add --profile" : "is not in this file";
     if (found === undefined) throw new ComposeError(converted.at, `the service ${name} ${why}`);
     chosen.add(found.service);
   }

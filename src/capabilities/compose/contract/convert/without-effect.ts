@@ -24,7 +24,10 @@ const remedies: readonly (readonly [string, string])[] = [
   ],
   ["networks.ipv6_address", "pods have only IPv4; use ipv4_address, or network_mode: host"],
   ["networks", "pods get their addresses from their boards, so use the service's name"],
-  ["external_links", "reach a service of another project as SERVICE.PROJECT"],
+  [
+    "external_links",
+    "join a network of that container, on which its name resolves, and give it any other name under aliases there",
+  ],
   ["develop", "apply the file again after a change"],
   ["pre_start", "make it a service, and depend on that with service_completed_successfully"],
   ["post_start.privileged pre_stop.privileged", "a hook has its container's privileges; give the service cap_add"],

@@ -11,6 +11,7 @@ import { hasRight } from "../../../../apiserver/admission/has-right.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
 import {
   type GrantedNetwork,
+  isNamedAfterNamespace,
   isSharing,
   type Membership,
   type NetworkGrant,
@@ -88,24 +89,42 @@ async function grantNetwork(wanted: RequestedNetwork, joining: Joining): Promise
     namesakes.find(({ joinedFrom }) => joinedFrom === joining.namespace)?.network;
   const existing = entered ?? namesakes[0]?.network;
   const namespace = existing?.namespace ?? joining.namespace;
-  if (entered === undefined && namespace !== joining.namespace) await requireNetworkRight(name, namespace, joining);
-  if (scope === "named") return { name, namespace, internal };
-  const declared = namesakes.find(
-    ({ network, joinedFrom }) =>
-      joinedFrom === namespace && network.namespace === namespace && network.scope !== "external",
+  const declarations = namesakes.flatMap(({ network, joinedFrom }) =>
+    network.scope !== "external" && joinedFrom === network.namespace ? network : [],
   );
-  return { name, namespace, internal: (declared?.network ?? existing)?.internal ?? false };
+  const declared = declarations.find((each) => each.namespace === namespace);
+  const late = scope === "external" && declared === undefined && (await findLateOwner(name, declarations, joining));
+  if (late) return { name, namespace: late.namespace, internal: late.internal };
+  if (entered === undefined && namespace !== joining.namespace && !(await mayJoin({ name, namespace }, joining)))
+    throw ApiError.forbidden(joining.request.resource, joining.request.name, describeMissingRight(name, namespace));
+  if (scope === "named") return { name, namespace, internal };
+  return { name, namespace, internal: (declared ?? existing)?.internal ?? false };
 }
 
-async function requireNetworkRight(name: string, namespace: string, { context, request }: Joining): Promise<void> {
-  if (await hasRight(context, request, { verb: "create", group: "", resource: "pods", namespace })) return;
-  if (await hasRight(context, request, { verb: "use", group: "bramble.io", resource: "networks", namespace, name }))
-    return;
-  throw ApiError.forbidden(
-    request.resource,
-    request.name,
-    `the network ${name} belongs to the namespace ${namespace}, in which you may not create pods: give your network another name, or ask for a Role there with the verb use on networks.bramble.io`,
+/**
+ * Finds the network of a project that was applied after others had named it as external. It must be named after its
+ * namespace: otherwise a user of any namespace could draw running services into a network, by declaring it.
+ */
+async function findLateOwner(name: string, declarations: readonly GrantedNetwork[], joining: Joining) {
+  const owned = declarations.find(isNamedAfterNamespace);
+  if (owned !== undefined && (await mayJoin(owned, joining))) return owned;
+  if (owned !== undefined) joining.request.warn(describeMissingRight(name, owned.namespace));
+  else if (name.endsWith("_default") && declarations.length === 0)
+    joining.request.warn(
+      `no project has the network ${name} now: apply the project ${name.replace(/_default$/, "")}, and then this one again`,
+    );
+  return undefined;
+}
+
+async function mayJoin({ name, namespace }: Omit<GrantedNetwork, "internal">, { context, request }: Joining) {
+  return (
+    (await hasRight(context, request, { verb: "create", group: "", resource: "pods", namespace })) ||
+    hasRight(context, request, { verb: "use", group: "bramble.io", resource: "networks", namespace, name })
   );
+}
+
+function describeMissingRight(name: string, namespace: string): string {
+  return `the network ${name} belongs to the namespace ${namespace}, in which you may not create pods: give your network another name, or ask for a Role there with the verb use on networks.bramble.io`;
 }
 
 /** Returns the namespace of the container whose network the Service's pod may use. */

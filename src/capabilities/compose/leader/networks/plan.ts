@@ -1,7 +1,24 @@
 /** Plans the NetworkPolicy that connects a Compose service with the other projects on its networks. */
 import type { NetworkPolicyPeer } from "../../../../api/kinds/networking/network-policy.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { isNamedAfterNamespace } from "../../contract/networks.ts";
 import type { Member } from "./members.ts";
+
+/**
+ * Describes the member's external networks that no project declares, while another namespace has a project's network of
+ * that name. `namesakes` are the members of all networks that have the names of the member's networks.
+ */
+export function describeMissedNetworks(member: Member, namesakes: readonly Member[]): readonly string[] {
+  const declared = namesakes.flatMap(({ networks }) => networks).filter(({ scope }) => scope !== "external");
+  return member.networks.flatMap(({ name, namespace }) => {
+    const same = declared.filter((each) => each.name === name);
+    if (same.length === 0 || same.some((each) => each.namespace === namespace)) return [];
+    const remedy = same.some(isNamedAfterNamespace)
+      ? "apply this project again"
+      : "remove each project that names it as external with `bramble compose down`, and apply them again";
+    return `The network ${name} of this service is separate from that of the project which declared it later: to join that one, ${remedy}`;
+  });
+}
 
 /**
  * Returns the policy's spec; undefined if the project's own policy is enough. `peers` are the members of all the

@@ -31,15 +31,19 @@ function listSearchDomains(own: Member, members: readonly Member[], services: re
     .toSorted((one, other) => Number(other.scope === "project") - Number(one.scope === "project"))
     .map((network) => formatNetworkDomain(network, clusterDomain));
   const joined = new Set(own.networks.map(formatNetworkKey));
-  const hasStrangers = members.some(({ networks }) => !networks.some((each) => joined.has(formatNetworkKey(each))));
+  const isStranger = ({ networks }: Member) => !networks.some((each) => joined.has(formatNetworkKey(each)));
   const apps = new Set<string | undefined>(members.map(({ app }) => app));
   const hasPlainServices = services.some(({ spec }) => !apps.has(spec.selector?.[appNameLabel]));
   // The namespace's domain would reveal the services of other networks, but Services of manifests have no other one.
-  if (hasStrangers && !hasPlainServices && domains.join(" ").length <= domainsLengthMax) return domains;
+  if (members.some(isStranger) && !hasPlainServices && domains.join(" ").length <= domainsLengthMax) return domains;
   // If the list is too long, leave out the project's own networks first: the namespace's domain has their names.
   const all = [...domains, namespaceDomain];
   if (all.join(" ").length <= domainsLengthMax) return all;
   const shared = own.networks.filter(({ scope }) => scope !== "project");
-  const short = [namespaceDomain, ...shared.map((network) => formatNetworkDomain(network, clusterDomain))];
+  // It lacks the names of renamed services, so their neighbours need the networks' own domains.
+  const hasRenamed = members.some((member) => member.isRenamed && !isStranger(member));
+  const short = hasRenamed
+    ? all
+    : [namespaceDomain, ...shared.map((network) => formatNetworkDomain(network, clusterDomain))];
   return short.filter((_, index) => short.slice(0, index + 1).join(" ").length <= domainsLengthMax);
 }

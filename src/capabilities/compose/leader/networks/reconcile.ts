@@ -10,29 +10,40 @@ import { controllerReference } from "../../../../controllers/pod-from-template.t
 import { sameJson } from "../../../../lib/same-json.ts";
 import { formatNetworkKey } from "../../contract/networks.ts";
 import { listMembers, type Member } from "./members.ts";
-import { planSharedNetworks } from "./plan.ts";
+import { describeMissedNetworks, planSharedNetworks } from "./plan.ts";
 
 const suffix = "-shared-networks";
 
 const formatPolicyKey = ({ namespace, app }: Member) => `${namespace}/${app}${suffix}`;
 const listPolicyKeys = (service: Service) => listMembers([service]).map(formatPolicyKey);
-const listNetworkKeys = (service: Service) =>
-  listMembers([service]).flatMap(({ networks }) => networks.map(formatNetworkKey));
+const listNetworkNames = (service: Service) =>
+  listMembers([service]).flatMap(({ networks }) => networks.map(({ name }) => name));
 
 export function sharedNetworksController(context: ControllerContext): Controller {
   const { client, informers } = context;
   const services = informers.for(serviceResource);
   const policies = informers.for(networkPolicyResource);
   const servicesByPolicy = services.cache.indexBy(listPolicyKeys);
-  const servicesByNetwork = services.cache.indexBy(listNetworkKeys);
+  const servicesByNetworkName = services.cache.indexBy(listNetworkNames);
   const recorder = new EventRecorder(context, "shared-networks-controller");
-  const findPeers = (service: Service) => listNetworkKeys(service).flatMap((key) => servicesByNetwork.get(key));
+  const findNamesakes = (service: Service) =>
+    listNetworkNames(service).flatMap((name) => servicesByNetworkName.get(name));
+
+  /** Plans the member's policy, and reports the networks that it has missed. */
+  function planMember(member: Member) {
+    const namesakes = listMembers(findNamesakes(member.service));
+    for (const message of describeMissedNetworks(member, namesakes))
+      recorder.record(member.service, { type: "Warning", reason: "NetworkNotShared", message });
+    const joined = new Set(member.networks.map(formatNetworkKey));
+    const peers = namesakes.filter(({ networks }) => networks.some((each) => joined.has(formatNetworkKey(each))));
+    return planSharedNetworks(member, peers);
+  }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const [member] = listMembers(servicesByPolicy.get(key)).toSorted((one, other) =>
       one.service.metadata.name.localeCompare(other.service.metadata.name),
     );
-    const spec = member && planSharedNetworks(member, listMembers(findPeers(member.service)));
+    const spec = member && planMember(member);
     const stored = policies.cache.get(key);
     const isOwn = stored === undefined || controllerOf(stored)?.kind === serviceResource.kind;
     if (member === undefined || spec === undefined) {
@@ -66,7 +77,7 @@ export function sharedNetworksController(context: ControllerContext): Controller
     watches: [
       watch(services, (change) =>
         oldAndNewObjects(change)
-          .flatMap((service) => [service, ...findPeers(service)])
+          .flatMap((service) => [service, ...findNamesakes(service)])
           .flatMap(listPolicyKeys),
       ),
       watch(policies, ({ key }) => (key.endsWith(suffix) ? [key] : [])),
