@@ -1,18 +1,20 @@
 /** A Compose project whose objects release 0.6.0 has written, under today's leader and today's command. */
 
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { administrator, type Loose } from "../../src/apiserver/testing/test-api.ts";
 import { converted } from "../../src/capabilities/compose/contract/testing/converted.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
-import { changeFiles } from "../support/git-server.ts";
+import { changeFiles, openGitServer } from "../support/git-server.ts";
 import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
 
 const released: Loose = JSON.parse(readFileSync(join(import.meta.dirname, "../fixtures/format-3/source.json"), "utf8"));
 const text: string = released.files["shop/compose.yaml"];
 const apps = "/apis/apps/v1/namespaces/default";
 const core = "/api/v1/namespaces/default";
+
+const held = "The Compose project shop stays as an earlier release applied it";
 
 let fleet: SourceFleet;
 
@@ -75,6 +77,57 @@ it("a source leaves the project as it is, also after other changes and under ano
   expect(await readRules()).toBeDefined();
   const { items } = (await fleet.api.get(`${core}/persistentvolumeclaims`)).body;
   expect(items.map(({ metadata }: Loose) => metadata.name)).toEqual(["db", "folder-data"]);
+});
+
+it("a git source holds the project through other commits, and through a mistake that is taken back", async () => {
+  using server = await openGitServer();
+  const revision = server.push(released.files);
+  await restoreObjects("bramble-source");
+  await fleet.create(`${core}/secrets`, { metadata: { name: "git" }, stringData: server.secret });
+  await fleet.addSource({ git: { url: server.url, branch: "main", secretName: "git" } });
+  await fleet.api.send(
+    "PATCH",
+    `${sourcesPath}/fleet/status`,
+    { status: { ...released.status, revision } },
+    mergePatch,
+  );
+  const before = await readProject();
+  expect(await fleet.round()).toContain(held);
+  server.push({ "other.yaml": configMap("other") });
+  expect(await fleet.round()).toContain(held);
+  server.push({ "shop/compose.yaml": text.replace("[back]", "[bakc]") });
+  expect(await fleet.round()).toMatch(/^Refused: .*bakc/);
+  server.push(released.files);
+  expect(await fleet.round()).toContain(held);
+  expect(await readProject()).toEqual(before);
+  server.push({ "shop/compose.yaml": text.replace("image: db", "image: db:2") });
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
+  expect(await readRules()).toBeDefined();
+});
+
+it("a leader with another copy of the folder asks for a check that leaves the project held", async () => {
+  await restoreSource();
+  const appliedTime = new Date(statSync(fleet.home).ctimeMs + 1_000).toISOString();
+  const status = { origin: `b2:${fleet.home}`, appliedTime };
+  await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status }, mergePatch);
+  expect(await fleet.round()).toMatch(/^Outdated: b1:\S+ cannot be compared with b2:.*: touch \S+$/);
+  const touchFolder = () => {
+    utimesSync(fleet.home, new Date(), new Date());
+    return fleet.round();
+  };
+  await expect.poll(touchFolder, { timeout: 10_000, interval: 500 }).toContain(held);
+});
+
+it("a source overwrites neither an object that a person has created, nor a project of the same name", async () => {
+  await fleet.create(`${core}/secrets`, { metadata: { name: "db-environment" }, stringData: { by: "hand" } });
+  await fleet.addSource({ folder: fleet.home });
+  expect(await fleet.round()).toMatch(/^Refused: .*the Secret db-environment exists already/);
+  await fleet.api.send("DELETE", `${core}/secrets/db-environment`);
+  await restoreObjects("bramble");
+  const before = await readProject();
+  changeFiles(fleet.home, { "shop/compose.yaml": "services: {till: {image: till}}" });
+  expect(await fleet.round()).toMatch(/^Refused: .*another project of this name has other services/);
+  expect(await readProject()).toEqual(before);
 });
 
 it("a source applies today's rules once a person accepts them", async () => {

@@ -21,7 +21,7 @@ export function holdProjects(
   objects: readonly PlainObject[],
   live: readonly PlainObject[],
 ): Holding {
-  const earlierProjects: EarlierProject[] = [];
+  const earlierProjects = listUnreadProjects(source, snapshot);
   const messages: string[] = [];
   for (const { key, changes, objects: converted } of snapshot.projects ?? []) {
     const own = objects.filter((object) => readProjectLabel(object) === key);
@@ -40,6 +40,15 @@ export function holdProjects(
     );
   }
   return { earlierProjects, messages };
+}
+
+/** Lists the recorded projects that may be missing only because of a mistake in a file. They keep their hash meanwhile. */
+export function listUnreadProjects(
+  { status }: ManifestSource,
+  { projects = [], failures }: Snapshot,
+): EarlierProject[] {
+  if (failures.length === 0) return [];
+  return (status.earlierProjects ?? []).filter(({ name }) => !projects.some(({ key }) => key === name));
 }
 
 /** Whether the project's files are those that the earlier release applied, and nobody has accepted today's rules. */

@@ -43,7 +43,7 @@ export function withoutApproval(source: ManifestSource, revision: string): Manif
 /** Why a user must approve this revision first; undefined if it may be applied. */
 export function findApprovalError(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
   const { spec, status } = source;
-  const { revision, origin, objects, isRewritten, changedMs } = snapshot;
+  const { revision, objects, isRewritten } = snapshot;
   if (isAccepted(source, revision)) return undefined;
   const shown = revisionName(source, revision);
   const accept = formatAcceptCommand(source, revision);
@@ -64,14 +64,26 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
       "Rewritten",
       `${shown} is not applied, because its recent history lacks the applied ${revisionName(source, status.revision ?? "")}, as after a forced push. Restore the branch, or accept the commit: ${accept}`,
     );
-  // A new leader reads the folder on its own board, whose copy may be older.
+  return findOlderCopyError(snapshot, source);
+}
+
+/** A new leader reads the folder on its own board, whose copy may be older than the one that was applied. */
+function findOlderCopyError({ revision, origin, changedMs, projects }: Snapshot, source: ManifestSource) {
+  const { spec, status } = source;
   const isOtherCopy = origin !== status.origin && status.origin?.endsWith(`:${spec.folder}`) === true;
-  if (isOtherCopy && changedMs !== undefined && changedMs < (parseTime(status.appliedTime ?? "") ?? 0))
+  if (!isOtherCopy || changedMs === undefined || changedMs >= (parseTime(status.appliedTime ?? "") ?? 0))
+    return undefined;
+  // Earlier releases recorded no files, and gave the same Compose files another revision. The message does not offer to
+  // accept the revision, because that would also restart the projects that are held.
+  if (projects !== undefined && status.files === undefined)
     return new SourceError(
       "Outdated",
-      `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${accept}`,
+      `${origin} cannot be compared with ${status.origin}, whose Compose files an earlier release has applied. Make sure that it has the same files, and then run on its board: touch ${spec.folder}`,
     );
-  return undefined;
+  return new SourceError(
+    "Outdated",
+    `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${formatAcceptCommand(source, revision)}`,
+  );
 }
 
 /** Describes how reading the files in another way than before would harm objects, and the remedies. */
