@@ -10,6 +10,10 @@ import { accountTransport } from "../../src/apiserver/authorization/account-tran
 import { administrator, type Loose } from "../../src/apiserver/testing/test-api.ts";
 import { SmallFleet } from "../../src/boards/testing/small-fleet.ts";
 import { convertProject } from "../../src/capabilities/compose/contract/convert/convert-project.ts";
+import {
+  imageVolumesKeptCondition,
+  startedWithoutClaims,
+} from "../../src/capabilities/compose/contract/image-volumes.ts";
 import { readKeptProject } from "../../src/capabilities/compose/contract/kept-project.ts";
 import { loadProject } from "../../src/capabilities/compose/contract/load/load-project.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
@@ -41,7 +45,11 @@ afterEach(async () => {
 
 function compose(line: string) {
   const connect = async () => connectionTo(api);
-  return brambleCommand(`compose ${line}`, { actions: { connect }, meanwhile: (delayMs) => fleet.pass(delayMs) });
+  return brambleCommand(`compose ${line}`, {
+    actions: { connect },
+    nowMs: fleet.test.clock.nowMs(),
+    meanwhile: (delayMs) => fleet.pass(delayMs),
+  });
 }
 
 /** Runs a command that must succeed, and returns its output. */
@@ -96,6 +104,72 @@ it("works for a user of one namespace, and down deletes only the volumes that Do
   await run("-p shop down -v");
   await fleet.pass(2_000);
   expect(await listNames(`${core}/persistentvolumeclaims`)).toEqual(["folder-data", "shared"]);
+});
+
+/** Runs a command, and lists the services that no longer have the pod which they had before it. */
+async function listEndedBy(line: string) {
+  const before = await listPods();
+  await run(line);
+  const after = (await listPods()).map(({ metadata }) => metadata.uid);
+  return before.flatMap(({ metadata, spec }) => (after.includes(metadata.uid) ? [] : spec.containers[0]?.name)).sort();
+}
+
+it("restarts, recreates and removes only the chosen services, and restarts those that follow them", async () => {
+  const services = `
+  db: {image: db, volumes: [db:/db]}
+  web: {image: web, depends_on: {db: {condition: service_started, restart: true}}}
+  mail: {image: mail, depends_on: [db], volumes: [mail:/mail, /srv:/srv]}`;
+  changeFiles(home, { "compose.yaml": `name: shop\nservices:${services}\nvolumes: {db: , mail: }` });
+  const wait = "--wait-timeout 15";
+  await run(`-f ${home} up ${wait}`);
+  expect(await listEndedBy("-p shop restart db")).toEqual(["db", "web"]);
+  await run(`-p shop start ${wait}`);
+  expect(await listEndedBy("-p shop restart --no-deps db")).toEqual(["db"]);
+  expect(await listEndedBy(`-f ${home} up ${wait}`)).toEqual([]);
+  expect(await listEndedBy(`-f ${home} up ${wait} --force-recreate --no-deps mail`)).toEqual(["mail"]);
+  expect(await run("-p shop down mail --dry-run")).toMatch(/claims of shop: mail\n$/);
+  expect(await listEndedBy("-p shop down -v mail")).toEqual(["mail"]);
+  await fleet.pass(2_000);
+  const core = "/api/v1/namespaces/shop";
+  expect(await listNames(`${core}/persistentvolumeclaims`)).toEqual(["db", "same-board"]);
+  expect(await listNames(`${core}/services`)).toEqual(["db", "db-address", "web", "web-address"]);
+});
+
+it("ends a pod with the only copy of some data only with the option that its refusal names", async () => {
+  const conditions = [
+    {
+      type: imageVolumesKeptCondition,
+      status: "False" as const,
+      reason: startedWithoutClaims,
+      message: "its data is in no claim",
+    },
+  ];
+  for (const board of fleet.boards.values()) board.statusOf = () => ({ phase: "Running", conditions });
+  changeFiles(home, { "compose.yaml": "name: shop\nservices: {db: {image: db}}" });
+  await run(`-f ${home} up`);
+  await fleet.pass(2_000);
+  const before = await listPods();
+  for (const word of ["stop", "restart", "down"])
+    expect((await compose(`-p shop ${word}`)).err).toMatch(/use --force\n/);
+  expect((await compose(`-f ${home} up --force-recreate`)).err).toMatch(/use --force-conflicts\n/);
+  await fleet.pass(2_000);
+  expect(await listPods()).toEqual(before);
+  expect(await listEndedBy("-p shop down --force")).toEqual(["db"]);
+});
+
+it("does not remove another namespace's project of the same name when down is repeated", async () => {
+  const small = "name: shop\nservices: {db: {image: db, volumes: [db:/db]}}\nvolumes: {db: }";
+  changeFiles(home, { "compose.yaml": small, "theirs/compose.yaml": small });
+  await fleet.test.send("POST", "/api/v1/namespaces", { metadata: { name: "theirs" } });
+  await run(`-f ${home}/theirs up -n theirs`);
+  await run(`-f ${home} up`);
+  expect(await run(`-f ${home}/theirs down --dry-run`)).toContain("claims of theirs");
+  await run(`-f ${home} down`);
+  await run("-p shop down -v");
+  await fleet.pass(2_000);
+  expect((await compose(`-f ${home} down -v`)).err).toContain("add -p shop --namespace theirs");
+  expect((await listPods()).map(({ metadata }) => metadata.namespace)).toEqual(["theirs"]);
+  expect(await listNames("/api/v1/persistentvolumeclaims")).toEqual(["db"]);
 });
 
 it("stops a one-shot service, and runs it again as a Job that the next apply can replace", async () => {

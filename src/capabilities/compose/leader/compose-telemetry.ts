@@ -7,11 +7,11 @@ import { podOwner } from "../../../api/rules/pod-owner.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { projectLabel } from "../contract/annotations.ts";
+import { isBoardClaim } from "../contract/board-claim.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
 
 export const composeTelemetry: TelemetryExtension = () => ({
-  holdsNoData: ({ metadata: { name, labels } }) =>
-    labels?.[projectLabel] !== undefined && /^same-board(-\w+)?$/.test(name),
+  holdsNoData: ({ metadata: { name, labels } }) => labels?.[projectLabel] !== undefined && isBoardClaim(name),
   findInPod(found, pod) {
     const trouble = findDataLossRisk(pod);
     // All pods of a service share one entry.

@@ -52,7 +52,7 @@ export async function applyProject(session: ObjectSession, given: UpFlags, actio
     const unchanged = (await fetchWorkloads()).filter((after) =>
       before.some((each) => sameJson(describePods(each), describePods(after))),
     );
-    await restartWorkloads(session, unchanged, { names, force: forceConflicts });
+    await restartWorkloads(session, unchanged, { names, force: forceConflicts, forceOption: "--force-conflicts" });
   }
   await waitUntilReady(session, workloads, given);
 }

@@ -15,19 +15,22 @@ export interface EndFlags {
   /** The seconds that containers have to stop. */
   readonly timeout?: number;
   readonly force?: boolean;
+  /** The option that sets `force`, if it is not `--force`. */
+  readonly forceOption?: string;
 }
 
 /** How long to wait beyond a pod's grace period. */
 const marginSeconds = 60;
 
 /** Lists the pods that will end. Throws `UsageError` if one of them has the only copy of an image's `VOLUME`. */
-export async function listPodsToEnd(session: ObjectSession, workloads: readonly DataWorkload[], { force }: EndFlags) {
+export async function listPodsToEnd(session: ObjectSession, workloads: readonly DataWorkload[], flags: EndFlags) {
+  const { force, forceOption = "--force" } = flags;
   const pods = await listPods(session, workloads);
   for (const { metadata, status } of pods.filter(isPodActive)) {
     const unkept = findCondition(status.conditions, imageVolumesKeptCondition);
     if (unkept?.reason === startedWithoutClaims && !force)
       throw new UsageError(
-        `the pod ${metadata.name} would end, but ${unkept.message}. To discard that data, use --force`,
+        `the pod ${metadata.name} would end, but ${unkept.message}. To discard that data, use ${forceOption}`,
       );
     if (unkept !== undefined) session.io.err(`Warning: ${metadata.name}: ${unkept.message}\n`);
   }

@@ -75,26 +75,36 @@ export async function findProject(
   const found = (await listProjects(session, flags.namespace, usual)).filter(
     ({ name, namespace, key }) => name === written || key === toProjectKey(written, namespace),
   );
-  const project = chooseAmong(found, [usual, session.namespace]);
-  if (project !== undefined && paths !== undefined) refuseTwinFolder(project, paths);
+  const file = paths && toProjectPath(resolve(paths.paths[0]));
+  const preferred = [usual, session.namespace];
+  const project = chooseAmong(narrowToFile(found, file), preferred);
+  if (project !== undefined && file !== undefined) refuseOtherFile(project, file, preferred);
   return project ?? { name: written, namespace: usual, key: toProjectKey(written, usual), objects: [] };
 }
 
-/** Prefers a project that has services, and then the first of `namespaces`. */
+/** Keeps the projects that were applied from the file, if there are any, and of those the ones that have services. */
+function narrowToFile(found: readonly LiveProject[], file: string | undefined): readonly LiveProject[] {
+  const own = found.filter(({ key, objects }) => file !== undefined && findAppliedFile(key, objects) === file);
+  const active = own.filter(({ objects }) => parseWorkloads(objects).length > 0);
+  return [active, own].find(({ length }) => length > 0) ?? found;
+}
+
+/** Chooses by the order of `namespaces`, also a project without services: a second `down` must not find another one. */
 function chooseAmong(found: readonly LiveProject[], namespaces: readonly (string | undefined)[]) {
-  const active = found.filter(({ objects }) => parseWorkloads(objects).length > 0);
-  const candidates = active.length > 0 ? active : found;
-  const [preferred] = namespaces.flatMap((namespace) => candidates.filter((each) => each.namespace === namespace));
-  if (preferred !== undefined || candidates.length <= 1) return preferred ?? candidates[0];
-  const places = candidates.map(({ namespace }) => namespace).join(", ");
+  const [preferred] = namespaces.flatMap((namespace) => found.filter((each) => each.namespace === namespace));
+  if (preferred !== undefined || found.length <= 1) return preferred ?? found[0];
+  const places = found.map(({ namespace }) => namespace).join(", ");
   throw new UsageError(`the namespaces ${places} each have a project of this name: choose one with --namespace`);
 }
 
-function refuseTwinFolder({ name, key, objects }: LiveProject, { paths: [path] }: ProjectPaths): void {
+/** Throws `UsageError` if the project comes from another file, and may only have the same name. */
+function refuseOtherFile(project: LiveProject, file: string, preferred: readonly (string | undefined)[]): void {
+  const { name, namespace, key, objects } = project;
   const applied = findAppliedFile(key, objects);
-  if (applied !== undefined && areInTwinFolders(applied, toProjectPath(resolve(path)), isFileOnDisk))
+  if (applied === undefined || applied === file) return;
+  if (areInTwinFolders(applied, file, isFileOnDisk) || !preferred.includes(namespace))
     throw new UsageError(
-      `${path}: the project ${name} was applied from ${applied}: if you mean that one, add -p ${name}`,
+      `the project ${name} was applied from ${applied}, not from ${file}: if you mean that one, add -p ${name} --namespace ${namespace}`,
     );
 }
 

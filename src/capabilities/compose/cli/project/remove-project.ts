@@ -6,6 +6,7 @@ import { deleteObjects } from "../../../../cli/objects/delete-command.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { isBoardClaim } from "../../contract/board-claim.ts";
 import { hasCurrentRules } from "../../contract/earlier-rules.ts";
 import { readImageVolumeRecord } from "../../contract/image-volumes.ts";
 import { projectKinds } from "../../contract/is-compose.ts";
@@ -76,7 +77,9 @@ export async function removeProject(
   // The pods keep their names, files and isolation until they have ended.
   await waitUntilEnded(session, workloads, dryRun ? [] : pods, flags);
   await remove([...others, ...volumes]);
-  const kept = claims.filter((claim) => !volumes.includes(claim)).map(({ metadata }) => metadata.name);
+  const kept = claims
+    .filter((claim) => !volumes.includes(claim) && !isBoardClaim(claim.metadata.name))
+    .map(({ metadata }) => metadata.name);
   if (kept.length > 0) session.io.out(`The data stays in these claims of ${project.namespace}: ${kept.join(", ")}\n`);
 }
 

@@ -6,6 +6,7 @@ import { isWithin } from "../../../../lib/is-within.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { hostnameLabel } from "../../../rollouts/contract/values/variant.ts";
 import { appNameLabel } from "../annotations.ts";
+import { boardClaimName } from "../board-claim.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
@@ -56,9 +57,10 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
     const isNamed = unique.some(({ key, operator }) => key === hostnameLabel && operator === "In");
     const claims = new Set(group.flatMap((pod) => [...pod.claims]));
     if (!isNamed && (first !== undefined || (group.length > 1 && group.some((pod) => pod.meetsAtLocalhost)))) {
-      const claim = ["same-board", ...(unique.length > 0 ? [hashName(unique.map(formatRule).sort().join())] : [])].join(
-        "-",
-      );
+      const claim = [
+        boardClaimName,
+        ...(unique.length > 0 ? [hashName(unique.map(formatRule).sort().join())] : []),
+      ].join("-");
       addClaim(claim, "the board's paths", from ?? conversion.project.model, conversion);
       claims.add(claim);
       // Other projects may share this claim: it is empty, and serves only to keep pods on one board.
