@@ -19,12 +19,25 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { workloadKinds } from "../../compose/contract/workload-data.ts";
-import { type ManifestSource, manifestSourceResource, shortRevision, undoneReason } from "../contract/manifest-source.ts";
+import {
+  type ManifestSource,
+  manifestSourceResource,
+  shortRevision,
+  undoneReason,
+} from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound, hasApplied, type RoundOptions } from "./apply-round.ts";
 import { holdProjects, listUnreadProjects } from "./hold-projects.ts";
 import { type PlacementFacts, placeProjects } from "./place-projects.ts";
-import { buildSourceStatus, findApprovalError, type Round, revisionName, roundToCondition, type SyncCondition, withoutApproval } from "./plan.ts";
+import {
+  buildSourceStatus,
+  findApprovalError,
+  type Round,
+  revisionName,
+  roundToCondition,
+  type SyncCondition,
+  withoutApproval,
+} from "./plan.ts";
 import { type ReadSettings, type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { type Namespace, nameProjectServices, type Separation, separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
