@@ -98,8 +98,9 @@ export class IngressView {
       const pod = object.kind === "Pod" ? podSchema.safeParse(object).data : undefined;
       if (pod === undefined) return [];
       const name = `Pod ${pod.metadata.namespace}/${pod.metadata.name}`;
-      return hostPortsOf(pod).flatMap(({ protocol, port }): [number, string][] =>
-        protocol === "TCP" ? [[port, name]] : [],
+      return hostPortsOf(pod).flatMap(({ protocol, port, address }): [number, string][] =>
+        // A port at another address, such as localhost, takes none of the proxy's clients.
+        protocol === "TCP" && (address ?? this.#address) === this.#address ? [[port, name]] : [],
       );
     });
   }

@@ -6,6 +6,7 @@ const project = (a: string, b = "", networks = "{}") =>
 const at = (address: string) => `networks: {net: {ipv4_address: ${address}}}`;
 const bridge = "{net: {ipam: {driver: default, config: [{subnet: 172.20.0.0/24}]}}}";
 const macvlan = "{net: {driver: macvlan, driver_opts: {parent: eth0}, ipam: {config: [{subnet: 192.168.1.0/24}]}}}";
+const onBoard = { board: "shed", isOnBoard: true };
 
 describe("ipv4_address", () => {
   it("needs no warning on a bridge network, and leaves the LAN alone", () => {
@@ -51,8 +52,24 @@ it("does not warn of settings that work as with Docker", () => {
   expect(converted(project(names, "network_mode: host, ports: [80:80]")).notes).toEqual([]);
 });
 
+it("leaves the board's ports 80 and 443 to the Ingresses", () => {
+  const { template } = converted(project("ports: [80:80, 443:443, 443:443/udp, 53:53]"), onBoard);
+  expect(template("a").spec.containers[0].ports).toEqual([
+    { containerPort: 80, hostPort: 80, hostIP: "127.0.0.1" },
+    { containerPort: 443, hostPort: 443, hostIP: "127.0.0.1" },
+    { containerPort: 443, hostPort: 443, protocol: "UDP" },
+    { containerPort: 53, hostPort: 53 },
+  ]);
+});
+
+it("adds no host port for --board alone, because Pod Security may forbid it", () => {
+  const { spec } = converted(project("ports: [8080:80]"), { board: "shed" }).template("a");
+  expect(spec.containers[0].ports).toBeUndefined();
+  expect(JSON.stringify(spec.affinity)).toContain("shed");
+});
+
 it("publishes every port of a long range, and a container's port under two numbers", () => {
-  const { all, template } = converted(project("ports: [80:80, 81:80, '1000-1299:1000-1299/udp']"), { board: "shed" });
+  const { all, template } = converted(project("ports: [80:80, 81:80, '1000-1299:1000-1299/udp']"), onBoard);
   const balancers = all.filter(({ spec }) => spec?.type === "LoadBalancer");
   expect(balancers.map(({ spec }) => spec.ports.length)).toEqual([63, 63, 63, 63, 50]);
   expect(template("a").spec.containers[0].ports).toHaveLength(256);

@@ -83,7 +83,8 @@ export function publishPorts(
   const onlyHost = ports.filter(isOnlyHostPort);
   const balanced = ports.filter((port) => !isOnlyHostPort(port) && port.published !== undefined);
   // A Service answers neither at localhost nor, if it has an address of its own, at the board's. Host ports do.
-  const wanted = [...onlyHost, ...((isOnBoard || board !== undefined) && isSingle ? balanced : [])];
+  // A laptop's user gets none, because they need no localhost there, and Pod Security may forbid host ports.
+  const wanted = [...onlyHost, ...(isOnBoard && isSingle ? balanced : [])];
   const hostPorts = chooseHostPorts(wanted, conversion);
   const leftOver = onlyHost.filter((port) => !hostPorts.includes(port) && port.address === undefined);
   addPortServices("LoadBalancer", [...balanced, ...leftOver], pod, conversion);
@@ -104,12 +105,19 @@ export function publishPorts(
       balanced[0].value,
       "the service may run on another board, and then does not answer at localhost here: use sudo, or name this board with --board",
     );
-  return hostPorts.map(({ target, published = target, address, protocol }) => ({
+  const limited = hostPorts.map((port) => (balanced.includes(port) ? spareIngressPort(port) : port));
+  return limited.map(({ target, published = target, address, protocol }) => ({
     containerPort: target,
     hostPort: published,
     hostIP: address,
     protocol,
   }));
+}
+
+/** Limits a host port of the Ingresses to localhost. The LoadBalancer serves the other addresses if the port is free. */
+function spareIngressPort(port: Port): Port {
+  const isWebPort = port.protocol === undefined && (port.published === 80 || port.published === 443);
+  return isWebPort ? { ...port, address: "127.0.0.1" } : port;
 }
 
 /** Chooses one host port for each container port and protocol, because server-side apply uses those as the key. */
