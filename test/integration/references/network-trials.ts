@@ -14,13 +14,21 @@ function join(tenant: Tenant, name: string, service: string, network = "{}") {
   return tenant.tryCreate("Service", member.metadata.name, member);
 }
 
+/** Creates the policy that the conversion gives to a service. */
+function isolate(tenant: Tenant, app: string) {
+  return tenant.create("NetworkPolicy", `${app}-networks`, {
+    spec: { podSelector: { matchLabels: { "app.kubernetes.io/name": app } } },
+  });
+}
+
 export const networkTrials: Trials = {
   async "Compose networks"({ fleet, shop, team }) {
     const onIot = "networks: [iot]";
     const external = "{external: true}";
     const readGrant = async (name: string) =>
       JSON.parse((await team.find("Service", name)).metadata.annotations[grantKey]);
-    const shared = [{ name: "iot", namespace: "shop", internal: true }];
+    const namespaceUid = (await shop.find("Namespace", "shop")).metadata.uid;
+    const shared = [{ name: "iot", namespace: "shop", namespaceUid, internal: true }];
     await join(shop, "broker", `${onIot}, container_name: vpn`, "{name: iot, internal: true}");
     await expectRefused(join(team, "flows", onIot, external), "the network iot belongs to the namespace shop");
     await expectRefused(join(team, "flows", onIot, "{name: iot}"), "the network iot belongs to the namespace shop");
@@ -41,9 +49,13 @@ export const networkTrials: Trials = {
     expect((await readGrant("flows-address")).networks).toEqual(shared);
     const describePolicy = async (tenant: Tenant, app: string) =>
       JSON.stringify((await tenant.find("NetworkPolicy", `${app}-shared-networks`))?.spec ?? {});
+    await isolate(shop, "broker");
     await fleet.until("the owner admits the user", async () =>
       (await describePolicy(shop, "broker")).includes("flows"),
     );
+    // A Service alone opens no pod.
+    expect(await describePolicy(team, "flows")).toBe("{}");
+    await isolate(team, "flows");
     await fleet.until("the user admits the owner", async () =>
       (await describePolicy(team, "flows")).includes("broker"),
     );
@@ -54,5 +66,24 @@ export const networkTrials: Trials = {
     await team.patch("Service", "flows-address", annotated({ edited: "yes" }));
     expect((await readGrant("flows-address")).networks).toEqual(shared);
     expect(await describePolicy(team, "flows")).toContain("Egress");
+
+    // An administrator is warned of a name that the user took first.
+    await join(team, "first", onIot, "{name: proxy}");
+    const { warnings } = await join(shop, "later", onIot, "{name: proxy}");
+    expect(warnings).toEqual([expect.stringContaining("belongs to a user of the namespace team")]);
+
+    // A new namespace does not inherit the members of a deleted one's network.
+    await shop.create("Namespace", "lent");
+    await join(shop.in("lent"), "old", "networks: [default]");
+    expect((await join(shop, "stays", onIot, "{external: true, name: old_default}")).warnings ?? []).toEqual([]);
+    await fleet.test.send("DELETE", "/api/v1/namespaces/lent");
+    await fleet.until("the name is free", async () => (await shop.tryCreate("Namespace", "lent")).status === 201);
+    await shop.in("lent").create("RoleBinding", "user", {
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "admin" },
+      subjects: [{ kind: "ServiceAccount", namespace: "team", name: "user" }],
+    });
+    await fleet.until("the user has it", async () => (await join(team.in("lent"), "new", onIot)).status === 201);
+    await expectRefused(join(team.in("lent"), "old", "networks: [default]"), "still has services in shop");
+    expect((await join(shop.in("lent"), "old", "networks: [default]")).status).toBe(201);
   },
 };

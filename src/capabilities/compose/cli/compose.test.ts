@@ -299,26 +299,44 @@ it("an account that may not list claims applies a project, which keeps its own c
   expect(template.spec.volumes[0].persistentVolumeClaim.claimName).toBe("shop-db");
 });
 
-it("applies nothing of a project that joins a network of a namespace that the user may not enter", async () => {
-  const project = (name: string) =>
-    `name: ${name}\nservices:\n  ${name}: {image: a, networks: [proxy]}\nnetworks: {proxy: {external: true}}`;
-  changeFiles(home, { "compose.yaml": project("shop") });
-  expect(await bramble("apply")).toMatchObject({ code: 0, err: "" });
+/** Applies the project as an account that may use these API groups in the namespace `default`. */
+async function applyAsUser(apiGroups: readonly string[]) {
   const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
   const metadata = { name: "user" };
-  await fleet.send("POST", `${rbac}/roles`, {
-    metadata,
-    rules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
-  });
+  await fleet.send("POST", `${rbac}/roles`, { metadata, rules: [{ verbs: ["*"], apiGroups, resources: ["*"] }] });
   await fleet.send("POST", `${rbac}/rolebindings`, {
     metadata,
     roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "user" },
     subjects: [{ kind: "ServiceAccount", namespace: "default", name: "user" }],
   });
-  changeFiles(home, { "compose.yaml": project("blog") });
   const connect = async () => connectionTo(accountTransport(fleet.api, { namespace: "default", name: "user" }));
-  const actions = { connect, boardOfFleet: async () => undefined };
-  const { code, out, err } = await brambleCommand(`apply -n default -f ${home}`, { actions });
+  return brambleCommand(`apply -n default -f ${home}`, { actions: { connect, boardOfFleet: async () => undefined } });
+}
+
+it("applies a project without isolation for an account that may not write NetworkPolicies", async () => {
+  changeFiles(home, file(web));
+  expect(await applyAsUser(["", "apps"])).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("deployment.apps/web created"),
+    err: expect.stringContaining("do not isolate"),
+  });
+});
+
+it("applies nothing of a project with an address on the LAN that the user may not take", async () => {
+  const networks = "networks: {lan: {driver: macvlan}}";
+  changeFiles(home, {
+    "compose.yaml": `services: {a: {image: a, networks: {lan: {ipv4_address: 192.0.2.5}}}}\n${networks}`,
+  });
+  expect(await applyAsUser(["*"])).toMatchObject({ code: 1, out: "", err: expect.stringContaining("ipv4_address") });
+});
+
+it("applies nothing of a project that joins a network of a namespace that the user may not enter", async () => {
+  const project = (name: string) =>
+    `name: ${name}\nservices:\n  ${name}: {image: a, networks: [proxy]}\nnetworks: {proxy: {external: true}}`;
+  changeFiles(home, { "compose.yaml": project("shop") });
+  expect(await bramble("apply")).toMatchObject({ code: 0, err: "" });
+  changeFiles(home, { "compose.yaml": project("blog") });
+  const { code, out, err } = await applyAsUser(["*"]);
   expect(err).toMatch(/compose.yaml:3: .*the network proxy belongs to the namespace shop/);
   expect({ code, out }).toEqual({ code: 1, out: "" });
 });

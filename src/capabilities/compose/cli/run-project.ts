@@ -26,7 +26,7 @@ import { fetchLiveObjects, ignoreForbidden, readLiveObjects } from "./live-objec
 import { readWorkloadState } from "./project/workload-state.ts";
 import type { ProjectPaths } from "./read-input.ts";
 import { isFileOnDisk, printNotes, type ReadProject, readProject } from "./read-project.ts";
-import { refuseForbiddenNetworks } from "./refused-networks.ts";
+import { findForbiddenPolicies, refuseForbiddenNetworks } from "./refused-networks.ts";
 import { deleteFailedRuns } from "./run-again.ts";
 import { setStopped } from "./set-stopped.ts";
 import { warnOfSource } from "./source-warning.ts";
@@ -78,7 +78,10 @@ export async function prepareProject(
   await refuseDataLoss(session, converted, flags);
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);
-  const objects = converted.objects.map(({ object }) => object).filter(({ kind }) => kind !== forbidden?.kind);
+  const policies = await findForbiddenPolicies(session, converted, flags.fieldManager);
+  const objects = converted.objects
+    .map(({ object }) => object)
+    .filter((object) => object.kind !== forbidden?.kind && !policies.includes(object));
   const own = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));
   await warnOfSource(session, own);
   await announceRestarts(session, objects, live, flags.fieldManager);

@@ -36,7 +36,17 @@ export function isSharing({ networks, networkOf }: NetworkRequest): boolean {
 
 const grantSchema = z.object({
   /** Each network with the namespace that it belongs to. Networks of equal names in two namespaces are separate. */
-  networks: z.array(z.object({ name: z.string(), namespace: z.string(), internal: z.boolean() })),
+  networks: z.array(
+    z.object({
+      name: z.string(),
+      namespace: z.string(),
+      /** Distinguishes the namespace from a later one with the same name. */
+      namespaceUid: z.string().optional(),
+      internal: z.boolean(),
+    }),
+  ),
+  /** Whether the request came from a user who may create pods only in some namespaces. */
+  isByLimitedUser: z.boolean().optional(),
   /** The namespace of the container that `networkOf` names. */
   containerIn: z.string().optional(),
 });
@@ -81,6 +91,9 @@ export function mayAwaitNetworkOwner(service: Annotated): boolean {
     (network) => network.scope === "external" && network.name.includes("_") && !isNamedAfterNamespace(network),
   );
 }
+
+/** Ends the name of the NetworkPolicy that opens a service to the networks of its own project. */
+export const projectPolicySuffix = "-networks";
 
 /** Identifies a network in the fleet. */
 export function formatNetworkKey({ namespace, name }: GrantedNetwork): string {

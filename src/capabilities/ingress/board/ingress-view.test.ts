@@ -4,13 +4,13 @@ import { IngressView } from "./ingress-view.ts";
 
 it("gives up a port for a pod's host port, but not for one at localhost", () => {
   const view = new IngressView({ node: "b1", address: "192.0.2.1" });
-  const metadata = { name: "web", namespace: "home" };
+  const metadata = { name: "web", namespace: "home", resourceVersion: "1" };
   const spec = { ingressClassName: "bramble", defaultBackend: { service: { name: "web", port: { number: 80 } } } };
   const ingress = { apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata, spec };
   const ingressClass = {
     apiVersion: ingress.apiVersion,
     kind: "IngressClass",
-    metadata: { name: "bramble" },
+    metadata: { name: "bramble", resourceVersion: "1" },
     spec: { controller: ownController },
   };
   const ports = [

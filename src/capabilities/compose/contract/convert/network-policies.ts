@@ -1,6 +1,7 @@
 /** Converts a project's networks to NetworkPolicies. The leader adds the members from other projects. */
 import { proxyNamespaces } from "../../../../api/rules/network-policy/proxy-peers.ts";
 import { appNameLabel } from "../annotations.ts";
+import { projectPolicySuffix } from "../networks.ts";
 import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { isOnLan } from "./fixed-addresses.ts";
@@ -28,7 +29,7 @@ export function addNetworkPolicies(pods: readonly PodWithPorts[], conversion: Co
       throw ports[0].value.error(`${pod.main.key} uses the network of ${pod.networkOf}: publish this port there`);
     const peers = members.filter((other) => shareNetwork(networks, other.networks)).map(({ name }) => name);
     // A pod without networks may exchange nothing. Earlier releases gave that policy the pod's own name.
-    const name = networks.length === 0 ? pod.name : `${pod.name}-networks`;
+    const name = networks.length === 0 ? pod.name : `${pod.name}${projectPolicySuffix}`;
     const rules =
       networks.length === 0
         ? { policyTypes: ["Ingress", "Egress"] }
@@ -50,7 +51,7 @@ export function addNetworkPolicies(pods: readonly PodWithPorts[], conversion: Co
   if (first !== undefined)
     conversion.noteChange(
       first.pod.main,
-      "other projects and pods now reach only published ports, and the services of a network reach one another whatever your own NetworkPolicies allow: to open another port, publish it, share a network, or add a NetworkPolicy",
+      "other projects and pods now reach only published ports, and the services of a network reach one another whatever your own NetworkPolicies allow: to open another port, publish it, share a network, or add a NetworkPolicy. Multicast and broadcasts no longer pass between the pods of its boards: for those, use network_mode: host",
     );
 }
 

@@ -4,11 +4,14 @@
  */
 import { ApiError } from "../../../../api/api-error.ts";
 import { isService } from "../../../../api/kinds/kind-guards.ts";
+import { namespaceResource } from "../../../../api/kinds/namespace.ts";
 import { type Service, serviceResource } from "../../../../api/kinds/service.ts";
 import { forbidden } from "../../../../api/validation/cause.ts";
 import type { AdmissionContext, AdmissionRequest, MutatingStep } from "../../../../apiserver/admission/admission.ts";
 import { hasRight } from "../../../../apiserver/admission/has-right.ts";
+import { objectKey } from "../../../../apiserver/storage/object-key.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
 import {
   type GrantedNetwork,
   isNamedAfterNamespace,
@@ -29,6 +32,8 @@ interface Joining {
   readonly namespace: string;
   /** The Service's networks before this request. */
   readonly before: Membership | undefined;
+  /** Whether the user may create pods only in some namespaces. */
+  readonly isLimited: boolean;
   /** All other members in the fleet, the oldest first. */
   readonly others: readonly Member[];
 }
@@ -59,12 +64,22 @@ async function decideGrant(
   wanted: NetworkRequest,
 ): Promise<NetworkGrant> {
   const { namespace = "", oldObject } = request;
-  const others = isSharing(wanted) ? await readOtherMembers(context, request) : [];
-  const joining = { context, request, namespace, others, before: oldObject && readMembership(oldObject.metadata) };
+  const before = oldObject && readMembership(oldObject.metadata);
+  const isUnchanged = oldObject && before && sameJson(networkRequest.read(oldObject).value, wanted);
+  const isLimited = !(await mayCreatePods({ context, request }, undefined));
+  const concernsOthers = isSharing(wanted) || (isLimited && !isUnchanged);
+  const others = concernsOthers ? await readOtherMembers(context, request) : [];
+  const joining = { context, request, namespace, others, before, isLimited };
   return {
     networks: await Promise.all(wanted.networks.map((network) => grantNetwork(network, joining))),
     containerIn: wanted.networkOf === undefined ? undefined : await grantContainer(wanted.networkOf, joining),
+    isByLimitedUser: isUnchanged ? before.isByLimitedUser : isLimited || undefined,
   };
+}
+
+/** Without `namespace`, checks the right for the whole fleet. */
+function mayCreatePods({ context, request }: Pick<Joining, "context" | "request">, namespace: string | undefined) {
+  return hasRight(context, request, { verb: "create", group: "", resource: "pods", namespace: namespace ?? "" });
 }
 
 async function readOtherMembers({ fleet }: AdmissionContext, request: AdmissionRequest): Promise<readonly Member[]> {
@@ -79,26 +94,60 @@ async function readOtherMembers({ fleet }: AdmissionContext, request: AdmissionR
 
 async function grantNetwork(wanted: RequestedNetwork, joining: Joining): Promise<GrantedNetwork> {
   const { name, scope, internal = false } = wanted;
-  if (scope === "project") return { name, namespace: joining.namespace, internal };
+  const isPossible = (each: GrantedNetwork) =>
+    each.name === name && (scope !== "project" || each.namespace === joining.namespace);
   const namesakes = joining.others.flatMap((member) =>
-    member.networks.filter((each) => each.name === name).map((network) => ({ network, joinedFrom: member.namespace })),
+    member.networks.filter(isPossible).map((network) => ({ network, member })),
   );
   // A namespace that has entered the network stays in it, and needs no right for its further services.
   const entered =
-    joining.before?.networks.find((each) => each.name === name && each.scope !== "project") ??
-    namesakes.find(({ joinedFrom }) => joinedFrom === joining.namespace)?.network;
+    joining.before?.networks.find((each) => isPossible(each) && (each.scope === "project") === (scope === "project")) ??
+    namesakes.find(({ member }) => member.namespace === joining.namespace)?.network;
   const existing = entered ?? namesakes[0]?.network;
   const namespace = existing?.namespace ?? joining.namespace;
-  const declarations = namesakes.flatMap(({ network, joinedFrom }) =>
-    network.scope !== "external" && joinedFrom === network.namespace ? network : [],
+  const declarations = namesakes.flatMap(({ network, member }) =>
+    network.scope !== "external" && member.namespace === network.namespace ? network : [],
   );
   const declared = declarations.find((each) => each.namespace === namespace);
   const late = scope === "external" && declared === undefined && (await findLateOwner(name, declarations, joining));
-  if (late) return { name, namespace: late.namespace, internal: late.internal };
-  if (entered === undefined && namespace !== joining.namespace && !(await mayJoin({ name, namespace }, joining)))
-    throw ApiError.forbidden(joining.request.resource, joining.request.name, describeMissingRight(name, namespace));
-  if (scope === "named") return { name, namespace, internal };
-  return { name, namespace, internal: (declared ?? existing)?.internal ?? false };
+  if (late) return { name, namespace: late.namespace, namespaceUid: late.namespaceUid, internal: late.internal };
+  const members = namesakes.filter(({ network }) => network.namespace === namespace);
+  const namespaceUid = entered ? entered.namespaceUid : await enterNetwork(name, namespace, members, joining);
+  if (scope !== "external") return { name, namespace, namespaceUid, internal };
+  return { name, namespace, namespaceUid, internal: (declared ?? existing)?.internal ?? false };
+}
+
+/** Checks the rights for a namespace's first service on a network. Returns the uid of the network's namespace. */
+async function enterNetwork(
+  name: string,
+  namespace: string,
+  members: readonly { readonly network: GrantedNetwork; readonly member: Member }[],
+  joining: Joining,
+): Promise<string | undefined> {
+  const { context, request } = joining;
+  if (namespace !== joining.namespace && !(await mayJoin({ name, namespace }, joining)))
+    throw ApiError.forbidden(request.resource, request.name, describeMissingRight(name, namespace));
+  const uid = (await context.fleet.get(objectKey(namespaceResource, { name: namespace })))?.object.metadata.uid;
+  // A new namespace does not inherit the members that joined a deleted one of the same name.
+  for (const { member } of members.filter(({ network }) => network.namespaceUid !== uid))
+    if (!(await mayCreatePods(joining, member.namespace)))
+      throw ApiError.forbidden(
+        request.resource,
+        request.name,
+        `the network ${name} of an earlier namespace ${namespace} still has services in ${member.namespace}, in which you may not create pods: give your network another name`,
+      );
+  const owners = members.map(({ member }) => member).filter((member) => member.namespace === namespace);
+  warnOfLimitedUser(`the network ${name}`, owners, joining);
+  return uid;
+}
+
+/** Warns an administrator, whose rights let a project join whatever a namespace's user has given the name first. */
+function warnOfLimitedUser(subject: string, owners: readonly Member[], { request, isLimited }: Joining): void {
+  const owner = owners.find(({ isByLimitedUser }) => isByLimitedUser);
+  if (owner !== undefined && !isLimited)
+    request.warn(
+      `${subject} belongs to a user of the namespace ${owner.namespace}, whose pods then reach every port of your services on it: if you do not mean to share it, use another name`,
+    );
 }
 
 /**
@@ -128,7 +177,8 @@ function describeMissingRight(name: string, namespace: string): string {
 }
 
 /** Returns the namespace of the container whose network the Service's pod may use. */
-async function grantContainer(name: string, { context, request, namespace, before, others }: Joining): Promise<string> {
+async function grantContainer(name: string, joining: Joining): Promise<string> {
+  const { request, namespace, before, others } = joining;
   const holders = others.filter(({ containers, networks }) => containers?.includes(name) && networks.length > 0);
   const places = new Set(holders.map((holder) => holder.namespace));
   const granted = before?.networkOf === name ? before.containerIn : undefined;
@@ -146,7 +196,8 @@ async function grantContainer(name: string, { context, request, namespace, befor
     throw refuse(
       `the namespaces ${place} and ${second} both have a container ${name}: change the container_name of one`,
     );
-  if (await hasRight(context, request, { verb: "create", group: "", resource: "pods", namespace: place })) return place;
+  warnOfLimitedUser(`the network of the container ${name}`, holders, joining);
+  if (await mayCreatePods(joining, place)) return place;
   throw refuse(
     `the container ${name} is in the namespace ${place}, in which you may not create pods: run that container in your own project`,
   );

@@ -8,12 +8,13 @@ import { defineController, oldAndNewObjects, watch } from "../../../../client/de
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { controllerReference } from "../../../../controllers/pod-from-template.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { formatNetworkKey } from "../../contract/networks.ts";
+import { formatNetworkKey, projectPolicySuffix } from "../../contract/networks.ts";
 import { listMembers, type Member } from "./members.ts";
 import { describeMissedNetworks, planSharedNetworks } from "./plan.ts";
 
 const suffix = "-shared-networks";
 
+const replaceSuffix = (key: string, from: string, to: string) => `${key.slice(0, -from.length)}${to}`;
 const formatPolicyKey = ({ namespace, app }: Member) => `${namespace}/${app}${suffix}`;
 const listPolicyKeys = (service: Service) => listMembers([service]).map(formatPolicyKey);
 const listNetworkNames = (service: Service) =>
@@ -43,7 +44,9 @@ export function sharedNetworksController(context: ControllerContext): Controller
     const [member] = listMembers(servicesByPolicy.get(key)).toSorted((one, other) =>
       one.service.metadata.name.localeCompare(other.service.metadata.name),
     );
-    const spec = member && planMember(member);
+    // Only extend the project's own policy. The right to write a Service must not be enough to open or close pods.
+    const isIsolated = policies.cache.get(replaceSuffix(key, suffix, projectPolicySuffix)) !== undefined;
+    const spec = member && isIsolated ? planMember(member) : undefined;
     const stored = policies.cache.get(key);
     const isOwn = stored === undefined || controllerOf(stored)?.kind === serviceResource.kind;
     if (member === undefined || spec === undefined) {
@@ -80,7 +83,10 @@ export function sharedNetworksController(context: ControllerContext): Controller
           .flatMap((service) => [service, ...findNamesakes(service)])
           .flatMap(listPolicyKeys),
       ),
-      watch(policies, ({ key }) => (key.endsWith(suffix) ? [key] : [])),
+      watch(policies, ({ key }) => [
+        ...(key.endsWith(suffix) ? [key] : []),
+        ...(key.endsWith(projectPolicySuffix) ? [replaceSuffix(key, projectPolicySuffix, suffix)] : []),
+      ]),
     ],
     reconcile,
   });
