@@ -193,7 +193,7 @@ function addIngress(router: Router, all: readonly Router[], { pod, labels, conve
   const issuer = hosts.length > 0 && certificateResolver ? toKubernetesName(certificateResolver) : undefined;
   const users = middlewares.passwords && `${name}-users`;
   if (users !== undefined) {
-    const auth = encodeBase64(new TextEncoder().encode(middlewares.passwords?.join("\n")));
+    const auth = encodeBase64(new TextEncoder().encode(middlewares.passwords?.join("\n") ?? ""));
     conversion.add({ apiVersion: "v1", kind: "Secret", name: users, ...object }, { data: { auth } });
   }
   const wide = routes.filter((route) => mustMatchLongerNames(route, router, all));
