@@ -75,6 +75,8 @@ export interface RuntimeContainerSpec {
   readonly args: readonly string[] | undefined;
   /** Environment variables in the form `NAME=value`. */
   readonly env: readonly string[];
+  /** Names of the image's variables that the container does not get, unless `env` has them. */
+  readonly unsetVariables?: readonly string[] | undefined;
   readonly workingDir: string | undefined;
   /** The user id with an optional group id: `1000` or `1000:1000`. */
   readonly user: string | undefined;

@@ -37,7 +37,8 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
     Labels: { ...spec.labels },
     ...(spec.command !== undefined && { Entrypoint: [...spec.command] }),
     ...(spec.args !== undefined && { Cmd: [...spec.args] }),
-    Env: [...spec.env],
+    // A name without a value removes the image's variable.
+    Env: [...(spec.unsetVariables ?? []), ...spec.env],
     ...(spec.workingDir !== undefined && { WorkingDir: spec.workingDir }),
     ...(spec.user !== undefined && { User: spec.user }),
     ...(spec.hostname !== undefined && { Hostname: spec.hostname }),

@@ -73,6 +73,7 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     entrypoint: spec.command,
     command: spec.args,
     env: Object.fromEntries(spec.env.map((entry) => entry.split(/=(.*)/s))),
+    unsetenv: spec.unsetVariables,
     work_dir: spec.workingDir,
     create_working_dir: true,
     user: spec.user,

@@ -15,7 +15,7 @@ import {
   userAnnotation,
 } from "../contract/annotations.ts";
 import { dataLossCondition, imageVolumesAnnotation, imageVolumesKeptCondition } from "../contract/image-volumes.ts";
-import { hideApiVariables } from "./api-variables.ts";
+import { addDockerDefaults } from "./docker-defaults.ts";
 import { createLifecycleHooks } from "./lifecycle/lifecycle-hooks.ts";
 import { UnkeptVolumes } from "./unkept-volumes.ts";
 
@@ -47,7 +47,7 @@ export function composeExtension({ context }: ExtensionHost): AgentExtension {
         ? (await import("./engine-settings.ts")).readEngineAdditions(pod, container.name)
         : {};
       const user = ownValue(pod.metadata.annotations, userAnnotation(container.name));
-      return hideApiVariables(pod, container, { ...additions, user });
+      return addDockerDefaults(pod, container, { ...additions, user });
     },
     async podObserved(pod, observed) {
       if (!hasAnnotation(pod, imageVolumesAnnotation)) return;

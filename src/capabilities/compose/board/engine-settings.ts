@@ -25,12 +25,13 @@ export function readEngineAdditions(pod: Pod, containerName: string): ContainerA
 }
 
 function withSettings(spec: RuntimeContainerSpec, settings: EngineSettings): RuntimeContainerSpec {
-  const { ulimits, deviceRules, hostNamespaces, runtime, logBytesMax, noNewPrivileges } = settings;
+  const { ulimits, deviceRules, hostNamespaces, runtime, logBytesMax, noNewPrivileges, unsetVariables } = settings;
   const { pidsMax, cpuset, memoryAndSwapBytes, cpuShares, oomScoreAdjust } = settings;
   return {
     // First, so that the pod's RuntimeClass takes precedence.
     ...(runtime !== undefined && { runtime }),
     ...spec,
+    unsetVariables,
     ulimits,
     deviceRules,
     hostNamespaces,

@@ -24,6 +24,8 @@ export const engineSettingsSchema = z
     logBytesMax: z.int().min(2),
     /** Names of groups in the image's /etc/group. */
     groups: z.array(z.string().regex(/^[\w.-]+$/)),
+    /** Names of the image's variables that the container does not get. */
+    unsetVariables: z.array(z.string().regex(/^[^=]+$/)),
     noNewPrivileges: z.literal(true),
     deviceRules: z.array(z.string().regex(deviceRulePattern)),
     /** The limit of memory and swap together. */
@@ -47,7 +49,7 @@ export function engineSettingsAnnotation(container: string) {
  */
 export const privilegePath = "/dev";
 
-const plainSettings = ["ulimits", "pidsMax", "cpuset", "logBytesMax", "groups", "noNewPrivileges"];
+const plainSettings = ["ulimits", "pidsMax", "cpuset", "logBytesMax", "groups", "unsetVariables", "noNewPrivileges"];
 
 /** Lists the settings that give access to the board, or more of its resources than the pod has requested. */
 export function listPrivilegedSettings(settings: EngineSettings): string[] {

@@ -10,6 +10,7 @@ it.each([
   ["deploy: {resources: {limits: {pids: 9}}}", { pidsMax: 9 }, false],
   ["logging: {options: {max-size: 1k, max-file: 3}}", { logBytesMax: 3072 }, false],
   ["group_add: [render, video]", { groups: ["render"] }, false],
+  ["environment: [UNSET, EMPTY=]", { unsetVariables: ["UNSET"] }, false],
   ["mem_limit: 1m\nmemswap_limit: 2m", { memoryAndSwapBytes: 2 << 20 }, true],
   ["uts: host\nruntime: nvidia", { hostNamespaces: ["uts"], runtime: "nvidia" }, true],
 ])("passes %j to the engine, and shows privileges to Pod Security", (lines, settings, isPrivileged) => {
@@ -56,6 +57,8 @@ it("gives a writable file from git to the service's user", () => {
 });
 
 it.each([
+  service("post_start: [{command: a, privileged: false}]"),
+  `${service("networks: [n]")}networks: {n: {enable_ipv4: true}}`,
   `${service("security_opt: [label:disable]\nuserns_mode: host\nattach: false")}volumes: {unused: }`,
   `${service("volumes: [{type: volume, source: v, target: /v, volume: {labels: {a: b}}}]")}volumes: {v: {labels: [a]}}`,
   service("volumes: [/dev/net/tun:/dev/net/tun]\nlabels: [traefik.enable=false, traefik.port=80]"),

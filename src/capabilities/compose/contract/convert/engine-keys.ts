@@ -23,6 +23,7 @@ export function addEngineSettings(service: Value, pod: DraftPod, conversion: Con
     pidsMax: pids === undefined || pids.asNumber() <= 0 ? undefined : pids.asCount(),
     cpuset: readSetting("cpuset", service.get("cpuset"), "numbers of CPUs, such as 0-2,4"),
     logBytesMax: readLogLimit(service.get("logging"), conversion),
+    unsetVariables: omitIfEmpty(listUnsetVariables(service)),
     ...readEngineSecurity(service),
     deviceRules: omitIfEmpty(service.itemsAt("device_cgroup_rules").map(readDeviceRule)),
     memoryAndSwapBytes: readSwapLimit(service),
@@ -51,6 +52,12 @@ function readSetting<Name extends keyof EngineSettings>(name: Name, value: Value
   const settings = readings.find(({ success }) => success)?.data;
   if (settings === undefined) throw value.error(`${value.key} is ${value.quotedText()}: write ${expected}`);
   return settings[name];
+}
+
+/** A variable that has no value in the file, the shell or `.env` removes the image's variable. */
+function listUnsetVariables(service: Value): string[] {
+  const variables = service.get("environment")?.entries() ?? [];
+  return variables.flatMap(([name, value]) => (value.data === null && /^[^=]+$/.test(name) ? name : []));
 }
 
 function readUlimit([name, value]: readonly [string, Value]) {

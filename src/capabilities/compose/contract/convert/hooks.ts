@@ -45,6 +45,8 @@ function readHook(hook: Value, service: Value, conversion: Conversion) {
         value,
         `everyone who may view the pod can read the hook's variable ${name}: move it to the service's environment, which keeps it in a Secret`,
       );
+  // Only `privileged: true` has no effect, and gets a warning.
+  if (hook.map().get("privileged")?.asBoolean() === false) hook.get("privileged");
   return {
     command: words.map((word) => word.text()),
     user: hook.get("user")?.text() || undefined,

@@ -7,13 +7,23 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
-export function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod) {
+function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod) {
   let name = toKubernetesName(mountPath);
   while (pod.volumes.has(name)) name = toKubernetesName(`${name}-memory`);
   pod.volumes.set(name, {
     emptyDir: { medium: "Memory", sizeLimit: bytes > 0 ? formatByteQuantity(bytes) : undefined },
   });
   return { name, mountPath };
+}
+
+export function convertSharedMemory(size: Value, pod: DraftPod, conversion: Conversion): Fields {
+  const mount = addMemoryVolume("/dev/shm", parseByteSize(size), pod);
+  pod.addToJsonAnnotation(tmpfsOptionsKey, mount.name, ["noexec"]);
+  conversion.noteChange(
+    size,
+    "/dev/shm is now emptied when the container restarts, and programs cannot run from there: if they must, list it under tmpfs with the option exec",
+  );
+  return mount;
 }
 
 /** Converts an item of a service's `tmpfs`, such as `/run:size=8m,uid=1000`. */

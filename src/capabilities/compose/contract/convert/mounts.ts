@@ -2,13 +2,12 @@
 import { isWithin } from "../../../../lib/is-within.ts";
 import { composeClaimSpec, copyAnnotation, fillAnnotation, perBoardFolder } from "../annotations.ts";
 import { baseName, relativePath, resolvePath } from "../project-files.ts";
-import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { needsDecryptedCopy } from "./encrypted-mounts.ts";
 import { addFileVolume, readExternalName, secretOrConfigMount } from "./file-volumes.ts";
-import { addMemoryVolume, addTmpfs, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
+import { addTmpfs, convertSharedMemory, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
 import { readSentFile, readSmallFolder } from "./sent-files.ts";
 
 interface Mount {
@@ -35,7 +34,7 @@ export function convertMounts(service: Value, pod: DraftPod, conversion: Convers
       return convertMount({ value, mountPath: value.getRequired("target").text(), readOnly, pod, conversion }, owner);
     }),
     ...service.itemsAt("tmpfs").map((item) => convertTmpfsItem(item, pod, conversion)),
-    ...(shm === undefined ? [] : [addMemoryVolume("/dev/shm", parseByteSize(shm), pod)]),
+    ...(shm === undefined ? [] : [convertSharedMemory(shm, pod, conversion)]),
     ...(["secrets", "configs"] as const).flatMap((key) =>
       service.itemsAt(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
     ),

@@ -77,6 +77,9 @@ export function warnOfNetworkSettings(pods: readonly DraftPod[], conversion: Con
         driver,
         `the driver ${driver.text()} has no effect: use network_mode: host, or give published ports an address of the LAN`,
       );
+    const ipv4 = network.get("enable_ipv4");
+    if (ipv4?.asBoolean() === false)
+      conversion.note(ipv4, "enable_ipv4 has no effect, because pods always have IPv4: remove it");
     const ipv6 = network.get("enable_ipv6");
     if (ipv6?.asBoolean())
       conversion.note(ipv6, "enable_ipv6 has no effect, because pods have only IPv4: use network_mode: host for IPv6");

@@ -23,6 +23,10 @@ const remedies: readonly (readonly [string, string])[] = [
     "a pod's hardware address follows from its IP address, and the LAN sees only the board's; if a licence or a router needs a fixed one, use network_mode: host",
   ],
   ["networks.ipv6_address", "pods have only IPv4; use ipv4_address, or network_mode: host"],
+  [
+    "networks.priority networks.gw_priority networks.interface_name",
+    "a pod has the one interface eth0 for all its networks, so remove it",
+  ],
   ["networks", "pods get their addresses from their boards, so use the service's name"],
   [
     "external_links",
