@@ -162,9 +162,8 @@ describe("a card with two slots", () => {
     await runCommand(["fdtput", "--type", "s", at("tree"), "/chosen", "bootargs", "from=firmware"]);
     board = new TinyBoard([...machine, "-bios", uBoot, "-dtb", at("tree"), ...drive], log);
     board.type("# $GPGGA\n".repeat(50));
-    await board.booted();
-    board.type("\n");
-    expect(await board.run("cat /proc/cmdline")).toMatch(/^from=firmware console=.* rauc.slot=A$/);
+    // Nothing is typed afterwards: QEMU's serial line may take no more input once the noise has filled its buffer.
+    expect(await board.booted()).toMatch(/^arguments: from=firmware console=.* rauc.slot=A *$/m);
   });
 });
 

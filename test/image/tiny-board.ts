@@ -51,8 +51,14 @@ function makeTinyRoot(debianRoot: string, root: string): void {
   for (const name of [`linux-image-${release}`, "raspi-firmware", "systemd", "u-boot"])
     symlinkSync(join(debianRoot, "usr/lib", name), join(root, "usr/lib", name));
   writeFileSync(join(root, "root/.profile"), "the system's\n");
-  const init = `#!/bin/busybox sh\nstty -echo\necho ${greeting}\nwhile read -r line; do eval "$line" </dev/null; done\n`;
-  writeFileSync(join(root, "sbin/init"), init, { mode: 0o755 });
+  const init = [
+    "#!/bin/busybox sh",
+    "stty -echo",
+    'echo "arguments: $(cat /proc/cmdline)"',
+    `echo ${greeting}`,
+    'while read -r line; do eval "$line" </dev/null; done',
+  ];
+  writeFileSync(join(root, "sbin/init"), `${init.join("\n")}\n`, { mode: 0o755 });
 }
 
 export class TinyBoard {

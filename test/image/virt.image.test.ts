@@ -193,6 +193,8 @@ describe("bramble upgrade of that board's system", () => {
   const broken = "91.0.0";
   let before = "";
   let bootSeconds = 0;
+  const status = async () => JSON.parse(await bramble("upgrade", "status", "-o", "json"));
+  const attic = async () => (await status()).boards.find(({ name }: { name: string }) => name === "attic-1");
 
   it("installs a good system in the other slot, and confirms it", async () => {
     const onBoard = secureShell(address, key);
@@ -207,6 +209,8 @@ describe("bramble upgrade of that board's system", () => {
     const shown = consoleFromNow();
     note("upgrade");
     note(await bramble("upgrade", "--to", release));
+    // On a busy machine, the emulated board may be away for a moment. The command then ends, and the board follows later.
+    await waitUntil("the board has upgraded", 2 * bootMs, async () => (await attic()).state === "Done", 5_000);
     expect(bootsIn(shown())).toEqual(["B on trial"]);
     expect(await onBoard("/usr/lib/bramble-image/slots show; cat /etc/motd")).toBe("B none\nthe new system's\n");
     expect(await belongings()).toBe(before);
@@ -234,8 +238,6 @@ describe("bramble upgrade of that board's system", () => {
     expect(bootsIn(shown())).toEqual(["A on trial", "B"]);
 
     await plugVirtualCable(labName, true);
-    const status = async () => JSON.parse(await bramble("upgrade", "status", "-o", "json"));
-    const attic = async () => (await status()).boards.find(({ name }: { name: string }) => name === "attic-1");
     await waitUntil("the board reports its return", bootMs, async () => (await attic()).state === "Returned", 5_000);
     note((await attic()).message);
     expect((await attic()).message).toMatch(/91\.0\.0 was undone, and 90\.0\.0 runs again: .*engine/i);
