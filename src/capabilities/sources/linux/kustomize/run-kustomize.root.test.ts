@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { changeFiles } from "../../../../../test/support/git-server.ts";
 import { configMap, kustomizeProgram } from "../../../../../test/support/source-fleet.ts";
 import { createSourceDecrypter } from "../source-decrypter.ts";
@@ -35,6 +35,14 @@ it("hides the folders outside the repository", async () => {
   const outside = `${"../".repeat(20)}${relative("/", join(scratch, "other"))}`;
   expect(await build(outside, false)).toHaveLength(1);
   await expect(build(outside, true)).rejects.toThrow("no such file or directory");
+});
+
+it("works if the search path begins with a umount that cannot run in the sandbox", async () => {
+  changeFiles(scratch, { umount: '#!/bin/sh\nexec /usr/bin/umount "$@"' });
+  chmodSync(join(scratch, "umount"), 0o755);
+  vi.stubEnv("PATH", `${scratch}:${process.env["PATH"]}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(build("missing.yaml", true)).rejects.toThrow("Kustomize refuses it");
 });
 
 it("has no network", async () => {

@@ -49,9 +49,10 @@ mkdir root/bin root/old root/proc
 # Only umount needs /proc, and removes it together with the old root.
 mount --rbind /proc root/proc
 for name in umount setpriv kustomize; do
-  if [ $name = kustomize ]; then program=$1; else program=$name; fi
+  # Only the system's own umount and setpriv are sure to find their libraries in the new root.
+  if [ $name = kustomize ]; then program=$(command -v "$1"); else program=$(PATH=/usr/bin:/bin; command -v $name); fi
   touch root/bin/$name
-  mount --bind -o ro "$(command -v "$program")" root/bin/$name
+  mount --bind -o ro "$program" root/bin/$name
 done
 cd root
 pivot_root . old
