@@ -1,7 +1,7 @@
 /** The engines of a lab's boards. */
 import { rmSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
-import type { EngineName } from "../../src/lib/engines.ts";
+import { dirname, join } from "node:path";
+import { type EngineName, engines } from "../../src/lib/engines.ts";
 import type { RunCommand } from "../../src/platform/host/run-command.ts";
 import { podmanService } from "../support/podman-service.ts";
 import { engineNamed } from "../support/test-engine.ts";
@@ -23,6 +23,9 @@ export async function prepareEngine(lab: LabRecord, board: LabBoard, run: RunCom
     const { command, socketPath } = await podmanService(directory, board.system, "crun");
     rmSync(engineSocket, { force: true });
     symlinkSync(socketPath, engineSocket);
+    // Pods that mount Docker's socket get Podman's from the path that it has on an installed board.
+    await run(["mkdir", "-p", dirname(engines.podman.socket)]);
+    await run(["ln", "-sf", socketPath, engines.podman.socket]);
     return command;
   }
   return [
