@@ -38,11 +38,11 @@ const vpn = (board: string, version: number) =>
 const media = `services:
   client: {image: "bramble/hello:1", restart: always, stop_grace_period: 1s, network_mode: "container:gluetun", entrypoint: [busybox, sleep, "9999"]}`;
 
-async function run(command: "apply" | "delete", project: string, file: string): Promise<void> {
+async function run(command: "apply" | "delete", project: string, file: string, ...flags: string[]): Promise<void> {
   const path = join(scratch, project, "compose.yaml");
   mkdirSync(join(scratch, project), { recursive: true });
   writeFileSync(path, file);
-  await runTool([brambleProgram, command, "--kubeconfig", lab.kubeconfig, "-f", path]);
+  await runTool([brambleProgram, command, "--kubeconfig", lab.kubeconfig, "-f", path, ...flags]);
 }
 
 /** Runs a shell line in `project/service`, and returns all its output, also if it fails. */
@@ -89,6 +89,44 @@ describe("the networks of Compose projects", { tags: "long", timeout: 180_000, r
     await expectReaches("blog/posts", "home-flows-1:8080", "flows");
     await expect.poll(() => get("home/flows", "db:8080"), soon).toContain(await findPod("home", "db"));
     expect(await lookUp("home/db", "web")).toBe("none");
+  });
+
+  it("resolve SERVICE.NETWORK", async () => {
+    await expectReaches("home/flows", "web.iot:8080", "web");
+    await expectReaches("shop/app", "db.shop_back:8080", "db");
+  });
+
+  it("keep two projects of one namespace apart, whose services have the same names", async () => {
+    const twin = `services: {web: ${service("b1", "depends_on: [db]")}, db: ${service("b2", "")}}`;
+    const compose = (...args: string[]) =>
+      runTool([brambleProgram, "compose", "-p", "two", ...args, "--kubeconfig", lab.kubeconfig]);
+    await run("apply", "one", twin, "-n", "default");
+    await expectReaches("default/web", "db:8080", "db");
+    const first = await findPod("default", "db");
+    await run("apply", "two", twin, "-n", "default");
+    await expectReaches("default/two-web", "db:8080", "two-db");
+    expect(await get("default/two-web", `${await findPodAddress("default", "db")}:8080`)).toContain("failed");
+    expect(await get("default/web", `${await findPodAddress("default", "two-db")}:8080`)).toContain("failed");
+    expect(await compose("ps")).toMatch(/two-db-\S+ +\S+ +db +Up/);
+    const address = await lookUp("default/two-web", "db");
+    await compose("stop", "db");
+    expect(await lookUp("default/two-web", "db")).toBe(address);
+    await compose("down");
+    expect(await get("default/web", "db:8080")).toContain(first);
+    await run("delete", "one", twin, "-n", "default");
+  });
+
+  it("can be joined before their project exists", async () => {
+    const early = `services: {early: ${service("b1", "networks: [late_default]")}}
+networks: {late_default: {external: true}}`;
+    await run("apply", "early", early);
+    await run("apply", "late", `services: {late: ${service("b2", "")}}`);
+    await expect
+      .poll(() => readField("early", "events", ".items[*].message"), soon)
+      .toContain("apply this project again");
+    await run("apply", "early", early);
+    await expectReaches("early/early", "late:8080", "late");
+    await expectReaches("late/late", "early:8080", "early");
   });
 
   it("isolate, but let published ports and Ingresses through", async () => {
