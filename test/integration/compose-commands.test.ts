@@ -97,6 +97,9 @@ it("works for a user of one namespace, and down deletes only the volumes that Do
   await run(`-f ${home} up -n default --wait-timeout 15 web`);
   expect(await run(`-f ${home} ps --services`)).toBe("my-db\nweb\n");
   expect(await run("ls -q")).toBe("shop\n");
+  const again = await compose(`-f ${home} up`);
+  expect(again.out).toContain("deployment.apps/web unchanged");
+  expect(again.err).not.toContain("may not list");
   expect(await run(`-f ${home} down`)).toContain("The data stays in these claims of default: db, folder-data, shared");
   expect(await listPods()).toEqual([]);
   expect(await listNames(`${core}/secrets`)).toEqual(["by-hand"]);

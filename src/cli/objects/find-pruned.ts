@@ -52,7 +52,8 @@ export async function findObjectsToPrune(
       path,
       query: selector ? { labelSelector: selector } : {},
     });
-    if (reply.status === 403) hidden.add(kind.plural);
+    // A user of one namespace cannot have given a project any object outside it.
+    if (reply.status === 403 && (kind.namespaced || onlyKinds === undefined)) hidden.add(kind.plural);
     for (const live of reply.status === 403 ? [] : parsePlainList(successBody(reply)).items)
       if (wasApplied(live, fieldManager))
         candidates.push({ kind, live, shown: formatObjectName(kind, live.metadata.name ?? "") });

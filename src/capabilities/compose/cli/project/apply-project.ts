@@ -9,7 +9,7 @@ import { type DataWorkload, parseWorkloads } from "../../contract/workload-data.
 import type { ComposeActions } from "../compose-options.ts";
 import { fetchLiveObjects } from "../live-objects.ts";
 import { prepareProject } from "../run-project.ts";
-import { findProjectPaths, type ProjectChoice } from "./find-project.ts";
+import { findAppliedNamespace, findProjectPaths, type ProjectChoice } from "./find-project.ts";
 import { restartWorkloads, type WaitFlags, waitUntilReady } from "./steer-services.ts";
 import { isActive } from "./workload-state.ts";
 
@@ -27,7 +27,10 @@ export async function applyProject(session: ObjectSession, given: UpFlags, actio
   const paths = findProjectPaths(given);
   if (paths === undefined) throw new UsageError("there is no compose.yaml in this folder: name the file with -f");
   const { dryRun = false, forceConflicts = false, names } = given;
-  const flags = { ...given, dryRun, forceConflicts, fieldManager: "bramble", prune: false, all: false };
+  // In another namespace, the project would start a second time, with empty claims.
+  const namespace = given.namespace ?? (await findAppliedNamespace(session, paths, given, actions));
+  const placed = namespace === undefined ? given : { ...given, namespace };
+  const flags = { ...placed, dryRun, forceConflicts, fieldManager: "bramble", prune: false, all: false };
   const only = names.length > 0 ? { names, withDependencies: given.deps !== false } : undefined;
   const batch = await prepareProject(
     session,

@@ -72,14 +72,36 @@ export async function findProject(
   if (!written)
     throw new UsageError("there is no compose.yaml in this folder: name the file with -f, or the project with -p");
   const usual = flags.namespace ?? toKubernetesName(written);
-  const found = (await listProjects(session, flags.namespace, usual)).filter(
-    ({ name, namespace, key }) => name === written || key === toProjectKey(written, namespace),
-  );
+  const found = await listNamedProjects(session, written, flags.namespace);
   const file = paths && toProjectPath(resolve(paths.paths[0]));
   const preferred = [usual, session.namespace];
   const project = chooseAmong(narrowToFile(found, file), preferred);
   if (project !== undefined && file !== undefined) refuseOtherFile(project, file, preferred);
   return project ?? { name: written, namespace: usual, key: toProjectKey(written, usual), objects: [] };
+}
+
+/** Returns the namespace in which this file was applied before, unless that has the project's name. */
+export async function findAppliedNamespace(
+  session: ObjectSession,
+  paths: ProjectPaths,
+  flags: ProjectChoice,
+  actions: ComposeActions,
+): Promise<string | undefined> {
+  // The apply itself reports a file that cannot be read.
+  const written = await readProjectName(paths, flags, actions).catch(() => undefined);
+  if (written === undefined) return undefined;
+  const usual = toKubernetesName(written);
+  const file = toProjectPath(resolve(paths.paths[0]));
+  const found = (await listNamedProjects(session, written, undefined)).filter(
+    ({ key, objects }) => findAppliedFile(key, objects) === file,
+  );
+  const namespace = chooseAmong(narrowToFile(found, file), [usual, session.namespace])?.namespace;
+  return namespace === usual ? undefined : namespace;
+}
+
+async function listNamedProjects(session: ObjectSession, written: string, namespace: string | undefined) {
+  const projects = await listProjects(session, namespace, toKubernetesName(written));
+  return projects.filter((each) => each.name === written || each.key === toProjectKey(written, each.namespace));
 }
 
 /** Keeps the projects that were applied from the file, if there are any, and of those the ones that have services. */
