@@ -71,3 +71,9 @@ it("closes the own network of a service that uses another project's container, a
   expect(spec).toEqual({ podSelector: expect.anything(), policyTypes: ["Ingress", "Egress"] });
   expect(() => converted(file(", ports: [80:80]"))).toThrow("publish this port there");
 });
+
+it("accepts a service that has the name of another one's address", () => {
+  const { find } = converted("services: {mail: {image: a}, mail-address: {image: a}}");
+  expect(find("Service", "mail-address").spec).toMatchObject({ clusterIP: "None" });
+  expect(find("Service", "mail--address").spec).toMatchObject({ selector: { "app.kubernetes.io/name": "mail" } });
+});

@@ -18,7 +18,10 @@ export function addService(
   spec: Fields,
   annotations?: Fields,
 ): string {
-  const name = `${pod.name}${suffix}`;
+  const usual = `${pod.name}${suffix}`;
+  const isTaken = suffix !== "" && conversion.project.services.some(({ key }) => conversion.nameService(key) === usual);
+  // The objects of a service never have two hyphens in a row, so this name is free.
+  const name = isTaken ? `${pod.name}-${suffix}` : usual;
   const origin = `the service ${pod.main.key}`;
   conversion.add(
     { apiVersion: "v1", kind: "Service", name, origin, at: pod.main.at, app: pod.name, annotations },
