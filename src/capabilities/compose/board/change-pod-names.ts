@@ -20,7 +20,7 @@ import {
 export interface NameFacts {
   readonly podAddress: string | undefined;
   readonly boardAddress: string | undefined;
-  readonly services: Iterable<BoardService>;
+  listServices(): Iterable<BoardService>;
 }
 
 interface HostAlias {
@@ -70,7 +70,7 @@ function listExtraHosts({ metadata }: Pod, { boardAddress = "" }: NameFacts): Ho
 
 /** Lists the names that the pod would have found through its search list, without those in `listed`. */
 function listServiceHosts({ metadata }: Pod, facts: NameFacts, listed: readonly string[]): HostAlias[] {
-  const services = Array.from(facts.services);
+  const services = Array.from(facts.listServices());
   const searched = annotationItems(metadata, searchDomainsAnnotation);
   const taken = new Set([...listed, ...annotationItems(metadata, ownNamesAnnotation)]);
   const hosts: HostAlias[] = [];

@@ -17,7 +17,7 @@ export function podNamesExtension({ board, context, wake }: ExtensionHost): Agen
     return changePodNames(pod, {
       podAddress: context.addresses.addressOf(uid),
       boardAddress: context.board().hostAddress,
-      services: context.services(),
+      listServices: () => context.services(),
     });
   }
 

@@ -17,7 +17,8 @@ export function findAppliedFile(key: string, live: readonly PlainObject[]): stri
 
 /** Whether both files are on this machine, in different folders of the same name. */
 export function areInTwinFolders(applied: string, file: string, isFile: (path: string) => boolean): boolean {
-  const [one, other] = [parentFolder(applied), parentFolder(file)];
+  const one = parentFolder(applied);
+  const other = parentFolder(file);
   return one !== other && baseName(one) === baseName(other) && isFile(applied) && isFile(file);
 }
 
