@@ -124,6 +124,8 @@ function nodeRoles({ metadata }: Node): string[] {
     if (key.startsWith(rolePrefix) && key.length > rolePrefix.length) roles.add(key.slice(rolePrefix.length));
     else if (key === roleLabel && value !== "") roles.add(value);
   }
+  // This is only Kubernetes' word for a voter, and scripts compare the column with `voter`.
+  if (roles.has("voter")) roles.delete("control-plane");
   return [...roles].sort();
 }
 
