@@ -87,6 +87,15 @@ export const dataTrials: Trials = {
     await expectRefused(source({ git, serviceAccountName: "shop/deployer" }), "spec.serviceAccountName", 422);
   },
 
+  async "Secrets of a source"({ team }) {
+    const git = { url: "https://git.invalid/a.git" };
+    const source = (spec: object) =>
+      team.tryCreate("ManifestSource", "app", { spec: { serviceAccountName: "user", git, ...spec } });
+    const secret = { secretName: "shop/key" };
+    await expectRefused(source({ decryption: secret }), "spec.decryption.secretName", 422);
+    await expectRefused(source({ variablesFrom: [secret] }), "spec.variablesFrom[0].secretName", 422);
+  },
+
   async Events({ shop, team }) {
     const involvedObject = { kind: "Pod", namespace: "shop", name: "web" };
     await expectRefused(team.tryCreate("Event", "old", { involvedObject }), "involvedObject.namespace", 422);

@@ -1,5 +1,7 @@
 /** Tries the references of pods and workloads. */
 import { expect } from "vitest";
+import { podSchema } from "../../../src/api/kinds/pod.ts";
+import { readEngineAdditions } from "../../../src/capabilities/compose/board/engine-settings.ts";
 import { annotated, deployment, expectRefused, pod, service, type Trials } from "./trial.ts";
 
 const onBoard = { nodeName: "b1" };
@@ -94,6 +96,14 @@ export const podTrials: Trials = {
     for (const each of pods) await expectRefused(team.tryCreate("Pod", "app", each), "violates PodSecurity");
     const labels = { "pod-security.kubernetes.io/enforce": "privileged" };
     await expectRefused(team.tryPatch("Namespace", "team", { metadata: { labels } }), "cannot patch");
+  },
+
+  async "Settings of the engine"({ team }) {
+    const annotations = { "engine.bramble.io/app": JSON.stringify({ deviceRules: ["b 179:* rwm"] }) };
+    const volumes = [{ name: "devices", hostPath: { path: "/dev" } }];
+    await expectRefused(team.tryCreate("Pod", "app", pod({ volumes }, {}, { annotations })), "violates PodSecurity");
+    const admitted = podSchema.parse(await team.create("Pod", "app", pod({}, {}, { annotations })));
+    expect(() => readEngineAdditions(admitted, "app")).toThrow("has privileged settings");
   },
 
   async "Paths and programs"({ team }) {
