@@ -41,9 +41,7 @@ export async function prepareEngine(lab: LabRecord, board: LabBoard, run: RunCom
     `--cgroup-parent=${cgroup}`,
     "--exec-opt=native.cgroupdriver=cgroupfs",
     // The board's network is bramble's: the engine neither makes bridges nor rules.
-    "--bridge=none",
-    "--iptables=false",
-    "--userland-proxy=false",
+    ...(lab.hasDockerNetworks === true ? [] : ["--bridge=none", "--iptables=false", "--userland-proxy=false"]),
     "--log-level=warn",
   ];
 }

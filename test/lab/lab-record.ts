@@ -28,6 +28,7 @@ const labSchema = z.object({
   /** Whether the boards run bramble; without, they are engines on a LAN. */
   bramble: z.boolean(),
   hasRegistry: z.boolean().optional(),
+  hasDockerNetworks: z.boolean().optional(),
   boards: z.array(boardSchema),
 });
 export type LabRecord = z.infer<typeof labSchema>;

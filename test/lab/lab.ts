@@ -38,6 +38,8 @@ export interface LabRequest {
   readonly bramble: boolean;
   /** The caller adds a registry, from which a Swarm on these engines pulls. */
   readonly hasRegistry?: boolean;
+  /** Docker makes its own bridges and firewall rules, as on a board without bramble. */
+  readonly hasDockerNetworks?: boolean;
   /** Further options of the founder's `bramble init`. */
   readonly initOptions?: readonly string[];
   /** Options of single boards' `bramble run`, by name. */
@@ -100,6 +102,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     subnet,
     bramble,
     hasRegistry: request.hasRegistry,
+    hasDockerNetworks: request.hasDockerNetworks,
     boards: [...systems].map(([board, system], index) => ({
       name: board,
       system,

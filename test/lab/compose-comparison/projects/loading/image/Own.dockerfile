@@ -1,0 +1,5 @@
+FROM probe:plain AS wanted
+ARG FLAVOUR
+ENV FLAVOUR=$FLAVOUR
+FROM wanted
+ENV FLAVOUR=wrong

@@ -1,0 +1,2 @@
+services:
+  included: { image: "probe:plain", environment: { WHO: $WHO }, volumes: ["./part.env:/conf:ro"] }
