@@ -55,6 +55,11 @@ describe("a new container", () => {
     expect(made({ ...inSandbox, mounts: [mount] })).toMatchObject({ mounts: [{ source: "/data" }] });
   });
 
+  it("can write to the board's shared memory although its root is read-only", () => {
+    const security = { ...plainContainer.security, readOnlyRootFilesystem: true };
+    expect(made({ ipc: "host", security })).toMatchObject({ mounts: [{ source: "/dev/shm" }] });
+  });
+
   it("keeps values, signals and capabilities as Docker does", () => {
     const security = { ...plainContainer.security, capabilitiesAdd: ["CAP_KILL"], capabilitiesDrop: ["kill", "ALL"] };
     expect(made({ env: ["A=b=c\nd", "EMPTY="], stopSignal: "SIGRTMAX-2", security })).toMatchObject({

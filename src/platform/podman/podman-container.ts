@@ -91,7 +91,7 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     use_image_hosts: !isOnBoard,
     use_image_resolve_conf: !isOnBoard,
     sysctl: { ...(spec.network === "own" && dockerSysctls), ...containerSysctls(spec, context) },
-    mounts: withSharedMemory(spec.mounts, joined(spec.ipc)).map(toMount),
+    mounts: withSharedMemory(spec, joined(spec.ipc)).map(toMount),
     devices: spec.devices?.map(toDevice),
     device_cgroup_rule: spec.deviceRules?.map(toDeviceRule),
     oci_runtime: spec.runtime,
@@ -161,12 +161,15 @@ function toCapabilities({ capabilitiesAdd, capabilitiesDrop }: RuntimeContainerS
 }
 
 function withSharedMemory(
-  mounts: readonly RuntimeMount[],
+  { mounts, ipc, security }: RuntimeContainerSpec,
   owner: PodmanContainer | undefined,
 ): readonly RuntimeMount[] {
   const target = "/dev/shm";
-  if (owner === undefined || mounts.some((mount) => resolve(mount.target) === target)) return mounts;
-  return [...mounts, { source: join(owner.directory, "shm"), target, readOnly: false }];
+  if (mounts.some((mount) => resolve(mount.target) === target)) return mounts;
+  if (owner !== undefined) return [...mounts, { source: join(owner.directory, "shm"), target, readOnly: false }];
+  // Podman mounts the board's shared memory by itself, but read-only if the root is.
+  const needsBoardMemory = ipc === "host" && security.readOnlyRootFilesystem;
+  return needsBoardMemory ? [...mounts, { source: target, target, readOnly: false }] : mounts;
 }
 
 function toMount({ source, target, readOnly, readOnlyBelow, propagation }: RuntimeMount): object {
