@@ -24,7 +24,8 @@ export function compareFacts(project: Project, stage: string, { docker, bramble,
   return Object.keys({ ...docker, ...bramble }).flatMap((service) => {
     const place = `${project.name}/${service} at ${stage}`;
     const keys = Object.keys(project.services[service] ?? {});
-    const [expected = {}, found = {}] = [docker[service], bramble[service]];
+    const expected = docker[service] ?? {};
+    const found = bramble[service] ?? {};
     return listComparableFacts(expected, found).map((name) => {
       if (expected[name] === found[name]) return { place, difference: undefined, known: undefined };
       const difference = `${name}: ${expected[name] ?? "none"} → ${found[name] ?? "none"}`;
