@@ -54,7 +54,15 @@ export async function findRefusedRules(check: CheckRules): Promise<readonly Surv
     [policyEffects.closed, await tryRules(check, samplePolicyRules({ resets: false }))],
     [policyEffects.bypassed, await tryRules(check, bridgeTrial)],
   ];
-  return optional.flatMap(([effect, refusal]) =>
-    refusal === undefined ? [] : { ...refusal, effect, isEssential: false },
+  return joinSameCauses(
+    optional.flatMap(([effect, refusal]) => (refusal === undefined ? [] : { ...refusal, effect, isEssential: false })),
+  );
+}
+
+/** Joins the refusals that lack the same kernel options, because they have one remedy. */
+function joinSameCauses(refusals: readonly SurveyedRefusal[]): SurveyedRefusal[] {
+  const groups = Map.groupBy(refusals, ({ lacking, effect }) => lacking.map(({ name }) => name).join() || effect);
+  return Array.from(groups.values(), (group) =>
+    group.reduce((joined, { effect }) => ({ ...joined, effect: `${joined.effect}; ${effect}` })),
   );
 }
