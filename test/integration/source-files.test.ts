@@ -77,6 +77,7 @@ describe("a broken manifest", () => {
   it.each([
     ["without apiVersion", "kind: ConfigMap\nmetadata: {name: b}"],
     ["with keys in the wrong case", "ApiVersion: v1\nKind: ConfigMap"],
+    ["without apiVersion, and with a tab", "kind: Pod\n\tspec: {}\n"],
     ["cut off", "apiVersion: v1\nki"],
     ["cut off as JSON", '{"apiVersion": "v1", "ki'],
     ["without spaces", "apiVersion:v1\nkind:ConfigMap"],

@@ -88,5 +88,6 @@ function resemblesManifest(document: unknown): boolean {
 /** Searches at any depth, for a text whose structure cannot be read. */
 function mentionsManifestKeys(text: string): boolean {
   const mentions = (key: string) => new RegExp(String.raw`\b${key}["']?\s?[:=]`, "i").test(text);
-  return /\bapiVersion\W{1,5}[a-z]/.test(text) || (mentions("kind") && mentions("metadata"));
+  const mentioned = ["kind", "metadata", "(spec|data|stringData|rules|roleRef|items)"].filter(mentions);
+  return /\bapiVersion\W{1,5}[a-z]/.test(text) || mentioned.length >= 2;
 }
