@@ -62,7 +62,8 @@ export async function findRefusedRules(check: CheckRules): Promise<readonly Surv
 /** Joins the refusals that lack the same kernel options, because they have one remedy. */
 function joinSameCauses(refusals: readonly SurveyedRefusal[]): SurveyedRefusal[] {
   const groups = Map.groupBy(refusals, ({ lacking, effect }) => lacking.map(({ name }) => name).join() || effect);
-  return Array.from(groups.values(), (group) =>
-    group.reduce((joined, { effect }) => ({ ...joined, effect: `${joined.effect}; ${effect}` })),
-  );
+  return Array.from(groups.values()).flatMap((group) => {
+    const [first] = group;
+    return first === undefined ? [] : { ...first, effect: group.map(({ effect }) => effect).join("; ") };
+  });
 }
