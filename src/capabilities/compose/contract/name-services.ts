@@ -1,6 +1,6 @@
 /**
  * Names the objects of Compose services in a namespace that projects share. A service gets its project as a prefix only
- * if another project has its name. It keeps that name while it has a workload or a claim.
+ * if another project has its name. It keeps that name while it has a workload, or a claim for an image's VOLUME.
  */
 
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
