@@ -13,10 +13,12 @@ import type { Names } from "./start-names.ts";
 /** How often the board's resolvers are read again. A DHCP lease may come late, or the network may change. */
 const checkMs = 3 * pulseMs;
 const answerMsMax = 3_500;
-/** The time from an answer to the next probe. */
+/** The time between two probes, unless pods are asking a silent resolver. */
 const askAgainMs = 30_000;
 /** Probing of the resolvers stops this long after the last query that was waiting for them. */
 const neededMs = 60_000;
+/** The same, once the fault has come back without an answer in between. Otherwise each further query would raise an alert. */
+const neededAgainMs = 24 * 3_600_000;
 
 export interface ResolversOptions {
   readonly clock: Clock;
@@ -30,21 +32,32 @@ export interface ResolversOptions {
 export function resolversPart({ clock, known, names, onChange, root }: ResolversOptions): Part {
   let last = known;
   let neededUntilMs = 0;
+  let neededForMs = neededMs;
+  let eagerUntilMs = 0;
   let nextMs = 0;
+  let isSilent = false;
   let hadSome = false;
   const findFaults = async (): Promise<readonly Fault[]> => {
     const nowMs = clock.monotonicMs();
-    if (names.isWaiting()) neededUntilMs = nowMs + neededMs;
+    if (isSilent && nowMs >= neededUntilMs) neededForMs = neededAgainMs;
+    if (names.isWaiting()) {
+      neededUntilMs = nowMs + neededForMs;
+      eagerUntilMs = nowMs + neededMs;
+    }
     const { forwarders } = names;
     hadSome ||= forwarders.length > 0;
     // Having no resolver is a fault only if the board had one before, because some sites have none.
     if (forwarders.length === 0) return hadSome ? [lost] : [];
-    if (nowMs >= neededUntilMs || nowMs < nextMs) return [];
-    if (!(await Promise.all(forwarders.map(isResolverAnswering))).includes(true))
-      return [resolverSilentFault(forwarders)];
-    neededUntilMs = 0;
-    nextMs = nowMs + askAgainMs;
-    return [];
+    if (nowMs >= neededUntilMs) return [];
+    if (nowMs >= nextMs) {
+      isSilent = !(await Promise.all(forwarders.map(isResolverAnswering))).includes(true);
+      nextMs = isSilent && nowMs < eagerUntilMs ? nowMs : nowMs + askAgainMs;
+      if (!isSilent) {
+        neededUntilMs = 0;
+        neededForMs = neededMs;
+      }
+    }
+    return isSilent ? [resolverSilentFault(forwarders)] : [];
   };
   return {
     name: "resolvers",
