@@ -2,6 +2,7 @@ import { afterAll, expect, it } from "vitest";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { TestHttps } from "../../apiserver/testing/test-https.ts";
 import { discoverKinds } from "./discover-kinds.ts";
+import { kindWords } from "./targets.ts";
 
 const server = await TestHttps.open();
 afterAll(() => server.server.close());
@@ -23,6 +24,21 @@ it("finds in two requests the kinds that the lists of all groups have", async ()
   expect(paths).toEqual(["/api", "/apis"]);
   expect(kinds).toContainEqual(expect.objectContaining({ plural: "deployments", isScalable: true }));
   expect(kinds).toEqual(await discoverKinds(transport(false)));
+});
+
+it.each([
+  ["pods", ["/api"]],
+  ["po,svc web", ["/api"]],
+  ["pod/web node/b1", ["/api"]],
+  ["pod/web deploy/web", ["/api", "/apis"]],
+  ["pods.metrics.k8s.io", ["/api", "/apis"]],
+  ["all", ["/api", "/apis"]],
+  // A custom kind may have this name.
+  ["boards", ["/api", "/apis"]],
+])("asks for `get %s` at %j", async (words, expected) => {
+  const paths: string[] = [];
+  await discoverKinds(transport(true, paths), kindWords(words.split(" ")));
+  expect(paths).toEqual(expected);
 });
 
 it("does not pass over an aggregated API that does not answer", async () => {

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { successBody } from "../../client/reply.ts";
-import type { ServedKind } from "./served-kinds.ts";
+import { hasName, type ServedKind } from "./served-kinds.ts";
 
 /** A version of an API group. Its kinds are undefined if they must be asked for. */
 interface GroupVersion {
@@ -39,11 +39,18 @@ const aggregatedSchema = z.object({
 
 /**
  * Returns all kinds in the server's order, those of the core group first. Throws `ApiError`, also if an aggregated API
- * does not answer: `apply --prune` must not take its objects for absent.
+ * does not answer: `apply --prune` must not take its objects for absent. If the core group has all of `onlyKinds`, the
+ * other groups are left out.
  */
-export async function discoverKinds(api: Api): Promise<readonly ServedKind[]> {
+export async function discoverKinds(api: Api, onlyKinds?: readonly string[]): Promise<readonly ServedKind[]> {
   // One after the other: a second connection costs more than a round trip.
-  const versions = [...(await listVersions(api, "/api")), ...(await listVersions(api, "/apis"))];
+  const core = await listKinds(api, "/api");
+  if (onlyKinds?.every((word) => core.some((kind) => hasName(kind, word)))) return core;
+  return [...core, ...(await listKinds(api, "/apis"))];
+}
+
+async function listKinds(api: Api, path: "/api" | "/apis"): Promise<readonly ServedKind[]> {
+  const versions = await listVersions(api, path);
   const lists = await Promise.all(versions.map((version) => version.kinds ?? fetchKinds(api, version)));
   return lists.flat();
 }

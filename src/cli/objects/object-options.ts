@@ -14,10 +14,11 @@ export interface PlaceFlags extends AdministratorFiles {
 /** The options of a command, as commander has read them. */
 export type Flags = PlaceFlags & Record<string, unknown>;
 
-export type Open = (flags: PlaceFlags) => Promise<ObjectSession>;
+/** A command that needs no kinds but `onlyKinds` may save a request by naming them. */
+export type Open = (flags: PlaceFlags, onlyKinds?: readonly string[]) => Promise<ObjectSession>;
 
 export function sessionOpener(actions: CliActions, io: CliContext): Open {
-  return async (flags) => ObjectSession.open(await actions.connect(flags), io, flags);
+  return async (flags, onlyKinds) => ObjectSession.open(await actions.connect(flags), io, flags, onlyKinds);
 }
 
 /** Adds the connection options and `--namespace` to a command. */

@@ -28,9 +28,10 @@ export class ObjectSession {
     fleet: FleetConnection,
     io: CliContext,
     where: { readonly namespace?: string; readonly allNamespaces?: boolean },
+    onlyKinds?: readonly string[],
   ): Promise<ObjectSession> {
     const namespace = where.allNamespaces === true ? undefined : (where.namespace ?? fleet.namespace);
-    return new ObjectSession(fleet, new ServedKinds(await discoverKinds(fleet.api)), io, namespace);
+    return new ObjectSession(fleet, new ServedKinds(await discoverKinds(fleet.api, onlyKinds)), io, namespace);
   }
 
   get api(): ApiTransport {

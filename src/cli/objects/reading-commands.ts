@@ -8,6 +8,7 @@ import type { showEvents } from "./events-command.ts";
 import { type GetFlags, getObjects, localPodNames } from "./get-command.ts";
 import { type Flags, namespacedCommand, type Open, outputOption, selectorOption } from "./object-options.ts";
 import { optionalDuration } from "./object-values.ts";
+import { kindWords } from "./targets.ts";
 import type { topPods } from "./top-command.ts";
 import type { WaitFlags } from "./wait-command.ts";
 
@@ -23,7 +24,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
     .option("--ignore-not-found", "do not fail if an object does not exist", false)
     .action(async (words: string[], flags: Flags & GetFlags) => {
       try {
-        await getObjects(await open(flags), words, flags);
+        await getObjects(await open(flags, kindWords(words)), words, flags);
       } catch (error) {
         const pods = localPodNames(words, flags);
         if (pods === undefined) throw error;

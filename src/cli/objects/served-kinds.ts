@@ -71,6 +71,6 @@ export class ServedKinds {
   }
 }
 
-function hasName({ plural, singular, shortNames, kind }: ServedKind, word: string): boolean {
+export function hasName({ plural, singular, shortNames, kind }: ServedKind, word: string): boolean {
   return [plural, singular, kind.toLowerCase(), ...shortNames].includes(word);
 }

@@ -20,6 +20,12 @@ export function parseTargets(kinds: ServedKinds, words: readonly string[]): Targ
   return meant.flatMap((kind) => names.map((name) => ({ kind, name })));
 }
 
+/** The words that `parseTargets` looks up as kinds. */
+export function kindWords(words: readonly string[]): readonly string[] {
+  const [first = ""] = words;
+  return first.includes("/") ? words.flatMap((word) => word.split("/", 1)) : first.split(",");
+}
+
 /** Parses exactly one named object. Throws `UsageError`. */
 export function parseTarget(kinds: ServedKinds, words: readonly string[]): Target & { readonly name: string } {
   const [word = ""] = words;
