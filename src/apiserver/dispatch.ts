@@ -68,9 +68,10 @@ export async function dispatch(
 ): Promise<ApiReply> {
   const route = parseRoute(request.path);
   if (route?.type !== "resource") {
-    const isAsked = route !== undefined && request.method === "GET";
-    const [served, aggregated] = isAsked ? await Promise.all([kinds.all(), apis.all()]) : [[], []];
-    const document = isAsked ? buildDiscovery(route, served, request.userAgent, aggregated) : undefined;
+    if (route === undefined || request.method !== "GET") throw ApiError.noSuchPath();
+    const listsGroups = route.type === "groups" || route.type === "group";
+    const [served, aggregated] = await Promise.all([kinds.all(), listsGroups ? apis.all() : []]);
+    const document = buildDiscovery(route, served, request.userAgent, aggregated);
     if (document === undefined) throw ApiError.noSuchPath();
     return { status: 200, body: document };
   }

@@ -1,6 +1,6 @@
 /**
  * The HTTPS listener: TLS with the fleet's certificates, and limits for each connection. It opens its port before the
- * rest of a voter starts, and answers 503 until the voter is ready.
+ * rest of a voter starts.
  */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
@@ -8,15 +8,14 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:tls";
-import { ApiError } from "../../api/api-error.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { distrustCertificate } from "../authentication/authenticate.ts";
 import { isBoardSocket, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
 import { upgradeProtocol } from "../streams/upgrade.ts";
+import { EarlyRequests } from "./early-requests.ts";
 import { limitHeaders } from "./header-limit.ts";
-import { apiReply, sendReply } from "./send-reply.ts";
 
 export interface TlsFiles {
   /** The board's own certificate. */
@@ -81,18 +80,9 @@ const leavingMs = 3_000;
 /** The delay before the open connections of a revoked certificate are closed. */
 const revokingMs = 1_000;
 
-const retrySeconds = 1;
-/** The handlers used while the voter starts. They answer 503, so that clients retry. */
-const starting: HttpHandlers = {
-  async handle(request, response) {
-    response.setHeader("connection", "close");
-    const refusal = ApiError.serviceUnavailable("this voter is still starting; try again", retrySeconds);
-    await sendReply(request, response, apiReply(refusal.code, refusal.toStatus()));
-  },
-};
-
 export function createHttpListener({ tls, address, port, clock, removed, log }: HttpListenerOptions): HttpListener {
-  let handlers = starting;
+  const early = new EarlyRequests();
+  let handlers: HttpHandlers = early;
   const shouldUpgradeCallback = (request: IncomingMessage) =>
     handlers.upgrade !== undefined && upgradeProtocol(request) !== undefined;
   const server = createServer(
@@ -132,6 +122,7 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
     },
     serve(given) {
       handlers = given;
+      early.handOver((request, response) => void given.handle(request, response));
     },
     async close() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));

@@ -4,7 +4,7 @@ import { request as httpsRequest } from "node:https";
 import { createInterface } from "node:readline";
 import { connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
 import { gunzipSync } from "node:zlib";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
@@ -322,22 +322,41 @@ describe("watches", () => {
   });
 });
 
-it("asks to come again while nobody serves yet", async () => {
-  const { cert: certPem, key: keyPem } = server.board;
-  const listener = createHttpListener({
-    tls: { certPem, keyPem, caPem: server.authority.caPem },
-    address: "127.0.0.1",
-    port: 0,
-    log: silentLogger,
-  });
-  await listener.listen();
-  try {
-    const { status, headers, json } = await server.ask("/healthz", { port: listener.port });
+describe("while the voter starts", () => {
+  async function listen() {
+    const { cert: certPem, key: keyPem } = server.board;
+    const tls = { certPem, keyPem, caPem: server.authority.caPem };
+    const listener = createHttpListener({ tls, address: "127.0.0.1", port: 0, log: silentLogger });
+    await listener.listen();
+    onTestFinished(() => listener.close());
+    return listener;
+  }
+
+  it.each(["/healthz", maps])("%s asks to come again", async (path) => {
+    const { status, headers, json } = await server.ask(path, { port: (await listen()).port });
     expect([status, headers["retry-after"]]).toEqual([503, "1"]);
     expect(json).toMatchObject({ reason: "ServiceUnavailable", message: "this voter is still starting; try again" });
-  } finally {
-    await listener.close();
-  }
+  });
+
+  it("a read waits for the start unless its client leaves, and health checks and writes do not wait", async () => {
+    const listener = await listen();
+    const { port } = listener;
+    const read = server.ask(maps, { port });
+    const abandoned = httpsRequest({ ...server.options({ port }), path: `${maps}?watch=true` }).end();
+    await once(abandoned, "finish");
+    expect((await server.ask("/livez", { port })).status).toBe(503);
+    abandoned.on("error", () => {}).destroy();
+    expect((await server.ask(maps, { port, method: "POST" })).status).toBe(503);
+    const handled: unknown[] = [];
+    listener.serve({
+      async handle(request, response) {
+        handled.push(request.url);
+        response.end();
+      },
+    });
+    expect((await read).status).toBe(200);
+    expect(handled).toEqual([maps]);
+  });
 });
 
 it("says which port is in use, and what to do", async () => {

@@ -25,7 +25,9 @@ export function isBoardSocket(socket: TLSSocket): boolean {
 
 /** Parses the certificate that the peer has shown, if any. */
 export function readPeerCertificate(socket: TLSSocket): X509Certificate | undefined {
-  // Do not use `getPeerX509Certificate`: it returns nothing after the connection has closed.
+  const parsed = socket.getPeerX509Certificate();
+  if (parsed !== undefined) return parsed;
+  // This slower way still works after the connection has closed.
   const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
   return raw && new X509Certificate(raw);
 }

@@ -15,16 +15,16 @@ export function buildDiscovery(
   aggregated: readonly GroupVersion[] = [],
 ): unknown {
   const groups = servedGroups(resources);
-  const named = groups.filter(({ name }) => name !== "").map((group) => groupOf(group, userAgent));
+  const named = () => groups.filter(({ name }) => name !== "").map((group) => groupOf(group, userAgent));
   switch (route.type) {
     case "coreVersions": {
       const versions = groups.find(({ name }) => name === "")?.versions.map(({ version }) => version);
       return { kind: "APIVersions", versions, serverAddressByClientCIDRs: [] };
     }
     case "groups":
-      return { kind: "APIGroupList", apiVersion: "v1", groups: withAggregated(named, aggregated) };
+      return { kind: "APIGroupList", apiVersion: "v1", groups: withAggregated(named(), aggregated) };
     case "group": {
-      const group = withAggregated(named, aggregated).find(({ name }) => name === route.group);
+      const group = withAggregated(named(), aggregated).find(({ name }) => name === route.group);
       return group && { kind: "APIGroup", apiVersion: "v1", ...group };
     }
     case "groupVersion": {

@@ -1,6 +1,7 @@
 /** The served kinds by group and version, in the order in which clients look for them. */
 import type { AnyResource } from "../../api/resource.ts";
 import type { Verb } from "../../api/subresources.ts";
+import { memoize } from "../../lib/memoize.ts";
 
 export interface ServedVersion {
   readonly version: string;
@@ -15,7 +16,9 @@ export interface ServedGroup {
 }
 
 /** Groups the kinds, ordering the groups by their first kind. Clients resolve short names in this order. */
-export function servedGroups(resources: readonly AnyResource[]): ServedGroup[] {
+export const servedGroups = memoize(groupKinds);
+
+function groupKinds(resources: readonly AnyResource[]): readonly ServedGroup[] {
   return Array.from(
     Map.groupBy(resources, ({ group }) => group),
     ([name, ofGroup]) => ({
