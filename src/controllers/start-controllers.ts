@@ -34,48 +34,46 @@ import { tokenSecretController } from "./token-secret/reconcile.ts";
 import { ttlAfterFinishedController } from "./ttl-after-finished/reconcile.ts";
 
 /**
- * Creates Kubernetes' own controllers, and adds those of `extensions`. Each requests its informers from the context, so
- * this must happen before the informers run.
+ * Creates Kubernetes' own controllers one at a time, and adds those of `extensions`. Each requests its informers from the
+ * context, so this must happen before the informers run.
  */
-export function makeControllers(
+export function* makeControllers(
   context: LeaderContext,
   extensions: readonly ControllerExtension[],
-): readonly Controller[] {
+): Generator<Controller> {
   const { kinds, presence, podCidr, serviceRange, keptPorts, caPem, apiServers, timeMs, timeZones } = context;
   const { foundingCaPem } = context;
   const podsCaPem = foundingCaPem === undefined ? caPem : `${caPem.trim()}\n${foundingCaPem.trim()}\n`;
   const hooks = mergeHooks(extensions);
-  return [
-    daemonSetController(context, hooks),
-    deploymentController(context, hooks),
-    statefulSetController(context, hooks),
-    replicaSetController(context, hooks),
-    replicationControllerController(context, hooks),
-    cronJobController(context, timeMs, timeZones),
-    jobController(context, hooks),
-    jobOrphansController(context),
-    ttlAfterFinishedController(context),
-    horizontalPodAutoscalerController(context),
-    nodeIpamController(context, podCidr),
-    nodeLifecycleController(context, presence, hooks),
-    taintEvictionController(context, hooks),
-    podGcController(context),
-    disruptionController(context),
-    garbageCollectorController(context, kinds),
-    namespaceController(context, kinds),
-    customResourceDefinitionController(context),
-    apiServiceController(context, caPem, kinds),
-    clusterRoleAggregationController(context),
-    serviceAccountController(context, podsCaPem),
-    tokenSecretController(context, podsCaPem),
-    resourceQuotaController(context, kinds),
-    kubernetesServiceController(context, apiServers, serviceRange.apiAddress),
-    endpointSliceController(context),
-    endpointsController(context),
-    endpointSliceMirroringController(context),
-    serviceLoadBalancerController(context, keptPorts, hooks),
-    ...extensions.flatMap(({ controllers }) => controllers),
-  ];
+  yield daemonSetController(context, hooks);
+  yield deploymentController(context, hooks);
+  yield statefulSetController(context, hooks);
+  yield replicaSetController(context, hooks);
+  yield replicationControllerController(context, hooks);
+  yield cronJobController(context, timeMs, timeZones);
+  yield jobController(context, hooks);
+  yield jobOrphansController(context);
+  yield ttlAfterFinishedController(context);
+  yield horizontalPodAutoscalerController(context);
+  yield nodeIpamController(context, podCidr);
+  yield nodeLifecycleController(context, presence, hooks);
+  yield taintEvictionController(context, hooks);
+  yield podGcController(context);
+  yield disruptionController(context);
+  yield garbageCollectorController(context, kinds);
+  yield namespaceController(context, kinds);
+  yield customResourceDefinitionController(context);
+  yield apiServiceController(context, caPem, kinds);
+  yield clusterRoleAggregationController(context);
+  yield serviceAccountController(context, podsCaPem);
+  yield tokenSecretController(context, podsCaPem);
+  yield resourceQuotaController(context, kinds);
+  yield kubernetesServiceController(context, apiServers, serviceRange.apiAddress);
+  yield endpointSliceController(context);
+  yield endpointsController(context);
+  yield endpointSliceMirroringController(context);
+  yield serviceLoadBalancerController(context, keptPorts, hooks);
+  for (const { controllers } of extensions) yield* controllers;
 }
 
 function mergeHooks(extensions: readonly ControllerExtension[]): ControllerHooks {

@@ -78,6 +78,18 @@ const actions: CliActions = {
     (await import("../platform/host/clients/administrator.ts")).administratorKubeconfig(files),
 };
 
+/** The larger modules of Node that every board uses. */
+const modulesOfBoards = [
+  "child_process",
+  "crypto",
+  "dns",
+  "fs/promises",
+  "https",
+  "perf_hooks",
+  "worker_threads",
+  "zlib",
+];
+
 const outputEnded = new AbortController();
 
 const context: ProcessContext = {
@@ -117,9 +129,14 @@ async function main(): Promise<void> {
   // Only a parent process that has opened a channel can start an inner program.
   const inner = process.send && innerPrograms.get(process.argv[2] ?? "");
   if (inner !== undefined) return inner();
-  if (findCommandWord(process.argv.slice(2)) === "run") useInterpreterOnly();
-  // A command uses most schemas once, and zod would compile a parser for each.
-  else z.config({ jitless: true });
+  if (findCommandWord(process.argv.slice(2)) === "run") {
+    // Once a flag has changed, V8 compiles Node's modules from their source.
+    for (const name of modulesOfBoards) process.getBuiltinModule(name);
+    useInterpreterOnly();
+  } else {
+    // A command uses most schemas once, and zod would compile a parser for each.
+    z.config({ jitless: true });
+  }
   // A command whose output fails still finishes its work, because half of a change would be worse.
   process.stdout.on("error", (error) => outputEnded.abort(error));
   process.stderr.on("error", () => {});

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { Pacer } from "./pacer.ts";
+import { collectInSlices, Pacer } from "./pacer.ts";
 
 /** An event loop whose time passes only by work. */
 function startLoop() {
@@ -16,6 +16,10 @@ function startLoop() {
   });
   return {
     due,
+    pacer,
+    spend(durationMs: number): void {
+      nowMs += durationMs;
+    },
     done,
     async work(name: string, durationMs: number): Promise<void> {
       const pause = pacer.pauseIfBusy();
@@ -53,4 +57,19 @@ it("lets no later work overtake work that waits", async () => {
   void work("second", 1);
   await turn();
   expect(done).toEqual(["long", "first", "second"]);
+});
+
+it("makes a slow value in each turn, and collects all in their order", async () => {
+  const { pacer, spend, turn, done } = startLoop();
+  const values = Iterator.from(["a", "b"]).map((name) => {
+    spend(50);
+    done.push(name);
+    return name;
+  });
+  const collected = collectInSlices(pacer, values);
+  await setImmediate();
+  expect(done).toEqual(["a"]);
+  await turn();
+  await turn();
+  expect(await collected).toEqual(["a", "b"]);
 });

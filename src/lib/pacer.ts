@@ -40,3 +40,14 @@ export class Pacer {
     return true;
   }
 }
+
+/** Collects values that take time to make, and pauses whenever the turn has lasted long. */
+export async function collectInSlices<T>(clock: Pick<Clock, "pauseIfBusy">, values: Iterable<T>): Promise<T[]> {
+  const collected: T[] = [];
+  await clock.pauseIfBusy?.();
+  for (const value of values) {
+    collected.push(value);
+    await clock.pauseIfBusy?.();
+  }
+  return collected;
+}

@@ -63,5 +63,8 @@ export function offlineLeader(
       scheduling: { isFilledOnBoard: (claim) => readRestoreRequest(claim) !== undefined },
     },
   ];
-  return { controllers: makeControllers(leader, extensions), scheduler: () => schedulerController(leader, extensions) };
+  return {
+    controllers: [...makeControllers(leader, extensions)],
+    scheduler: () => schedulerController(leader, extensions),
+  };
 }

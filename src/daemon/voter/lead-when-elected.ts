@@ -18,6 +18,7 @@ import { delay } from "../../lib/clock.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
+import { collectInSlices } from "../../lib/pacer.ts";
 import type { Board } from "../../platform/board/board.ts";
 import type { Leader } from "../../platform/board/leader.ts";
 import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
@@ -68,6 +69,8 @@ export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void>
 
 /** Runs the leader's work for one term, until the signal aborts. Rejects only on a bug. */
 async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSignal): Promise<void> {
+  // The election, or the voter's start, has had this turn.
+  await delay(options.board.environment.clock, 0);
   if (signal.aborted) return;
   const { board, api, presence, metrics } = options;
   const { store, replicated, keyring } = options.state;
@@ -112,9 +115,13 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
     apiServer,
     boardStreams: waitForReconnects(api.boardStreams, environment.clock, (node) => presence.state(node) === "missing"),
   };
-  const extensions = leaderExtensions.map((extend) => extend(leader));
+  // In its first term, the leader loads the code of each of these.
+  const extensions = await collectInSlices(
+    leader.clock,
+    leaderExtensions.values().map((extend) => extend(leader)),
+  );
   const controllers = [
-    ...makeControllers(leader, extensions),
+    ...(await collectInSlices(leader.clock, makeControllers(leader, extensions))),
     certificateSignerController(leader, clientSigner(store, caPem, leader.clock)),
     schedulerController(leader, extensions),
   ];

@@ -5,11 +5,13 @@ import { ClientCertificates } from "../../apiserver/authentication/client-certif
 import { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
+import { delay } from "../../lib/clock.ts";
 import { MetricRegistry } from "../../lib/metrics.ts";
 import type { Board } from "../../platform/board/board.ts";
 import { LoopWatch } from "../../platform/host/measurements/loop-watch.ts";
 import { registerProcessMetrics } from "../../platform/host/measurements/process-metrics.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import { builtInKinds } from "../lists/kinds.ts";
 import { VoterRekeys } from "../rekey/voter-rekeys.ts";
 import { openAuditFile } from "./audit-file.ts";
 import { registerBlockMetrics, reportBlocks } from "./report-blocks.ts";
@@ -55,6 +57,8 @@ async function startParts(
   // Ports have their own stack, because they close first on a stop, so that no more requests arrive.
   const ports = opened.use(new AsyncDisposableStack());
 
+  // The first use builds the schemas of all kinds in one turn. That must be over before other voters count on this one.
+  const kinds = builtInKinds;
   const loop = new LoopWatch();
   opened.defer(() => loop.stop());
   const endStart = loop.work.begin(() => "its start");
@@ -79,7 +83,11 @@ async function startParts(
   opened.defer(() => state.replicated.close());
   await removed.read(state.store.reader);
   await certificates.read(state.store);
-  const api = createVoterApi(board, state, { links, audit, metrics }, opened);
+  // Each of the next steps loads much code, and Raft runs in between.
+  const pause = () => delay(environment.clock, 0);
+  await pause();
+  const api = createVoterApi(board, state, { kinds, links, audit, metrics }, opened);
+  await pause();
   const events = new EventRecorder({ ...environment, client: api.client }, "voter");
   reportBlocks(loop, { ...environment, node: identity.node, events, isIdle: () => state.replicated.isIdle });
   const rekeys = new VoterRekeys(board, state.store, http);
@@ -95,6 +103,7 @@ async function startParts(
   });
   const stopping = new AbortController();
   void certificates.follow(state.store, stopping.signal);
+  await pause();
   work.resolve(
     startVoterWork(board, { state, api, links, telemetry, metrics, removed, rekeys, fail }, stopping.signal, opened),
   );

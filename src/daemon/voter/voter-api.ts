@@ -1,6 +1,7 @@
 /** A voter's API: its server, the streams to its boards, and everything else that its HTTPS port offers. */
 
 import { randomUUID } from "node:crypto";
+import type { KindTable } from "../../api/kind-table.ts";
 import { configMapResource } from "../../api/kinds/config-map.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { parseVoterOnlyRecord, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
@@ -28,7 +29,6 @@ import { bramble } from "../../platform/host/release.ts";
 import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { apiPlugins } from "../lists/api-plugins.ts";
-import { builtInKinds } from "../lists/kinds.ts";
 import { rekeyPlugin } from "../rekey/rekey-plugin.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
@@ -70,10 +70,17 @@ export async function openHttp(
   return http;
 }
 
+interface ApiParts {
+  readonly kinds: KindTable;
+  readonly links: VoterLinks;
+  readonly audit: AuditOptions | undefined;
+  readonly metrics: MetricRegistry;
+}
+
 export function createVoterApi(
   { identity, credentials, environment: { clock, random, log } }: Board,
   { id, store }: VoterState,
-  { links, audit, metrics }: { links: VoterLinks; audit: AuditOptions | undefined; metrics: MetricRegistry },
+  { kinds, links, audit, metrics }: ApiParts,
   opened: AsyncDisposableStack,
 ): VoterApi {
   const { transport } = links;
@@ -87,7 +94,7 @@ export function createVoterApi(
   opened.defer(() => extensionTransport.close());
   const silentSince = trackVoterSilence(store, transport, clock);
   const server = createApiServer({
-    kinds: builtInKinds,
+    kinds,
     plugins: apiPlugins,
     hearsVoter: (voterId) => silentSince(voterId) === undefined,
     extensionTransport,

@@ -52,6 +52,8 @@ interface PartDefinition<Needs, Gives> {
   readonly gives?: Gives;
   /** The parts that provide these services must start after this one, so that it misses none of their messages. */
   readonly startsBefore?: readonly Offer<never>[];
+  /** The parts after this one start without a pause, so that the board's first report has what they add. */
+  readonly opensLink?: boolean;
   readonly start: (context: ContextFor<NoInfer<Needs>>) => Started<NoInfer<Gives>> | Promise<Started<NoInfer<Gives>>>;
 }
 
@@ -60,6 +62,7 @@ export interface BoardPart {
   readonly needs: readonly Need<unknown>[];
   readonly gives: readonly Offer<never>[];
   readonly startsBefore: readonly Offer<never>[];
+  readonly opensLink: boolean;
   start(context: SharedContext, services: BoardServices): Promise<RunningPart>;
 }
 
@@ -74,6 +77,7 @@ export function definePart<
     needs: needs.map(([, need]) => need),
     gives: gives.map(([, offer]) => offer),
     startsBefore: definition.startsBefore ?? [],
+    opensLink: definition.opensLink ?? false,
     async start(context, services) {
       const needed = Object.fromEntries(needs.map(([name, need]) => [name, need.read(services)]));
       const running = await definition.start({ ...context, services: needed } as ContextFor<Needs>);

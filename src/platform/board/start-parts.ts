@@ -12,7 +12,11 @@ export async function startParts(
 ): Promise<void> {
   const faults = findOrderViolations(parts, services);
   assert(faults.length === 0, `the list of parts is in order, but ${faults.join("; ")}`);
+  let isLinkOpen = false;
   for (const part of parts) {
+    // Each part loads its code now, while the board's voter is already at work.
+    if (!isLinkOpen) await context.clock.pauseIfBusy?.();
+    isLinkOpen ||= part.opensLink;
     const running = await part.start(context, services);
     stack.defer(() => running.stop());
   }

@@ -25,7 +25,7 @@ const homeNeeds = { ...needs, named: namedVotersFeed, detour: detourFeed, pods: 
 type Context = ContextFor<typeof homeNeeds>;
 
 /** Connects the board to its voter. Starts after the pods part, so that every reader of messages is ready. */
-export const homePart = definePart({ name: "home", needs: homeNeeds, start: startHome });
+export const homePart = definePart({ name: "home", needs: homeNeeds, opensLink: true, start: startHome });
 
 export const lanSearchPart = definePart({ name: "lan-search", needs, start: startLanSearch });
 
