@@ -1,4 +1,4 @@
-import { open, rename } from "node:fs/promises";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** Replaces a file so that after a power cut it has either its old text or the new one, never a part. */
@@ -8,6 +8,10 @@ export async function writeDurably(path: string, text: string | Uint8Array, mode
   try {
     await file.writeFile(text);
     await file.sync();
+  } catch (error) {
+    // On a full disk, the incomplete file would hold the last free space.
+    await rm(aside).catch(() => {});
+    throw error;
   } finally {
     await file.close();
   }

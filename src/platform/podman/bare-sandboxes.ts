@@ -84,8 +84,6 @@ export class BareSandboxes {
     try {
       await writeDurably(join(directory, id), JSON.stringify(record));
     } catch (cause) {
-      // The next attempt has another id, so it would not replace this file.
-      await rm(join(directory, `${id}.new`)).catch(() => {});
       throw creationError(id, cause);
     }
     return id;
