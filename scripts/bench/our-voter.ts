@@ -1,11 +1,10 @@
 /** A voter of ours as a process of its own, from the outside. */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
+import { nodeFlags } from "../releasing/node-flags.ts";
 import { leaves } from "./leftovers.ts";
 import { type Opening, type Order, type Report, reportSchema } from "./voter-protocol.ts";
 
-/** As a voter runs, which uses V8's optimizing compilers. */
-export const nodeFlags = ["--max-semi-space-size=4"];
 export const mallocSettings = {
   MALLOC_ARENA_MAX: "1",
   MALLOC_TRIM_THRESHOLD_: "131072",

@@ -7,18 +7,19 @@ import { startMosquittoBridge } from "../../src/capabilities/bridges/testing/mos
 import { SensorClient } from "../../src/capabilities/bridges/testing/sensor-client.ts";
 import { Door } from "../../src/platform/mqtt/testing/door.ts";
 import { Mosquitto } from "../../src/platform/mqtt/testing/mosquitto.ts";
+import { nodeFlags } from "../releasing/node-flags.ts";
 import { type BenchRun, isChosen } from "./bench-run.ts";
 import { closedLoop } from "./closed-loop.ts";
 import { leaves } from "./leftovers.ts";
 import { type LoopDisk, makeLoopDisk } from "./loop-disk.ts";
-import { mallocSettings, nodeFlags } from "./our-voter.ts";
+import { mallocSettings } from "./our-voter.ts";
 import { residentMb } from "./process-figures.ts";
 import { median } from "./statistics.ts";
 
 const payload = "x".repeat(100);
 const keptBytes = 256 * 2 ** 20;
 const fillClients = 100;
-const asOnBoards = { execArgv: nodeFlags, env: { ...process.env, ...mallocSettings } };
+const asOnBoards = { execArgv: [...nodeFlags], env: { ...process.env, ...mallocSettings } };
 const savesEveryMessage = ["autosave_on_changes true", "autosave_interval 1", "max_queued_messages 0"];
 
 const systems = ["Bramble", "Mosquitto"] as const;
