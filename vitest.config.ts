@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { LongestFirst } from "./test/support/longest-first.ts";
@@ -16,14 +17,16 @@ const alone = [
   "src/platform/host/{heap-tuning,large-files}.test.ts",
 ];
 
-/** These tests wait for nobody outside their own process, so that every core may work; vitest leaves one core idle by itself. */
-const everyCore = { maxWorkers: "100%" };
+/** These tests mostly compute. One more file than cores fills the pauses of the others. */
+const everyCore = { maxWorkers: availableParallelism() + 1 };
 
 /**
- * These tests mostly wait: for power, for pods, for one another. So four files run at a time, when those that keep the cores
+ * These tests mostly wait: for power, for pods, for one another. So several files run at a time, when those that keep the cores
  * busy are done. Files of one `groupOrder` run side by side, and must not share an address or a name.
  */
-const sideBySide = (groupOrder: number) => ({ maxWorkers: 4, sequence: { groupOrder } });
+const sideBySide = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequence: { groupOrder } });
+const adapters = sideBySide(1, 6);
+const fleets = sideBySide(2, 4);
 
 /**
  * These tests use real clocks, links and engines, and a busy machine can make one late. The last lines of a run list each test
@@ -74,7 +77,7 @@ export default defineConfig({
       project("simulation", ["test/simulation/**/*.test.ts"], { testTimeout: 300_000, ...everyCore }),
       project("broker", ["{src,test}/**/*.broker.test.ts"], {
         ...secondTry,
-        ...sideBySide(1),
+        ...adapters,
         testTimeout: 60_000,
       }),
       // Not beside the labs: Chromium aborts its requests whenever the machine gets or loses an address.
@@ -86,14 +89,14 @@ export default defineConfig({
       }),
       project("docker", ["{src,test}/**/*.docker.test.ts"], {
         ...secondTry,
-        ...sideBySide(1),
+        ...adapters,
         setupFiles: [...setupFiles, "./test/support/own-engine.ts"],
         testTimeout: 120_000,
         hookTimeout: 60_000,
       }),
       project("root", ["{src,test}/**/*.root.test.ts"], {
         ...secondTry,
-        ...sideBySide(1),
+        ...adapters,
         setupFiles,
         testTimeout: 120_000,
       }),
@@ -118,7 +121,9 @@ export default defineConfig({
         : []),
       project("lab", ["test/lab/**/*.lab.test.ts"], {
         ...secondTry,
-        ...sideBySide(1),
+        ...fleets,
+        // Most checks start kubectl, which would take the processor from what they wait for.
+        expect: { poll: { timeout: 20_000, interval: 500 } },
         testTimeout: 600_000,
         hookTimeout: 300_000,
       }),

@@ -14,7 +14,10 @@ function audit(report: unknown) {
   return spawnSync(process.execPath, [script], { env: { PATH: programs }, encoding: "utf8" });
 }
 
-it("reports the packages of the program and of the dashboard, and not the tools", { timeout: 120_000 }, () => {
+it("reports the packages of the program and of the dashboard, and not the tools", {
+  tags: "long",
+  timeout: 120_000,
+}, () => {
   const via = ["another", { severity: "high", title: "Overflow", url: "https://example.org/1" }];
   const entries = ["aedes", "preact", "vitest"].map((name) => [name, { nodes: [`node_modules/${name}`], via }]);
   const { status, stdout } = audit({ vulnerabilities: Object.fromEntries(entries) });

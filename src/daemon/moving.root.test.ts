@@ -55,7 +55,7 @@ describe.concurrent("boards whose addresses change", () => {
     expect(await stranger.bramble("get nodes")).not.toContain("b2");
   });
 
-  it("boards behind different routers reach each other through a voter", { timeout: 600_000 }, async ({
+  it("boards behind different routers reach each other through a voter", { tags: "long", timeout: 600_000 }, async ({
     onTestFinished,
   }) => {
     const lan = await TestLan.start(onTestFinished);
@@ -79,9 +79,10 @@ describe.concurrent("boards whose addresses change", () => {
     await eventually(async () => b3?.ping(await b1.meshAddressOf("b2")));
   });
 
-  it("three voters move one after the other, and each has an administrator", { timeout: 900_000 }, async ({
-    onTestFinished,
-  }) => {
+  it("three voters move one after the other, and each has an administrator", {
+    tags: "long",
+    timeout: 900_000,
+  }, async ({ onTestFinished }) => {
     const lan = await TestLan.start(onTestFinished);
     const boards: RunningBoard[] = [];
     for (const n of [1, 2, 3]) boards.push(await RunningBoard.plugIn(lan, `10.99.0.${n}`));

@@ -8,6 +8,7 @@ import { FileDisk } from "../../src/platform/disk/file-disk.ts";
 import type { Entry } from "../../src/raft/message.ts";
 import { SegmentLog } from "../../src/replication/log/segment-log.ts";
 import { DamagedVoterError } from "../../src/replication/ports.ts";
+import { repetitions } from "../support/repetitions.ts";
 
 const sectorBytes = 512;
 /** Thousands of starts: seconds, unless the disk is busy with something else. */
@@ -196,8 +197,9 @@ describe("the files of a log that was written over older ones", () => {
   it(
     "are read as before or refused, whichever byte has changed or become zero",
     async () => {
+      const step = repetitions({ usual: 7, long: 1 });
       for (const [name, image] of segments()) {
-        for (let at = 0; at < image.byteLength; at += 1) {
+        for (let at = 0; at < image.byteLength; at += step) {
           for (const byte of [0, (image[at] ?? 0) ^ (1 << (at % 8))]) {
             const damaged = Buffer.from(image);
             damaged[at] = byte;

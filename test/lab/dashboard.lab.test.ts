@@ -1,4 +1,8 @@
-/** A person at a browser watches three real boards: one loses its power, a rollout goes round, a pod is looked into. */
+/**
+ * A person at a browser watches three real boards: one loses its power, a rollout goes round, a pod is looked into.
+ *
+ * @module-tag long
+ */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Page } from "playwright-core";

@@ -240,7 +240,7 @@ describe("the fleet's secrets", () => {
 });
 
 describe("a change of the key", () => {
-  it("that a voter misses says so, and goes on when the voter is back", async () => {
+  it("that a voter misses says so, and goes on when the voter is back", { tags: "long" }, async () => {
     const { keyId: former } = await status();
     await lab.kill("b3");
     await expect(bramble("encryption rotate")).rejects.toThrow(/voters "b3".*start it/);

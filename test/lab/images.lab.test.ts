@@ -31,7 +31,7 @@ import { removeLab } from "./remove-lab.ts";
 const name = "test-images";
 const boards = ["b1", "b2", "b3"];
 const powerCuts = repetitions({ usual: 1, long: 50 });
-const patiently = { timeout: 90_000, interval: 500 };
+const patiently = { timeout: 90_000, interval: 1_000 };
 const directory = mkdtempSync(join(tmpdir(), "images-"));
 let lab: Lab;
 let uplink: LabUplink;

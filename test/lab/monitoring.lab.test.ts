@@ -344,7 +344,7 @@ describe("a fleet that loses boards", { tags: "first-try" }, () => {
     await row("web").getByText("Running").waitFor({ timeout: timeoutMs });
   });
 
-  it("misses no incident while its leader changes, and never gives one a second id", async () => {
+  it("misses no incident while its leader changes, and never gives one a second id", { tags: "long" }, async () => {
     const changes = repetitions({ usual: 3, long: 10 });
     const names = Array.from({ length: 2 * changes }, (_, index) => `lost-${index}-x`);
     const changeLeader = async () => {

@@ -24,6 +24,17 @@ const root = join(import.meta.dirname, "../..");
 /** The first of its lab's sessions: the registry is gone once its board has lost its power. */
 const withRegistry = "tutorial-private-image";
 
+/** Played only with `--long`: a guide or another lab covers each subject, and no other session needs what they leave. */
+const longSessions = [
+  "tutorial-ingress",
+  "tutorial-policies",
+  "replicas",
+  "names",
+  "endpoints",
+  "service-traffic",
+  "lost-board",
+];
+
 const noPodsEnd: Step = {
   line: 0,
   command: "! kubectl get pods --all-namespaces 2>&1 | grep Terminating",
@@ -85,8 +96,9 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
     beforeAll(async () => {
       if (failures < failuresMax) await play(basename(path), noPodsEnd);
     });
+    const tags = longSessions.includes(session) ? ["long"] : [];
     for (const step of isGuide ? parseGuide(text) : parseTranscript(text)) {
-      it(`${step.line}: ${step.command.split("\n")[0]}`, ({ skip }) => {
+      it(`${step.line}: ${step.command.split("\n")[0]}`, { tags }, ({ skip }) => {
         skip(failures >= failuresMax, `${failures} steps before it have failed`);
         const here = { ...step, command: inLab(step.command), expected: step.expected.map(inLab) };
         return play(basename(path), here);

@@ -148,13 +148,14 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await isRolledOut();
     }));
 
-  it("while it is scaled to 2, to 8 and back", () =>
+  it("while it is scaled to 2, to 8 and back", { tags: "long" }, () =>
     losesNothing(async () => {
       for (const replicas of [2, 8, 2, 6]) {
         await lab.kubectl(["scale", "deployment/web", `--replicas=${replicas}`]);
         await waitUntil(`${replicas} pods are ready`, 60_000, async () => (await readyPods()) === replicas);
       }
-    }));
+    }),
+  );
 
   // The clients' boards have Debian 12 and 13, whose nft list the rules that a restarted bramble finds in different forms.
   it("while bramble restarts on every board, after which a changed Service reaches the kernel", () =>
@@ -166,7 +167,7 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await moveStickyTo(81);
     }));
 
-  it("while the fleet's leader is lost, and in a rolling update under the next one", () =>
+  it("while the fleet's leader is lost, and in a rolling update under the next one", { tags: "long" }, () =>
     losesNothing(async () => {
       const leader = await leaderOf(lab);
       await restart(leader, "SIGKILL");
@@ -175,7 +176,8 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await moveStickyTo(82);
       await lab.kubectl(["set", "env", "deployment/web", "RELEASE=3"]);
       await isRolledOut();
-    }));
+    }),
+  );
 });
 
 /** Returns when the boards of both clients have followed the change. */

@@ -1,4 +1,8 @@
-/** Logs, commands and forwarded ports from any voter to a board that is none, with every kubectl of this machine. */
+/**
+ * Logs, commands and forwarded ports from any voter to a board that is none, with every kubectl of this machine.
+ *
+ * @module-tag long
+ */
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createInterface } from "node:readline";

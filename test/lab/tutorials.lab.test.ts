@@ -1,4 +1,8 @@
-/** What introductions to Kubernetes have people type. */
+/**
+ * What introductions to Kubernetes have people type.
+ *
+ * @module-tag long
+ */
 import { playSessions } from "./play-sessions.ts";
 
 /** Each begins with an empty namespace `default`. */

@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-const pauseMsMax = 1_000;
+const pauseMsMax = 1_500;
 
 /**
  * The pause before a check is repeated that began at `startMs`. A check that starts a program takes long, and without a pause
  * of its own length would take the processor from what it waits for.
  */
 export function pauseAfterCheck(startMs: number, pauseMsMin: number): Promise<void> {
-  return pause(Math.max(pauseMsMin, Math.min(2 * (performance.now() - startMs), pauseMsMax)));
+  return pause(Math.max(pauseMsMin, Math.min(3 * (performance.now() - startMs), pauseMsMax)));
 }
 
 /** Asks `holds` until it says yes, at most for `timeoutMs`; then throws, naming `what` should have come true. */

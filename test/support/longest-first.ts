@@ -28,6 +28,12 @@ const longestFiles = [
   "moving.root.test.ts",
   "rules.test.ts",
   "relayed-paths.root.test.ts",
+  "quickstart.lab.test.ts",
+  "operations.lab.test.ts",
+  "board-loss.lab.test.ts",
+  "block-copier.root.test.ts",
+  "git-source.root.test.ts",
+  "copied-databases.root.test.ts",
 ];
 
 /** Starts long files first, also in a new clone, where vitest has no earlier times and goes by the size of the files. */
@@ -37,8 +43,7 @@ export class LongestFirst extends BaseSequencer {
   }
 }
 
-function rankOf({ moduleId, project }: TestSpecification): number {
+function rankOf({ moduleId }: TestSpecification): number {
   const place = longestFiles.indexOf(basename(moduleId));
-  if (place >= 0) return place;
-  return longestFiles.length + (project.name === "lab" ? 0 : 1);
+  return place >= 0 ? place : longestFiles.length;
 }
