@@ -69,7 +69,7 @@ export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void>
 
 /** Runs the leader's work for one term, until the signal aborts. Rejects only on a bug. */
 async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSignal): Promise<void> {
-  // The election, or the voter's start, has had this turn.
+  // Begin in a new turn of the event loop, because the election or the voter's start may have made this one long.
   await delay(options.board.environment.clock, 0);
   if (signal.aborted) return;
   const { board, api, presence, metrics } = options;
@@ -135,6 +135,8 @@ function apiServersOf({ state: { store }, board }: LeaderOptions, signal: AbortS
   return {
     current: () => ({ addresses: hosts(), port: board.identity.ports.api }),
     onChange(listener) {
+      // The term may have ended while its controllers were being created.
+      if (signal.aborted) return;
       signal.addEventListener("abort", store.onMembers(listener), { once: true });
     },
   };
