@@ -51,10 +51,13 @@ it("keeps a fault that has come back until the resolver answers, and probes less
   expect(await faultsAfter(61_000)).toEqual([]);
 });
 
-it("ends that fault a day after the last lookup", async () => {
+it.each([
+  [1, 2],
+  [100, 24],
+])("after lookups %i h apart, ends that fault %i h later", async (apartHours, laterHours) => {
   const { faultsAfter } = await startBoard();
   await faultsAfter(0, { podAsks: true });
-  await faultsAfter(hourMs, { podAsks: true });
-  expect(await faultsAfter(23 * hourMs)).toEqual(silent);
-  expect(await faultsAfter(hourMs)).toEqual([]);
+  await faultsAfter(apartHours * hourMs, { podAsks: true });
+  expect(await faultsAfter(laterHours * hourMs - 1)).toEqual(silent);
+  expect(await faultsAfter(1)).toEqual([]);
 });

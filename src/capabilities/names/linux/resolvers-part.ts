@@ -17,8 +17,8 @@ const answerMsMax = 3_500;
 const askAgainMs = 30_000;
 /** Probing of the resolvers stops this long after the last query that was waiting for them. */
 const neededMs = 60_000;
-/** The same, once the fault has come back without an answer in between. Otherwise each further query would raise an alert. */
-const neededAgainMs = 24 * 3_600_000;
+/** The limit of that time, which grows while queries keep finding the resolvers silent. */
+const neededMsMax = 24 * 3_600_000;
 
 export interface ResolversOptions {
   readonly clock: Clock;
@@ -33,16 +33,17 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
   let last = known;
   let neededUntilMs = 0;
   let neededForMs = neededMs;
-  let eagerUntilMs = 0;
+  let queriedAtMs = 0;
   let nextMs = 0;
   let isSilent = false;
   let hadSome = false;
   const findFaults = async (): Promise<readonly Fault[]> => {
     const nowMs = clock.monotonicMs();
-    if (isSilent && nowMs >= neededUntilMs) neededForMs = neededAgainMs;
     if (names.isWaiting()) {
+      // The fault must outlast the pauses between queries, or each query would raise a new alert.
+      if (isSilent && nowMs >= neededUntilMs) neededForMs = Math.min(2 * (nowMs - queriedAtMs), neededMsMax);
       neededUntilMs = nowMs + neededForMs;
-      eagerUntilMs = nowMs + neededMs;
+      queriedAtMs = nowMs;
     }
     const { forwarders } = names;
     hadSome ||= forwarders.length > 0;
@@ -51,7 +52,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     if (nowMs >= neededUntilMs) return [];
     if (nowMs >= nextMs) {
       isSilent = !(await Promise.all(forwarders.map(isResolverAnswering))).includes(true);
-      nextMs = isSilent && nowMs < eagerUntilMs ? nowMs : nowMs + askAgainMs;
+      nextMs = isSilent && nowMs < queriedAtMs + neededMs ? nowMs : nowMs + askAgainMs;
       if (!isSilent) {
         neededUntilMs = 0;
         neededForMs = neededMs;
