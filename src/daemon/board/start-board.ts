@@ -1,6 +1,7 @@
 /** Starts the parts that run on every board, whether or not a voter is reachable. */
 
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { openBoardContext } from "../../agent/board-context.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { BoardServices } from "../../lib/parts/part-service.ts";
@@ -60,7 +61,9 @@ async function openBoard(
   stack.use(context);
   const services = new BoardServices(context.onError);
   membershipService.give(services, membership);
-  await startParts(boardParts, { ...context, board, lacksLeader: () => membership.lacksLeader }, services, stack);
+  const shared = { ...context, board, lacksLeader: () => membership.lacksLeader };
+  // The voter gets a turn while the parts load their code. With `pauseIfBusy`, pods would wait for all of a leader's work.
+  await startParts(boardParts, shared, services, stack, nextTurn);
   context.desired.releaseStoredFleetPart();
   return services;
 }

@@ -3,19 +3,22 @@ import { assert } from "../../lib/assert.ts";
 import type { BoardServices } from "../../lib/parts/part-service.ts";
 import type { BoardPart, SharedContext } from "./board-part.ts";
 
-/** Starts the parts in order. Disposing of `stack` stops them in reverse order, also after a failed start. */
+/**
+ * Starts the parts in order, and awaits `pause` between them until the link is open. Disposing of `stack` stops them in
+ * reverse order, also after a failed start.
+ */
 export async function startParts(
   parts: readonly BoardPart[],
   context: SharedContext,
   services: BoardServices,
   stack: AsyncDisposableStack,
+  pause?: () => Promise<void>,
 ): Promise<void> {
   const faults = findOrderViolations(parts, services);
   assert(faults.length === 0, `the list of parts is in order, but ${faults.join("; ")}`);
   let isLinkOpen = false;
   for (const part of parts) {
-    // Each part loads its code now, while the board's voter is already at work.
-    if (!isLinkOpen) await context.clock.pauseIfBusy?.();
+    if (!isLinkOpen) await pause?.();
     isLinkOpen ||= part.opensLink;
     const running = await part.start(context, services);
     stack.defer(() => running.stop());
