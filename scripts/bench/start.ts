@@ -25,7 +25,7 @@ const writtenMbMax = 2;
 const settleMs = 10_000;
 const readyMsMax = 60_000;
 /** The parts of a start, by the line in the log that ends each. */
-const parts = { "program loaded": "starting", "state open, API listening": "voter is up", elected: "leading" } as const;
+const parts = { "program loaded": "starting", "background work begun": "voter is up", elected: "leading" } as const;
 type Part = keyof typeof parts;
 
 /** Milliseconds from the start of the process. */
@@ -127,11 +127,13 @@ async function measure({ record }: Lab, former: number): Promise<Start> {
   };
   await waitUntil("the API answers", readyMsMax, answers, 5);
   const startedMs = startOf(pid);
-  const lines = readFileSync(join(boardPaths(name, board.name).logs, "bramble.log"), "utf8").split("\n");
   const endOf = (message: string): number => {
+    const lines = readFileSync(join(boardPaths(name, board.name).logs, "bramble.log"), "utf8").split("\n");
     const line = lines.findLast((each) => each.includes(`"msg":"${message}"`));
     return line === undefined ? Number.NaN : Date.parse(lineSchema.parse(JSON.parse(line)).time) - startedMs;
   };
+  // The API may answer first. Until then, the last such line is that of the former process.
+  await waitUntil("the voter leads", readyMsMax, () => endOf(parts.elected) > 0);
   const ends = Object.entries(parts).map(([part, message]) => [part, endOf(message)]);
   return { ...(Object.fromEntries(ends) as Record<Part, number>), answered: answeredMs - startedMs };
 }
