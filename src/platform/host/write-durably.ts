@@ -6,16 +6,18 @@ export async function writeDurably(path: string, text: string | Uint8Array, mode
   const aside = `${path}.new`;
   const file = await open(aside, "w", mode);
   try {
-    await file.writeFile(text);
-    await file.sync();
+    try {
+      await file.writeFile(text);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(aside, path);
   } catch (error) {
-    // On a full disk, the incomplete file would hold the last free space.
+    // On a full disk, the temporary file would hold the last free space.
     await rm(aside).catch(() => {});
     throw error;
-  } finally {
-    await file.close();
   }
-  await rename(aside, path);
   await syncDirectory(dirname(path));
 }
 
