@@ -109,14 +109,13 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
     }
   },
 
-  "repairs flushed rules and a frozen name server, and has no fault of its own": (fleet) =>
+  "repairs flushed rules and a frozen name server, and has no fault to report": (fleet) =>
     onEach(fleet, async (board) => {
       await board.run(
         "for table in bramble bramble-services; do nft delete table ip $table; done; pkill -STOP -x unbound",
       );
       await eventually(() => fetchIn(board, "late"), /hello/);
-      // This LAN has no resolver, which the board rightly reports after a lookup that came before its Service.
-      await eventually(() => board.run("bramble status"), /^(?!.*, since \S+ \[(?!ResolverSilent)).*and Ready\./s);
+      await eventually(() => board.run("bramble status"), /^(?!.*This board has).*and Ready\./s);
     }),
 
   async "brings everything back after a reboot"(fleet) {
