@@ -78,7 +78,7 @@ const actions: CliActions = {
     (await import("../platform/host/clients/administrator.ts")).administratorKubeconfig(files),
 };
 
-/** The larger modules of Node that every board uses. */
+/** Node's larger modules, which `bramble run` loads while V8 still accepts their code cache. */
 const modulesOfBoards = [
   "child_process",
   "crypto",

@@ -115,7 +115,7 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
     apiServer,
     boardStreams: waitForReconnects(api.boardStreams, environment.clock, (node) => presence.state(node) === "missing"),
   };
-  // In its first term, the leader loads the code of each of these.
+  // Extensions and controllers are created in slices, because the first term loads their code.
   const extensions = await collectInSlices(
     leader.clock,
     leaderExtensions.values().map((extend) => extend(leader)),

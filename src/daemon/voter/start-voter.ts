@@ -57,7 +57,7 @@ async function startParts(
   // Ports have their own stack, because they close first on a stop, so that no more requests arrive.
   const ports = opened.use(new AsyncDisposableStack());
 
-  // The first use builds the schemas of all kinds in one turn. That must be over before other voters count on this one.
+  // The first use of `builtInKinds` builds all schemas in one long turn, so it comes before Raft starts.
   const kinds = builtInKinds;
   const loop = new LoopWatch();
   opened.defer(() => loop.stop());

@@ -48,7 +48,7 @@ export interface VoterApi {
 }
 
 /**
- * Listens on the API port; clients must retry until `serveVoterApi` is called. Throws `UsageError` if the port is in
+ * Listens on the API port; requests wait or get 503 until `serveVoterApi` is called. Throws `UsageError` if the port is in
  * use.
  */
 export async function openHttp(

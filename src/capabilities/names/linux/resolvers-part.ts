@@ -1,6 +1,6 @@
 /**
- * Follows the board's own resolvers, and reports when none answers. They are probed only while the name server waits
- * for them, so a board whose pods need no outside names sends nothing.
+ * Follows the board's own resolvers, and reports when none answers. They are probed only after the name server has
+ * waited for them, so a board whose pods need no outside names sends nothing.
  */
 import { type Clock, msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
@@ -17,7 +17,7 @@ const answerMsMax = 3_500;
 const askAgainMs = 30_000;
 /** Probing of the resolvers stops this long after the last query that was waiting for them. */
 const neededMs = 60_000;
-/** The limit of that time, which grows while queries keep finding the resolvers silent. */
+/** The longest time for which silent resolvers are probed and reported after the last query. */
 const neededMsMax = 24 * 3_600_000;
 
 export interface ResolversOptions {
