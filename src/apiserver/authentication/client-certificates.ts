@@ -81,7 +81,7 @@ export class ClientCertificates {
       else if (this.#isOfRevokedUser(certificate)) {
         this.#unrecorded.delete(key);
         this.#removed.disconnect(key);
-      }
+      } else void this.#record(key, certificate);
     }
     this.onChange();
   }
