@@ -2,7 +2,6 @@ import { dirname } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Browser } from "../dashboard/browser.ts";
-import { repetitions } from "../support/repetitions.ts";
 import { podsOn } from "./fleet-view.ts";
 import { brokerPassword, type HomeServers, openHomeServers } from "./home-servers.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -345,7 +344,7 @@ describe("a fleet that loses boards", { tags: "first-try" }, () => {
   });
 
   it("misses no incident while its leader changes, and never gives one a second id", { tags: "long" }, async () => {
-    const changes = repetitions({ usual: 3, long: 10 });
+    const changes = 10;
     const names = Array.from({ length: 2 * changes }, (_, index) => `lost-${index}-x`);
     const changeLeader = async () => {
       const before = await leaderOf(lab);

@@ -8,7 +8,6 @@ import { request } from "node:https";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { repetitions } from "../support/repetitions.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { administratorOf, serverOf } from "./lab-kubeconfig.ts";
@@ -17,8 +16,8 @@ import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-watch";
-/** Three rounds kill each voter once, and so the leader, too. */
-const rounds = repetitions({ usual: 3, long: 20 });
+/** The rounds kill each voter in turn, and so the leader, too. */
+const rounds = 20;
 /** Events that a round sees before its voter is killed, and after. */
 const eventsPerHalf = 20;
 const configMaps = "/api/v1/namespaces/default/configmaps";
