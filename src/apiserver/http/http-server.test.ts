@@ -332,7 +332,7 @@ describe("while the voter starts", () => {
     return listener;
   }
 
-  it.each(["/healthz", maps])("%s asks to come again", async (path) => {
+  it.each(["/healthz", maps])("tells a client of %s to try again", async (path) => {
     const { status, headers, json } = await server.ask(path, { port: (await listen()).port });
     expect([status, headers["retry-after"]]).toEqual([503, "1"]);
     expect(json).toMatchObject({ reason: "ServiceUnavailable", message: "this voter is still starting; try again" });

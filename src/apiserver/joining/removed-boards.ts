@@ -27,7 +27,7 @@ export function isBoardSocket(socket: TLSSocket): boolean {
 export function readPeerCertificate(socket: TLSSocket): X509Certificate | undefined {
   const parsed = socket.getPeerX509Certificate();
   if (parsed !== undefined) return parsed;
-  // This slower way still works after the connection has closed.
+  // Ask the slower way too, because a connection without a certificate is admitted.
   const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
   return raw && new X509Certificate(raw);
 }

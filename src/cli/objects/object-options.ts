@@ -14,7 +14,7 @@ export interface PlaceFlags extends AdministratorFiles {
 /** The options of a command, as commander has read them. */
 export type Flags = PlaceFlags & Record<string, unknown>;
 
-/** A command that needs no kinds but `onlyKinds` may save a request by naming them. */
+/** If all of `onlyKinds` are core kinds, other groups are not discovered. */
 export type Open = (flags: PlaceFlags, onlyKinds?: readonly string[]) => Promise<ObjectSession>;
 
 export function sessionOpener(actions: CliActions, io: CliContext): Open {
