@@ -31,3 +31,21 @@ export function objectPath(resource: Located, { namespace, name }: ObjectName, s
   const path = `${collectionPath(resource, namespace)}/${encodeURIComponent(name)}`;
   return subresource === undefined ? path : `${path}/${subresource}`;
 }
+
+/** Decodes the names in a URL path. One with a slash or a bad escape stays encoded, and so matches no object. */
+export function decodePath(path: string): string {
+  if (!path.includes("%")) return path;
+  return path.replace(/[^/]+/g, (segment) => {
+    const name = decodeSegment(segment);
+    return name === undefined || name.includes("/") ? segment : name;
+  });
+}
+
+/** Undefined for a bad escape or invalid UTF-8. */
+export function decodeSegment(segment: string): string | undefined {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return undefined;
+  }
+}

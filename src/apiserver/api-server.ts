@@ -5,6 +5,7 @@ import { withKindRules } from "../api/kind-rules.ts";
 import type { KindTable } from "../api/kind-table.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { AnyResource } from "../api/resource.ts";
+import { decodePath } from "../api/resource-path.ts";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import type { Clock } from "../lib/clock.ts";
 import { KeyedMutex } from "../lib/keyed-mutex.ts";
@@ -66,7 +67,7 @@ export interface ApiServer {
   readonly access: Access;
   readonly kinds: ServedKinds;
   readonly plugins: readonly ApiPlugin[];
-  /** Handles a request. API errors come as replies; rejects only if the signal aborts. */
+  /** Handles a request with a decoded path. API errors come as replies; rejects only if the signal aborts. */
   request(request: ApiRequest, identity: Identity, options?: RequestOptions): Promise<ApiReply>;
   /** Opens a watch. Opening may throw, but later errors come as a final `ERROR` event. */
   openWatch(request: ApiRequest, identity: Identity, signal: AbortSignal): Promise<AsyncIterable<ApiWatchEvent>>;
@@ -78,7 +79,7 @@ export interface ApiServer {
     identity: Identity,
     signal: AbortSignal,
   ): Promise<Readonly<Record<string, string>>>;
-  /** Returns a transport for an in-process client; `fence` is the term in which its writes are valid. */
+  /** A transport for an in-process client, with percent-encoded paths. `fence` is the term of its writes. */
   asTransport(identity: Identity, fence?: number): ApiTransport;
 }
 
@@ -233,12 +234,12 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
 
     asTransport: (identity, fence) => ({
       request: (request, signal) =>
-        server.request(request, identity, {
+        server.request({ ...request, path: decodePath(request.path) }, identity, {
           isInProcess: true,
           ...(fence !== undefined && { fence }),
           ...(signal !== undefined && { signal }),
         }),
-      watch: (request, signal) => server.watch(request, identity, signal),
+      watch: (request, signal) => server.watch({ ...request, path: decodePath(request.path) }, identity, signal),
     }),
   };
   return server;

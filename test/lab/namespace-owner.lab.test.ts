@@ -107,6 +107,7 @@ it("verifies and promotes the claim's copy", async () => {
 
 it("gets neither logs nor backups of a deleted namespace, unless the administrator restores that", async () => {
   const [, backup] = /\n(\w{8}) /.exec(await asOwner("backup list")) ?? [];
+  await asAdministrator("access grant guest --role view -n team");
   await asAdministrator("delete namespace team");
   await createTeam("second-owner");
   expect(await asOwner("logs --history app-0")).toBe("second-owner\n");

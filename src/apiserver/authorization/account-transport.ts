@@ -1,5 +1,6 @@
 /** An in-process client with only the rights of a ServiceAccount. Other in-process clients skip authorization. */
 import type { ApiTransport, Identity } from "../../api/exchange.ts";
+import { decodePath } from "../../api/resource-path.ts";
 import type { ApiServer } from "../api-server.ts";
 import {
   authenticatedGroup,
@@ -18,9 +19,8 @@ export function accountTransport(server: ApiServer, account: ServiceAccountRef, 
   };
   const transport = server.asTransport(identity, fence);
   return {
-    async request(sent, signal) {
-      const request = { ...sent, path: decodeURIComponent(sent.path) };
-      const attributes = attributesOf(request);
+    async request(request, signal) {
+      const attributes = attributesOf({ ...request, path: decodePath(request.path) });
       const { type, reason } = await server.access.authorizer.authorize(identity, attributes);
       if (type === "allowed") return transport.request(request, signal);
       return { status: 403, body: forbiddenError(identity, attributes, reason).toStatus() };

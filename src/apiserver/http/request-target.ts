@@ -1,4 +1,5 @@
 /** Decodes the path and query of a request line once, and refuses unsafe paths. */
+import { decodeSegment } from "../../api/resource-path.ts";
 import { memoizeByText } from "../../lib/memoize-by-text.ts";
 
 export interface RequestTarget {
@@ -24,12 +25,4 @@ export const parseRequestTarget = memoizeByText((url): RequestTarget | undefined
 function isSafeSegment(segment: string): boolean {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
   return segment !== "." && segment !== ".." && !/[/\\\u0000-\u001f\u007f]/u.test(segment);
-}
-
-function decodeSegment(segment: string): string | undefined {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return undefined;
-  }
 }

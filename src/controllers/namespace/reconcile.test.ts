@@ -27,6 +27,8 @@ it("empties a namespace of every kind, says what it waits for, and lets it go", 
   await create(`${namespace}/secrets`, { metadata: { name: "s" } });
   await create("/apis/coordination.k8s.io/v1/namespaces/n/leases", { metadata: { name: "l" } });
   await create(`${namespace}/configmaps`, { metadata: { name: "held", finalizers: ["example.com/x"] } });
+  for (const name of ["bramble:access:bob", "Büro 1?", "a\\b"])
+    await create("/apis/rbac.authorization.k8s.io/v1/namespaces/n/roles", { metadata: { name } });
   await server.send("DELETE", namespace);
 
   const shows = (type: string, text: string) =>
