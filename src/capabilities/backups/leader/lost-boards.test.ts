@@ -180,3 +180,11 @@ it("restores the Endpoints that a person wrote, but not those of the controller"
   const manifests = namespaceManifests(stored, "shop", { schedule: "nightly", backup: "0000000a" });
   expect(namesOf(manifests)).toEqual(["Endpoints nas"]);
 });
+
+it("restores a pod without the containers of kubectl debug", () => {
+  const pods = [objectOf("Pod", "alone", { spec: { nodeName: "lost", ephemeralContainers: [{ name: "debug" }] } })];
+  const manifests = namespaceManifests(pods, "shop", { schedule: "nightly", backup: "0000000a" });
+  const { put } = planLostBoardRemoval({ ...objects, pods }, fleet);
+  const restored: readonly Loose[] = [...manifests, ...put].filter(({ kind }) => kind === "Pod");
+  expect(restored.map(({ spec }) => spec)).toEqual([{}, {}]);
+});

@@ -99,7 +99,11 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
     put: [
       ...pods
         .filter(isUnmanagedPod)
-        .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
+        .map((pod) => ({
+          ...pod,
+          spec: { ...pod.spec, nodeName: undefined, ephemeralContainers: undefined },
+          status: { phase: "Pending" },
+        })),
       ...waiting.map((claim) =>
         toClaimAwaitingRestore(claim, { schedule: backup.schedule, backup: backupIdForClaim(claim) }),
       ),

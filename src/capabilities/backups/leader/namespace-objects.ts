@@ -50,7 +50,7 @@ function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
     const since = { [backupsSinceAnnotation]: formatTime(oldestAllowedMs(object.metadata)) };
     return { ...manifest, metadata: { ...manifest.metadata, annotations: { ...annotations, ...since } } };
   }
-  if (isPod(object)) return withSpec({ ...object.spec, nodeName: undefined });
+  if (isPod(object)) return withSpec({ ...object.spec, nodeName: undefined, ephemeralContainers: undefined });
   // Drop the cluster IP, because another Service may have it by now.
   if (isService(object) && object.spec.clusterIP !== "None")
     return withSpec({ ...object.spec, clusterIP: undefined, clusterIPs: undefined });
