@@ -44,7 +44,10 @@ async function applyObjects(
     if (!isDocument) session.io.out(`${words}\n`);
   };
   const applied: Applied[] = [];
+  let hasDefinedKinds = false;
   for (const manifest of selectManifests(manifests, flags)) {
+    if (hasDefinedKinds) await session.waitForKind(manifest.apiVersion, manifest.kind);
+    hasDefinedKinds ||= !flags.dryRun && manifest.kind === "CustomResourceDefinition";
     const each = await applyObject(session, manifest, applied, flags);
     applied.push(each);
     tell(each.shown, describeOutcome(each, flags.dryRun));

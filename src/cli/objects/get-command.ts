@@ -1,5 +1,7 @@
 /** `bramble get`: prints objects as tables, JSON or YAML, and can watch for changes. */
 
+import { ApiError } from "../../api/api-error.ts";
+import type { ApiRequest } from "../../api/exchange.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
@@ -29,34 +31,45 @@ export async function getObjects(session: ObjectSession, words: readonly string[
   if (targets.length === 0)
     throw new UsageError(`${named[0]?.kind.plural} cannot be listed: see \`bramble api-resources --verbs list\``);
   const { output } = flags;
-  if (output === "json" || output === "yaml") {
-    const objects = (await Promise.all(targets.map((target) => fetchObjects(session, target, flags)))).flat();
-    const single = targets.length === 1 && targets[0]?.name !== undefined;
-    if (objects.length > 0 || !single) session.io.verbatim.out(formatObjects(objects, output, single));
+  if (output !== "json" && output !== "yaml") return printTables(session, targets, flags);
+  if (flags.watch) {
+    await Promise.all(targets.map((target) => watchDocuments(session, target, output, flags)));
     return;
   }
-  const tables = await Promise.all(
-    Array.from(
-      Map.groupBy(targets, ({ kind }) => kind),
-      async ([kind, alike]) => ({
-        kind,
-        table: concatTables(await Promise.all(alike.map((target) => fetchTable(session, target, flags)))),
-      }),
-    ),
+  const objects = (await Promise.all(targets.map((target) => fetchObjects(session, target, flags)))).flat();
+  const single = targets.length === 1 && targets[0]?.name !== undefined;
+  if (objects.length > 0 || !single) session.io.verbatim.out(formatObjects(objects, output, single));
+}
+
+/** Prints a table for each kind. A target that is forbidden or missing fails the command after the others are shown. */
+async function printTables(session: ObjectSession, targets: readonly Target[], flags: GetFlags): Promise<void> {
+  const refusals: ApiError[] = [];
+  const keepRefusal = (error: unknown) => {
+    if (!(error instanceof ApiError && [403, 404].includes(error.code))) throw error;
+    refusals.push(error);
+    return concatTables([]);
+  };
+  const fetched = await Promise.all(
+    targets.map(async (target) => ({ target, table: await fetchTable(session, target, flags).catch(keepRefusal) })),
   );
+  const tables = Array.from(
+    Map.groupBy(fetched, ({ target }) => target.kind),
+    ([kind, alike]) => ({ kind, table: concatTables(alike.map(({ table }) => table)) }),
+  );
+  const several = tables.length > 1;
   const shown = tables.filter(({ table }) => table.rows.length > 0);
-  if (shown.length === 0 && !flags.watch) {
-    const place = session.namespace === undefined ? "" : ` in ${session.namespace} namespace`;
-    if (!flags.ignoreNotFound) session.io.err(`No resources found${place}.\n`);
-    return;
-  }
   for (const [place, { kind, table }] of shown.entries()) {
-    if (place > 0 && output !== "name") session.io.out("\n");
-    session.io.out(rowsText(session, kind, table, flags, tables.length > 1));
+    if (place > 0 && flags.output !== "name") session.io.out("\n");
+    session.io.out(rowsText(session, kind, table, flags, several));
   }
-  const [first] = targets;
-  if (flags.watch && first !== undefined)
-    await watchChanges(session, first, tables[0]?.table ?? concatTables([]), flags);
+  for (const { message } of refusals.slice(1)) session.io.err(`bramble: ${message}\n`);
+  if (refusals.length > 0) throw refusals[0];
+  if (flags.watch) {
+    await Promise.all(fetched.map(({ target, table }) => watchRows(session, target, table, flags, several)));
+  } else if (shown.length === 0 && !flags.ignoreNotFound) {
+    const place = session.namespace === undefined ? "" : ` in ${session.namespace} namespace`;
+    session.io.err(`No resources found${place}.\n`);
+  }
 }
 
 /**
@@ -115,28 +128,45 @@ function concatTables(tables: readonly ShownTable[]): ShownTable {
 }
 
 /** Prints each change as a row, until the user interrupts the command. */
-async function watchChanges(session: ObjectSession, target: Target, table: ShownTable, flags: GetFlags): Promise<void> {
-  const collection = session.pathOf({ kind: target.kind, name: undefined });
-  const fieldSelector = target.name === undefined ? flags.fieldSelector : `metadata.name=${target.name}`;
+async function watchRows(
+  session: ObjectSession,
+  target: Target,
+  table: ShownTable,
+  flags: GetFlags,
+  several: boolean,
+): Promise<void> {
   const resourceVersion = table.metadata?.resourceVersion ?? table.rows[0]?.object?.metadata.resourceVersion ?? "0";
-  const query = {
-    ...selectorQuery({ ...flags, ...(fieldSelector !== undefined && { fieldSelector }) }),
-    watch: "true",
-    resourceVersion,
-  };
-  const request = { method: "GET", path: collection, query, accept: tableAccept } as const;
+  const request = { ...watchRequest(session, target, flags, resourceVersion), accept: tableAccept };
   for await (const { object } of watchUntilInterrupted(session, request)) {
-    const row = parseTable(object);
-    session.io.out(
-      rowsText(
-        session,
-        target.kind,
-        { ...row, columnDefinitions: table.columnDefinitions },
-        { ...flags, headers: false },
-        false,
-      ),
-    );
+    const row = { ...parseTable(object), columnDefinitions: table.columnDefinitions };
+    session.io.out(rowsText(session, target.kind, row, { ...flags, headers: false }, several));
   }
+}
+
+/** Prints each object, and then each change, as a document of its own. */
+async function watchDocuments(
+  session: ObjectSession,
+  target: Target,
+  form: "json" | "yaml",
+  flags: GetFlags,
+): Promise<void> {
+  // A watch of a mistyped name would show nothing, and not fail.
+  if (target.name !== undefined) await fetchObjects(session, target, flags);
+  for await (const { object } of watchUntilInterrupted(session, watchRequest(session, target, flags, "0"))) {
+    const text = formatObjects([parsePlainObject(object)], form, true);
+    session.io.verbatim.out(form === "yaml" ? `---\n${text}` : text);
+  }
+}
+
+function watchRequest(
+  session: ObjectSession,
+  { kind, name }: Target,
+  flags: GetFlags,
+  resourceVersion: string,
+): ApiRequest {
+  const selectors = selectorQuery(name === undefined ? flags : { ...flags, fieldSelector: `metadata.name=${name}` });
+  const query = { ...selectors, watch: "true", resourceVersion };
+  return { method: "GET", path: session.pathOf({ kind, name: undefined }), query };
 }
 
 function rowsText(

@@ -10,9 +10,12 @@ import type { Target } from "./targets.ts";
 
 export const tableAccept = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
 
+const newKindMsMax = 10_000;
+const newKindPauseMs = 250;
+
 export class ObjectSession {
   readonly fleet: FleetConnection;
-  readonly kinds: ServedKinds;
+  kinds: ServedKinds;
   readonly io: CliContext;
   /** The selected namespace; undefined means all namespaces. */
   readonly namespace: string | undefined;
@@ -36,6 +39,15 @@ export class ObjectSession {
 
   get api(): ApiTransport {
     return this.fleet.api;
+  }
+
+  /** Waits some seconds for a kind that has just been defined, and updates `kinds`. */
+  async waitForKind(apiVersion: string, kind: string): Promise<void> {
+    const endMs = this.io.nowMs() + newKindMsMax;
+    while (this.kinds.findKindOfObject(apiVersion, kind) === undefined && this.io.nowMs() < endMs) {
+      await this.io.pause(newKindPauseMs);
+      this.kinds = new ServedKinds(await discoverKinds(this.api));
+    }
   }
 
   /** Returns the API path of a target, by default in the session's namespace. */

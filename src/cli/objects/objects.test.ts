@@ -67,6 +67,28 @@ describe("bramble apply", () => {
     expect(body.data).toEqual({ colour: "blue" });
   });
 
+  it("waits for a kind that the same file defines", async () => {
+    const names = { kind: "Widget", listKind: "WidgetList", plural: "widgets", singular: "widget" };
+    const file = manifest(`apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.org}
+spec:
+  group: example.org
+  scope: Namespaced
+  names: ${JSON.stringify(names)}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+---
+{apiVersion: example.org/v1, kind: Widget, metadata: {name: a}}
+`);
+    expect((await bramble("apply", "-f", file)).err).toContain("does not serve Widget");
+    const establish = async () => {
+      const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.org/status";
+      const status = { acceptedNames: names, conditions: [{ type: "Established", status: "True" }] };
+      await fleet.send("PATCH", path, { status }, "application/merge-patch+json");
+    };
+    expect((await brambleMeanwhile(establish, "apply", "-f", file)).out).toContain("widget.example.org/a created\n");
+  });
+
   it("only says what it would do", async () => {
     const { out } = await bramble("apply", "--dry-run", "server", "-f", settings("red"));
     expect(out).toBe("configmap/settings created (server dry run)\n");
@@ -182,6 +204,33 @@ describe("bramble get", () => {
       kind: "ConfigMap",
       data: { colour: "red" },
     });
+  });
+
+  it("shows what it can read, and then fails for the rest", async () => {
+    await bramble("apply", "-f", settings("red"));
+    const { code, out, err } = await bramble("get", "cm/one", "cm/settings", "secret/other", "-o", "name");
+    expect({ code, out }).toEqual({ code: 1, out: "configmap/settings\n" });
+    for (const name of ["one", "other"]) expect(err).toContain(`"${name}" not found`);
+  });
+
+  it.each([
+    ["name", "secret/late\n"],
+    ["json", '"name": "late"'],
+    ["yaml", "\n---\n"],
+  ])("watches every kind that it is given, as %s", async (form, expected) => {
+    await bramble("apply", "-f", settings("red"));
+    const api = withTables(fleet.api.asTransport(administrator));
+    const ended = new AbortController();
+    const watch: ApiTransport["watch"] = async function* (request) {
+      const isLast = request.path.endsWith("/secrets");
+      if (isLast) await fleet.send("POST", request.path, { metadata: { name: "late" } });
+      for await (const { type, object } of api.watch(request, ended.signal)) {
+        yield { type, object: request.accept === undefined ? object : { rows: [{ cells: [], object }] } };
+        if (isLast) ended.abort();
+      }
+    };
+    const connect = async () => connectionTo({ ...api, watch });
+    expect((await brambleCommand(`get cm,secrets -w -o ${form}`, { actions: { connect } })).out).toContain(expected);
   });
 
   it("prints several objects of a kind in one table", async () => {

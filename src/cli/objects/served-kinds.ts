@@ -46,11 +46,15 @@ export class ServedKinds {
     throw new UsageError(`the fleet has no kind ${JSON.stringify(word)}: see \`bramble api-resources\``);
   }
 
-  /** The kind of an object in a manifest. Throws `UsageError` where it is not served. */
-  kindOfObject(apiVersion: string, kind: string): ServedKind {
-    const found = this.#kinds.find(
+  findKindOfObject(apiVersion: string, kind: string): ServedKind | undefined {
+    return this.#kinds.find(
       (each) => each.kind === kind && (each.group === "" ? "" : `${each.group}/`) + each.version === apiVersion,
     );
+  }
+
+  /** The kind of an object in a manifest. Throws `UsageError` where it is not served. */
+  kindOfObject(apiVersion: string, kind: string): ServedKind {
+    const found = this.findKindOfObject(apiVersion, kind);
     if (found !== undefined) return found;
     const near = nearestWord(
       kind,
