@@ -1,4 +1,4 @@
-import { readdirSync, rmdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { waitUntil } from "./wait-until.ts";
 
@@ -21,6 +21,9 @@ export async function removeCgroups(cgroup: string): Promise<void> {
 /** Whether it is gone. */
 function removeTree(directory: string): boolean {
   if (statSync(directory, { throwIfNoEntry: false }) === undefined) return true;
+  // In version 1, the processes of a paused container cannot end.
+  const freezer = join(directory, "freezer.state");
+  if (existsSync(freezer)) writeFileSync(freezer, "THAWED");
   const entries = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   if (!entries.map(({ name }) => removeTree(join(directory, name))).every((isGone) => isGone)) return false;
   try {
