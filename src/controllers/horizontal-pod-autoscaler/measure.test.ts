@@ -75,6 +75,12 @@ describe("the metrics of add-ons", () => {
     expect(reading).toEqual([{ type: "total", milli: 7000 }]);
   });
 
+  it.each(["External", "Pods"])("of type %s are not read from another namespace", async (type) => {
+    const source = { metric: { name: "../other/qps" }, target };
+    const why = `the name "../other/qps" may not contain '/': correct it in spec.metrics`;
+    expect(await measure({ type, [type.toLowerCase()]: source }, {})).toEqual([{ type: "failed", why }]);
+  });
+
   it("are said to be missing where nobody serves them", async () => {
     const why = "the fleet does not serve custom.metrics.k8s.io: install an add-on that does";
     expect(await measure({ type: "Pods", pods: { metric, target } }, {})).toEqual([{ type: "failed", why }]);

@@ -11,6 +11,7 @@ import { quantityMilliValue } from "../../api/meta/quantity.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { qualifiedPlural } from "../../api/resource.ts";
 import { labelSelectorText } from "../../api/selectors/label-selector.ts";
+import { pathSegment } from "../../api/validation/names.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import { findKind } from "../../client/find-scale.ts";
 import { isNotFound } from "../../client/refusal.ts";
@@ -100,7 +101,7 @@ async function readAddOnMetric(
   if (metric.external !== undefined) {
     const { name, selector: labels } = metric.external.metric;
     const query = labels === undefined ? {} : { labelSelector: labelSelectorText(labels) };
-    const items = await fetchMetricValues(client, external, `${within}/${name}`, query, signal);
+    const items = await fetchMetricValues(client, external, `${within}/${requireSegment(name)}`, query, signal);
     return { type: "total", milli: items.reduce((sum, { value }) => sum + quantityMilliValue(value), 0) };
   }
   const { metric: asked, describedObject } = { describedObject: undefined, ...(metric.pods ?? metric.object) };
@@ -108,7 +109,13 @@ async function readAddOnMetric(
   const labels = asked.selector === undefined ? {} : { metricLabelSelector: labelSelectorText(asked.selector) };
   if (describedObject === undefined) {
     const query = { ...labels, labelSelector: selector };
-    const items = await fetchMetricValues(client, custom, `${within}/pods/*/${asked.name}`, query, signal);
+    const items = await fetchMetricValues(
+      client,
+      custom,
+      `${within}/pods/*/${requireSegment(asked.name)}`,
+      query,
+      signal,
+    );
     const values = items.map(({ describedObject: pod, value, timestamp = "" }) => {
       const measured = { milli: quantityMilliValue(value), measuredMs: parseTime(timestamp) ?? 0, windowMs: 0 };
       return [pod?.name ?? "", measured] as const;
@@ -116,7 +123,13 @@ async function readAddOnMetric(
     return { type: "pods", values: new Map(values) };
   }
   const place = await describedObjectPath(client, describedObject, signal);
-  const [item] = await fetchMetricValues(client, custom, `${within}/${place}/${asked.name}`, labels, signal);
+  const [item] = await fetchMetricValues(
+    client,
+    custom,
+    `${within}/${place}/${requireSegment(asked.name)}`,
+    labels,
+    signal,
+  );
   if (item === undefined) throw new Error(`${custom} has no value of ${asked.name}`);
   return { type: "total", milli: quantityMilliValue(item.value) };
 }
@@ -146,5 +159,12 @@ async function describedObjectPath(
 ): Promise<string> {
   const found = await findKind(client, apiVersion, kind, signal);
   if (found.type === "missing") throw new Error(found.why);
-  return `${qualifiedPlural(found)}/${name}`;
+  return `${qualifiedPlural(found)}/${requireSegment(name)}`;
+}
+
+/** Throws for a name that could lead out of the autoscaler's namespace. */
+function requireSegment(name: string): string {
+  const problem = pathSegment(name);
+  if (problem !== undefined) throw new Error(`the name ${JSON.stringify(name)} ${problem}: correct it in spec.metrics`);
+  return name;
 }
