@@ -32,7 +32,7 @@ export function objectPath(resource: Located, { namespace, name }: ObjectName, s
   return subresource === undefined ? path : `${path}/${subresource}`;
 }
 
-/** Decodes the names in a URL path. One with a slash or a bad escape stays encoded, and so matches no object. */
+/** Decodes the names in a URL path. A name with a slash or a bad escape stays encoded, and matches no object. */
 export function decodePath(path: string): string {
   if (!path.includes("%")) return path;
   return path.replace(/[^/]+/g, (segment) => {

@@ -6,6 +6,7 @@ import type { KindTable } from "../api/kind-table.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { AnyResource } from "../api/resource.ts";
 import { decodePath } from "../api/resource-path.ts";
+import { fieldEquals } from "../api/selectors/field-selector.ts";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import type { Clock } from "../lib/clock.ts";
 import { KeyedMutex } from "../lib/keyed-mutex.ts";
@@ -201,7 +202,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         answers: new Map(),
       });
       // A watch of one object is a watch of its collection that selects its name.
-      const query = name === undefined ? verb.query : { ...verb.query, fieldSelector: `metadata.name=${name}` };
+      const query =
+        name === undefined ? verb.query : { ...verb.query, fieldSelector: fieldEquals("metadata.name", name) };
       const events = await openWatch(contextOf(verb.resource), { ...verb, query }, signal);
       return withErrorEvent(events, signal, log);
     },

@@ -21,7 +21,7 @@ export async function removeCgroups(cgroup: string): Promise<void> {
 /** Whether it is gone. */
 function removeTree(directory: string): boolean {
   if (statSync(directory, { throwIfNoEntry: false }) === undefined) return true;
-  // In version 1, the processes of a paused container cannot end.
+  // With cgroup v1, the processes of a paused container cannot end.
   const freezer = join(directory, "freezer.state");
   if (existsSync(freezer)) writeFileSync(freezer, "THAWED");
   const entries = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory());

@@ -32,6 +32,11 @@ export function matchesFields(terms: readonly FieldTerm[], fields: ReadonlyMap<s
   return terms.every(({ field, value, isEqual }) => ((fields.get(field) ?? "") === value) === isEqual);
 }
 
+/** Returns the term that selects a field's value, which may have any characters. */
+export function fieldEquals(field: string, value: string): string {
+  return `${field}=${value.replace(/[\\,=]/g, "\\$&")}`;
+}
+
 function splitUnescaped(text: string): string[] {
   const parts: string[] = [];
   let start = 0;

@@ -1,5 +1,6 @@
 /** The older way to ask for a watch: `/api/v1/watch/pods` instead of `/api/v1/pods?watch=true`. Some clients still use it. */
 import type { ApiRequest } from "../../api/exchange.ts";
+import { fieldEquals } from "../../api/selectors/field-selector.ts";
 import { parseRoute } from "./route.ts";
 
 interface Target {
@@ -17,7 +18,9 @@ export function rewriteLegacyWatch(method: ApiRequest["method"], { path, query }
   const { name } = route.path;
   if (name === undefined) return { path: versionPath + objects, query: { ...query, watch: "true" } };
   // Watch a single object by selecting its name in its collection.
-  const fieldSelector = [query["fieldSelector"] ?? "", `metadata.name=${name}`].filter((term) => term !== "").join(",");
+  const fieldSelector = [query["fieldSelector"] ?? "", fieldEquals("metadata.name", name)]
+    .filter((term) => term !== "")
+    .join(",");
   const collection = versionPath + objects.slice(0, objects.lastIndexOf("/"));
   return { path: collection, query: { ...query, watch: "true", fieldSelector } };
 }

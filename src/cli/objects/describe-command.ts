@@ -1,6 +1,7 @@
 /** `bramble describe`: an object in readable form, with its recent events. */
 import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
 import { shortDuration } from "../../api/printing.ts";
+import { fieldEquals } from "../../api/selectors/field-selector.ts";
 import { textTable } from "../output.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainList, parsePlainObject } from "./plain-object.ts";
@@ -99,7 +100,7 @@ function toTitleCase(key: string): string {
 async function describeEvents(session: ObjectSession, kind: ServedKind, { metadata }: PlainObject): Promise<string> {
   const { name = "", namespace, uid } = metadata;
   // Events refer to a Node by name only, not by uid, as in Kubernetes.
-  const selectors = [`involvedObject.name=${name}`, `involvedObject.kind=${kind.kind}`];
+  const selectors = [fieldEquals("involvedObject.name", name), `involvedObject.kind=${kind.kind}`];
   if (kind.kind !== "Node" && uid !== undefined) selectors.push(`involvedObject.uid=${uid}`);
   const path = namespace === undefined ? "/api/v1/events" : `/api/v1/namespaces/${namespace}/events`;
   const { items } = parsePlainList(

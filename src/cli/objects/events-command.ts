@@ -1,6 +1,7 @@
 /** `bramble events`: recent events, the newest last. */
 
 import { shortDuration } from "../../api/printing.ts";
+import { fieldEquals } from "../../api/selectors/field-selector.ts";
 import { textTable } from "../output.ts";
 import { fieldText, lastSeenMs } from "./describe-command.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -52,5 +53,5 @@ function eventRow(event: PlainObject, { io }: ObjectSession, withNamespace: bool
 function eventQuery(session: ObjectSession, flags: EventsFlags): Record<string, string> {
   if (flags.for === undefined) return {};
   const { kind, name } = parseTarget(session.kinds, [flags.for]);
-  return { fieldSelector: `involvedObject.kind=${kind.kind},involvedObject.name=${name}` };
+  return { fieldSelector: `involvedObject.kind=${kind.kind},${fieldEquals("involvedObject.name", name)}` };
 }

@@ -2,6 +2,7 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest } from "../../api/exchange.ts";
+import { fieldEquals } from "../../api/selectors/field-selector.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
@@ -135,10 +136,17 @@ async function watchRows(
   flags: GetFlags,
   several: boolean,
 ): Promise<void> {
-  const resourceVersion = table.metadata?.resourceVersion ?? table.rows[0]?.object?.metadata.resourceVersion ?? "0";
+  const isNamed = target.name !== undefined;
+  // The version of one object may be older than the history that voters keep.
+  const resourceVersion = isNamed ? "0" : (table.metadata?.resourceVersion ?? "0");
+  const versionOf = ({ rows }: ShownTable) => rows[0]?.object?.metadata.resourceVersion;
+  let { columnDefinitions } = table;
   const request = { ...watchRequest(session, target, flags, resourceVersion), accept: tableAccept };
   for await (const { object } of watchUntilInterrupted(session, request)) {
-    const row = { ...parseTable(object), columnDefinitions: table.columnDefinitions };
+    const change = parseTable(object);
+    if (isNamed && versionOf(change) === versionOf(table)) continue;
+    if (columnDefinitions.length === 0) columnDefinitions = change.columnDefinitions;
+    const row = { ...change, columnDefinitions };
     session.io.out(rowsText(session, target.kind, row, { ...flags, headers: false }, several));
   }
 }
@@ -164,7 +172,9 @@ function watchRequest(
   flags: GetFlags,
   resourceVersion: string,
 ): ApiRequest {
-  const selectors = selectorQuery(name === undefined ? flags : { ...flags, fieldSelector: `metadata.name=${name}` });
+  const selectors = selectorQuery(
+    name === undefined ? flags : { ...flags, fieldSelector: fieldEquals("metadata.name", name) },
+  );
   const query = { ...selectors, watch: "true", resourceVersion };
   return { method: "GET", path: session.pathOf({ kind, name: undefined }), query };
 }

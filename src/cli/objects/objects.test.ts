@@ -233,6 +233,28 @@ describe("bramble get", () => {
     expect((await brambleCommand(`get cm,secrets -w -o ${form}`, { actions: { connect } })).out).toContain(expected);
   });
 
+  it.each([
+    ["exists", true, "NAME\ncn=ops,dc=x\ncn=ops,dc=x\n"],
+    ["comes later", false, "cn=ops,dc=x\n"],
+  ])("watches one object that %s, and needs no history for that", async (_, exists, expected) => {
+    const name = "cn=ops,dc=x";
+    const roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles";
+    const create = () => fleet.send("POST", roles, { metadata: { name } });
+    if (exists) await create();
+    const api = withTables(fleet.api.asTransport(administrator));
+    const watch: ApiTransport["watch"] = async function* (request, signal) {
+      if (request.query?.["resourceVersion"] !== "0") throw new Error("compacted");
+      if (!exists) await create();
+      for await (const { type, object } of api.watch(request, signal)) {
+        yield { type, object: { columnDefinitions: [{ name: "Name" }], rows: [{ cells: [name], object }] } };
+        if (!exists || type === "DELETED") return;
+        await fleet.send("DELETE", `${roles}/${name}`);
+      }
+    };
+    const actions = { connect: async () => connectionTo({ ...api, watch }) };
+    expect((await brambleCommand(`get role ${name} -w --ignore-not-found`, { actions })).out).toBe(expected);
+  });
+
   it("prints several objects of a kind in one table", async () => {
     const two =
       "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: b}\n";

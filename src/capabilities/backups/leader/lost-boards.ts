@@ -97,13 +97,11 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
     (findLastGroupBackup(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
   return {
     put: [
-      ...pods
-        .filter(isUnmanagedPod)
-        .map((pod) => ({
-          ...pod,
-          spec: { ...pod.spec, nodeName: undefined, ephemeralContainers: undefined },
-          status: { phase: "Pending" },
-        })),
+      ...pods.filter(isUnmanagedPod).map((pod) => ({
+        ...pod,
+        spec: { ...pod.spec, nodeName: undefined, ephemeralContainers: undefined },
+        status: { phase: "Pending" },
+      })),
       ...waiting.map((claim) =>
         toClaimAwaitingRestore(claim, { schedule: backup.schedule, backup: backupIdForClaim(claim) }),
       ),
