@@ -109,6 +109,21 @@ it("when two boards that are split have both written, the former holder's data i
   expect([site.runners, listAsideBoards(site)]).toEqual([["b"], ["a", "a"]]);
 });
 
+it("a copy of the former holder's data does not replace the standby's volume by itself", async () => {
+  const site = await startSite(seededRandom(1), 2);
+  site.connect(1, "b");
+  await run(site, 100);
+  site.connect(2, "home", "a", "c");
+  site.connect(0, "b");
+  for (let second = 0; second < 30 && site.volumes.sources.includes("a"); second += 1) await run(site, 1);
+  site.volumes.board("b").losePower();
+  site.connect(0, "home");
+  await run(site, 80);
+  expect(site.volumes.sources).toEqual(["b", "b"]);
+  expect(site.volumes.listConditions(site.leaderView)[0]?.message).toContain("the copy was stale already");
+  await recover(site);
+});
+
 it("a copy that got stale while the holder ran is not promoted, also after a restart", async () => {
   const site = await startSite();
   site.connect(1, "a", "b", "c");

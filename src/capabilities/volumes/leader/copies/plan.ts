@@ -145,14 +145,17 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const verdict = judgeSitePromotion(facts, plan);
   if (verdict === "wait") return { plan };
-  const switchTo = (source: string, other: string): CopyPlan => {
+  const switchTo = (source: string, other: string, isEpochOfOther: (epoch: number) => boolean): CopyPlan => {
     const next = withSource(facts, plan, source);
-    return { ...next, former: [...next.former, { board: other, epoch: next.epoch, fate: "aside" }] };
+    // A copy of the data that is put aside may be young, but lacks all that the source has written since they parted.
+    const followers = plan.keepers.filter((keeper) => isEpochOfOther(getReport(facts, keeper).copy?.epoch ?? 0));
+    const behind = [...plan.behind, ...followers];
+    return { ...next, behind, former: [...next.former, { board: other, epoch: next.epoch, fate: "aside" }] };
   };
   if (verdict === "adopt" && plan.standby !== undefined) {
     const message = `the standby ${plan.standby.board} has promoted its copy, which replaces the volume on ${plan.source}`;
     return {
-      plan: switchTo(plan.standby.board, plan.source),
+      plan: switchTo(plan.standby.board, plan.source, (epoch) => epoch <= plan.epoch),
       endsRequests: facts.promoteTo !== undefined,
       news: { type: "Warning", reason: "PromotedByStandby", message },
     };
@@ -160,7 +163,10 @@ function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
   const outdated = findBoardWithOutdatedPromotion(facts, plan);
   if (outdated === undefined) return undefined;
   const message = `${outdated} had promoted its copy as a standby, but the fleet has gone on with the volume on ${plan.source}, so ${outdated} puts its data aside`;
-  return { plan: switchTo(plan.source, outdated), news: { type: "Warning", reason: "PromotionOutdated", message } };
+  return {
+    plan: switchTo(plan.source, outdated, (epoch) => epoch === getReport(facts, outdated).promoted?.epoch),
+    news: { type: "Warning", reason: "PromotionOutdated", message },
+  };
 }
 
 function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
