@@ -75,7 +75,8 @@ export class CarelessSite {
       this.#decide(name);
     }
     this.runners = this.volumes.boards.map(({ name }) => name).filter((name) => this.#runsPod(name));
-    this.writes.observe(this.runners);
+    const { standby = "" } = this.order ?? {};
+    this.writes.observe(this.runners, this.#takeovers.get(this.order)?.has(standby) ? standby : undefined);
     this.#leadPod();
     if (this.volumes.lead(this.leaderView)) this.order = undefined;
     this.clock.advance(1_000);

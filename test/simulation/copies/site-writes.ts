@@ -29,13 +29,13 @@ export class SiteWrites {
 
   /**
    * Call this every second with the boards that run the pod. Throws if one starts on data that lacks more than the
-   * stated age of a promoted copy, or is from two moments.
+   * stated age of a promoted copy, or is from two moments. `taker` has taken the pod over under the newest order.
    */
-  observe(runners: readonly string[]): void {
+  observe(runners: readonly string[], taker?: string): void {
     for (const board of this.#volumes.boards) {
       for (const claim of this.#claims) this.#noteCopy(board, claim);
       if (!runners.includes(board.name)) this.#instances.delete(board.name);
-      else if (!this.#instances.has(board.name)) this.#start(board);
+      else if (!this.#instances.has(board.name)) this.#start(board, taker);
     }
   }
 
@@ -82,7 +82,7 @@ export class SiteWrites {
     this.#statedMs.delete(key);
   }
 
-  #start({ name, directories }: SimulatedBoard): void {
+  #start({ name, directories }: SimulatedBoard, taker: string | undefined): void {
     const instance = `instance ${++this.#lastId}`;
     this.#instances.set(name, instance);
     // The application's first start creates its directories.
@@ -90,8 +90,10 @@ export class SiteWrites {
       for (const claim of this.#claims) directories.set(directoryOf(claim), { writes: [], time: 0 });
     const readFiles = (claim: string) => toFiles(claim, directories.get(directoryOf(claim))?.writes ?? []);
     const found = Object.fromEntries(this.#claims.map((claim) => [claim, readFiles(claim)]));
-    const isCutOff = name !== this.#findNewestBoard();
-    const hasMoved = !isCutOff && name !== this.#lastBoard;
+    const newest = this.#findNewestBoard();
+    // If the source has taken the pod back, a standby that promotes its copy follows an outdated order.
+    const isCutOff = name !== (taker === this.#volumes.sources[0] ? taker : newest);
+    const hasMoved = name === newest && name !== this.#lastBoard;
     const endConsents = hasMoved ? this.#acceptLossOfPromotions(name) : [];
     const start = { type: "start", instance, namespace, board: name, isReader: false, isCutOff, found } as const;
     this.#oracle.observe(start, { wasPromoted: false });
