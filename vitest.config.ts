@@ -10,10 +10,12 @@ const setupFiles = ["./test/support/as-installed.ts"];
 /** A test's suffix names what it needs; each need is a project, so that what runs where is one list. */
 const needs = ["broker", "browser", "docker", "root", "lab", "install", "image", "systems"] as const;
 
-/** Unit tests that measure or tune the memory of their process, which they therefore cannot share with other files. */
+/** Unit tests that cannot share their process: they measure or tune its memory, or replace a module with `vi.mock`. */
 const alone = [
   "src/apiserver/http/hostile-requests.test.ts",
   "src/apiserver/streams/{kubectl-streams,upgrades}.test.ts",
+  "src/capabilities/bridges/linux/{board-bridges,destination/open-stream}.test.ts",
+  "src/daemon/board/parts/hardware.test.ts",
   "src/platform/host/{heap-tuning,large-files}.test.ts",
 ];
 
@@ -40,9 +42,19 @@ const quickStarts = {
   GOGC: "400",
 };
 
+/** Node imports the sources itself, which is quicker than through Vite. `vi.mock` does not work then. */
+const nativeImports = { experimental: { viteModuleRunner: false, nodeLoader: false } };
+
 const project = (name: string, include: string[], rest: Record<string, unknown> = {}) => ({
-  // A second, as vitest has it, is short on a machine that does much else.
-  test: { name, include, environment: "node", env: quickStarts, expect: { poll: { timeout: 20_000 } }, ...rest },
+  test: {
+    name,
+    include,
+    environment: "node",
+    env: quickStarts,
+    // A second, as vitest has it, is short on a machine that does much else.
+    expect: { poll: { timeout: 20_000 } },
+    ...rest,
+  },
 });
 
 export default defineConfig({
@@ -68,13 +80,14 @@ export default defineConfig({
           testTimeout: 60_000,
           hookTimeout: 60_000,
           ...everyCore,
+          ...nativeImports,
           // Files share a process: loading the schemas for each of them would take longer than all their tests.
           isolate: false,
           setupFiles: ["./test/support/property-seeds.ts"],
         },
       ),
-      project("unit-alone", alone, { testTimeout: 20_000, hookTimeout: 60_000, ...everyCore }),
-      project("simulation", ["test/simulation/**/*.test.ts"], { testTimeout: 300_000, ...everyCore }),
+      project("unit-alone", alone, { testTimeout: 60_000, hookTimeout: 60_000, ...everyCore }),
+      project("simulation", ["test/simulation/**/*.test.ts"], { testTimeout: 300_000, ...everyCore, ...nativeImports }),
       project("broker", ["{src,test}/**/*.broker.test.ts"], {
         ...secondTry,
         ...adapters,
