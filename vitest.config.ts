@@ -86,7 +86,7 @@ export default defineConfig({
           setupFiles: ["./test/support/property-seeds.ts"],
         },
       ),
-      project("unit-alone", alone, { testTimeout: 60_000, hookTimeout: 60_000, ...everyCore }),
+      project("unit-alone", alone, { testTimeout: 20_000, hookTimeout: 60_000, ...everyCore }),
       project("simulation", ["test/simulation/**/*.test.ts"], { testTimeout: 300_000, ...everyCore, ...nativeImports }),
       project("broker", ["{src,test}/**/*.broker.test.ts"], {
         ...secondTry,

@@ -90,7 +90,9 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
     const isGuide = session.endsWith(".md");
     const path = isGuide ? `docs/guides/${session}` : `test/lab/transcripts/${session}.txt`;
     const written = transcriptsOf === undefined ? readFileSync(join(root, path), "utf8") : fileOf(transcriptsOf, path);
-    const text = mix.builds === undefined ? written : allowEarlierNodeTables(written);
+    const withRoles = transcriptsOf === undefined ? written : allowControlPlaneRole(written);
+    // The Nodes of two releases show two versions.
+    const text = mix.builds === undefined ? withRoles : withRoles.replaceAll(/\bv1\.\d+\.…/g, "v1.…");
     // Objects that the session before has deleted go before their pods do.
     beforeAll(async () => {
       if (failures < failuresMax) await play(basename(path), noPodsEnd);
@@ -106,9 +108,9 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
   });
 }
 
-/** An earlier release shows its own version, and lists the role `control-plane` that a new fleet's voters have. */
-function allowEarlierNodeTables(session: string): string {
-  return session.replaceAll(/\bv1\.\d+\.…/g, "v1.…").replaceAll(/(Ready\S* +)voter /g, "$1…voter ");
+/** An earlier release also lists the role `control-plane` that a new fleet's voters have. */
+function allowControlPlaneRole(session: string): string {
+  return session.replaceAll(/(Ready\S* +)voter /g, "$1…voter ");
 }
 
 /** Starts the lab and returns the variables of a shell that speaks to it. */
