@@ -1,4 +1,6 @@
 /** The URL paths of objects on the API server. */
+
+import { percentDecode } from "../lib/percent-decode.ts";
 import { apiVersionOf } from "./meta/type-meta.ts";
 import type { Resource } from "./resource.ts";
 import type { Subresource } from "./subresources.ts";
@@ -36,16 +38,7 @@ export function objectPath(resource: Located, { namespace, name }: ObjectName, s
 export function decodePath(path: string): string {
   if (!path.includes("%")) return path;
   return path.replace(/[^/]+/g, (segment) => {
-    const name = decodeSegment(segment);
+    const name = percentDecode(segment);
     return name === undefined || name.includes("/") ? segment : name;
   });
-}
-
-/** Undefined for a bad escape or invalid UTF-8. */
-export function decodeSegment(segment: string): string | undefined {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,5 @@
 /** Converts between dashboard views and URL fragments (the part after `#`). Pure. */
+import { percentDecode } from "../lib/percent-decode.ts";
 
 export const podTabs = ["log", "events", "terminal"] as const;
 export type PodTab = (typeof podTabs)[number];
@@ -130,9 +131,5 @@ export function parseLinkNamespace(hash: string): string | undefined {
 }
 
 function decodeSegment(segment: string): string {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return "";
-  }
+  return percentDecode(segment) ?? "";
 }

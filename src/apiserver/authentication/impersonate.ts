@@ -2,6 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
+import { percentDecode } from "../../lib/percent-decode.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
 import { forbiddenError } from "../authorization/forbidden.ts";
 import type { ResourceAttributes } from "../authorization/request-attributes.ts";
@@ -98,9 +99,5 @@ function impersonatedExtra(headers: IncomingMessage["headersDistinct"]): [string
 }
 
 function decodedKey(key: string): string {
-  try {
-    return decodeURIComponent(key);
-  } catch {
-    return key;
-  }
+  return percentDecode(key) ?? key;
 }

@@ -1,6 +1,6 @@
 /** Decodes the path and query of a request line once, and refuses unsafe paths. */
-import { decodeSegment } from "../../api/resource-path.ts";
 import { memoizeByText } from "../../lib/memoize-by-text.ts";
+import { percentDecode } from "../../lib/percent-decode.ts";
 
 export interface RequestTarget {
   /** The decoded path, without a trailing slash: `/api/v1/namespaces/default/pods/web-0`. */
@@ -15,7 +15,7 @@ export interface RequestTarget {
 export const parseRequestTarget = memoizeByText((url): RequestTarget | undefined => {
   const [rawPath = "", ...rawQuery] = url.split("?");
   if (!rawPath.startsWith("/")) return undefined;
-  const segments = rawPath.slice(1).replace(/\/$/u, "").split("/").map(decodeSegment);
+  const segments = rawPath.slice(1).replace(/\/$/u, "").split("/").map(percentDecode);
   if (segments.some((segment) => segment === undefined || !isSafeSegment(segment))) return undefined;
   const query = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(rawQuery.join("?"))) if (!query.has(name)) query.set(name, value);

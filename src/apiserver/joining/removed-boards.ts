@@ -27,7 +27,7 @@ export function isBoardSocket(socket: TLSSocket): boolean {
 export function readPeerCertificate(socket: TLSSocket): X509Certificate | undefined {
   const parsed = socket.getPeerX509Certificate();
   if (parsed !== undefined) return parsed;
-  // Ask the slower way too, because a connection without a certificate is admitted.
+  // Try Node's slower method too: if a certificate were missed, its connection would be admitted unchecked.
   const { raw }: { raw?: Buffer } = socket.getPeerCertificate();
   return raw && new X509Certificate(raw);
 }

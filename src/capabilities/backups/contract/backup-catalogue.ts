@@ -5,6 +5,7 @@
  */
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
+import { percentDecode } from "../../../lib/percent-decode.ts";
 
 export const resticSnapshotSchema = z.object({
   id: z.string().regex(/^[0-9a-f]{64}$/),
@@ -109,11 +110,7 @@ function escapeTagValue(key: string): string {
 }
 
 function unescapeTagValue(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return percentDecode(text) ?? text;
 }
 
 /** Builds the list of backups from snapshots, newest first. Omits claims whose snapshots were removed. */

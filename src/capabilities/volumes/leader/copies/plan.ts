@@ -147,7 +147,7 @@ function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
   if (verdict === "wait") return { plan };
   const switchTo = (source: string, other: string, isEpochOfOther: (epoch: number) => boolean): CopyPlan => {
     const next = withSource(facts, plan, source);
-    // A copy of the data that is put aside may be young, but lacks all that the source has written since they parted.
+    // Even a recent copy of the data on `other` lacks the source's writes since the standby's promotion.
     const followers = plan.keepers.filter((keeper) => isEpochOfOther(getReport(facts, keeper).copy?.epoch ?? 0));
     const behind = [...plan.behind, ...followers];
     return { ...next, behind, former: [...next.former, { board: other, epoch: next.epoch, fate: "aside" }] };
