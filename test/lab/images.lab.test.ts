@@ -254,15 +254,16 @@ describe("from a registry", () => {
     await kubectl("delete pod stranger --wait=false");
   });
 
-  it("the dashboard shows how far a download is, and from where", async () => {
-    await registry.upload(await makeImage([shellLayer(), [file("slow", noise("slow", 3_000_000))]]), "farm/slow:1");
+  it("the dashboard shows how far a download is, and from where", async ({ task }) => {
+    const slow = `try-${task.result?.retryCount ?? 0}-slow`;
+    await registry.upload(await makeImage([shellLayer(), [file("slow", noise(slow, 3_000_000))]]), `farm/${slow}:1`);
     const { token, url } = await dashboardAccess();
     await using browser = await openBrowser(lab);
     const { page } = await browser.page();
     await signIn(page, url, token);
     await uplink.limitTo("500kbit");
-    await runPod("slow", `${registry.host}/farm/slow:1`, { nodeName: "b2", imagePullSecrets });
-    await page.goto(`${url}#/pods/default/slow/log`);
+    await runPod(slow, `${registry.host}/farm/${slow}:1`, { nodeName: "b2", imagePullSecrets });
+    await page.goto(`${url}#/pods/default/${slow}/log`);
     await page.getByText(/^Pulling \S+slow:1 from \S+: [\d.]+ [kM]B of [\d.]+ MB$/).waitFor({ timeout: 40_000 });
     await uplink.limitTo("100mbit");
     await page.getByText("Running", { exact: true }).first().waitFor({ timeout: 60_000 });
