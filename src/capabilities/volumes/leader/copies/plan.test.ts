@@ -305,12 +305,36 @@ describe("two claims of one pod", () => {
     expect(decide({ ...scene, boards: { a: { awayMs: 60_000 }, b: apart } }).stage).toBe("choosing");
   });
 
+  it.each([undefined, 1])("go back together after a failed takeover (old board away for %s ms)", (awayMs) => {
+    const stuck = {
+      boards: { a, b: { ...(awayMs && { awayMs }) } },
+      plan: { epoch: 2, takeover: { from: "b", along: ["logs"] } },
+    };
+    const former = [{ board: "a", epoch: 3, fate: "aside" as const }];
+    expect(decide({ ...stuck, sibling: { source: "b", epoch: 3, former } }).source).toBe("b");
+    expect(decide({ ...stuck, sibling: { source: "b", stage: "choosing" } }).source, "yet to follow").toBe("a");
+  });
+
   it("name the one that has no copies", () => {
     const alone = { ...scene, boards: { a, b: apart }, siblingAnnotations: { "bramble.io/copies": "0" } };
     const message = expect.stringContaining("its pods also need logs, without copies");
     expect(decide(alone).condition).toMatchObject({ status: "False", reason: "Apart", message });
     expect(decide({ ...alone, annotations: {} }).condition).toMatchObject({ status: "True", message });
   });
+});
+
+it("after a standby's outdated promotion, every copy that may be of its data counts as behind", () => {
+  const boards = {
+    a: {},
+    standby: { report: { promoted: { epoch: 2, pod: "gone" } } },
+    "of-source": holds(),
+    "of-standby": holds({ epoch: 2 }),
+    offline: { ...holds(), awayMs: 1 },
+    silent: {},
+  };
+  const plan = { keepers: ["of-source", "of-standby", "offline", "silent"] };
+  const { behind } = decide({ boards, plan, annotations: { "bramble.io/copies": "4" } });
+  expect(behind).toEqual(["of-standby", "offline", "silent"]);
 });
 
 it("after a restore on another board, the lost one puts its data aside when it returns", () => {

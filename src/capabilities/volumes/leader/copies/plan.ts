@@ -130,7 +130,11 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     const isAlone = facts.usedOn.every((board) => board === source);
     return isAlone ? { plan: { ...plan, takeover: undefined } } : undefined;
   }
-  if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
+  // Each volume has its own timer. One that stayed here could later be joined by newer data of the others.
+  const hasGoneBack = ({ plan: other }: Member) =>
+    other.source === from && other.former.some(({ board, epoch }) => board === source && epoch === other.epoch);
+  const mustGoBack = hasWayBack && (siblings.some(hasGoneBack) || (isLate && isReady(facts, from)));
+  if (!mustGoBack) return undefined;
   // No pod has run since the takeover began, so the previous board still has the newest data.
   const { problem = "it has not answered" } = getReport(hanging, source);
   const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
@@ -145,17 +149,17 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const verdict = judgeSitePromotion(facts, plan);
   if (verdict === "wait") return { plan };
-  const switchTo = (source: string, other: string, isEpochOfOther: (epoch: number) => boolean): CopyPlan => {
+  const copyEpochOn = (keeper: string) => getReport(facts, keeper).copy?.epoch ?? 0;
+  const switchTo = (source: string, other: string, mayCopyOther: (keeper: string) => boolean): CopyPlan => {
     const next = withSource(facts, plan, source);
     // Even a recent copy of the data on `other` lacks the source's writes since the standby's promotion.
-    const followers = plan.keepers.filter((keeper) => isEpochOfOther(getReport(facts, keeper).copy?.epoch ?? 0));
-    const behind = [...plan.behind, ...followers];
+    const behind = [...plan.behind, ...plan.keepers.filter(mayCopyOther)];
     return { ...next, behind, former: [...next.former, { board: other, epoch: next.epoch, fate: "aside" }] };
   };
   if (verdict === "adopt" && plan.standby !== undefined) {
     const message = `the standby ${plan.standby.board} has promoted its copy, which replaces the volume on ${plan.source}`;
     return {
-      plan: switchTo(plan.standby.board, plan.source, (epoch) => epoch <= plan.epoch),
+      plan: switchTo(plan.standby.board, plan.source, (keeper) => copyEpochOn(keeper) <= plan.epoch),
       endsRequests: facts.promoteTo !== undefined,
       news: { type: "Warning", reason: "PromotedByStandby", message },
     };
@@ -163,8 +167,10 @@ function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
   const outdated = findBoardWithOutdatedPromotion(facts, plan);
   if (outdated === undefined) return undefined;
   const message = `${outdated} had promoted its copy as a standby, but the fleet has gone on with the volume on ${plan.source}, so ${outdated} puts its data aside`;
+  const mayCopyOutdated = (keeper: string) =>
+    !isReady(facts, keeper) || [0, getReport(facts, outdated).promoted?.epoch].includes(copyEpochOn(keeper));
   return {
-    plan: switchTo(plan.source, outdated, (epoch) => epoch === getReport(facts, outdated).promoted?.epoch),
+    plan: switchTo(plan.source, outdated, mayCopyOutdated),
     news: { type: "Warning", reason: "PromotionOutdated", message },
   };
 }
