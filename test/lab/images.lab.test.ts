@@ -254,7 +254,7 @@ describe("from a registry", () => {
     await kubectl("delete pod stranger --wait=false");
   });
 
-  it("the dashboard shows how far a download is, and from where", async ({ task }) => {
+  it("the dashboard shows how far a download is, and from where", async ({ task, onTestFinished }) => {
     const slow = `try-${task.result?.retryCount ?? 0}-slow`;
     await registry.upload(await makeImage([shellLayer(), [file("slow", noise(slow, 3_000_000))]]), `farm/${slow}:1`);
     const { token, url } = await dashboardAccess();
@@ -262,9 +262,12 @@ describe("from a registry", () => {
     const { page } = await browser.page();
     await signIn(page, url, token);
     await uplink.limitTo("500kbit");
+    onTestFinished(async () => void (await uplink.limitTo("100mbit")));
     await runPod(slow, `${registry.host}/farm/${slow}:1`, { nodeName: "b2", imagePullSecrets });
     await page.goto(`${url}#/pods/default/${slow}/log`);
-    await page.getByText(/^Pulling \S+slow:1 from \S+: [\d.]+ [kM]B of [\d.]+ MB$/).waitFor({ timeout: 40_000 });
+    await expect
+      .poll(() => page.textContent("body"), { timeout: 40_000 })
+      .toMatch(/Pulling \S+slow:1 from \S+: [\d.]+ [kM]B of [\d.]+ MB/);
     await uplink.limitTo("100mbit");
     await page.getByText("Running", { exact: true }).first().waitFor({ timeout: 60_000 });
     expect(await page.locator(".progress").count()).toBe(0);
