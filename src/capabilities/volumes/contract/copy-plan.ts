@@ -42,9 +42,11 @@ const copyPlanSchema = z.object({
   wasCopied: z.boolean(),
   /**
    * Set while `source` turns its copy into the volume. `from` is the board that still has the earlier data. The claims
-   * in `along` move to the same board together, or not at all.
+   * in `along` move to the same board together, or not at all. `epochs` has their epochs at the start of this takeover.
    */
-  takeover: z.object({ from: z.string().optional(), along: names.optional() }).optional(),
+  takeover: z
+    .object({ from: z.string().optional(), along: names.optional(), epochs: z.record(z.string(), z.int()).optional() })
+    .optional(),
   /** The other claims of the same pods, and the boards that receive all these volumes together. */
   group: z.object({ claims: names, keepers: names }).optional(),
   /**

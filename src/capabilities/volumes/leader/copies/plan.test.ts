@@ -308,11 +308,11 @@ describe("two claims of one pod", () => {
   it.each([undefined, 1])("go back together after a failed takeover (old board away for %s ms)", (awayMs) => {
     const stuck = {
       boards: { a, b: { ...(awayMs && { awayMs }) } },
-      plan: { epoch: 2, takeover: { from: "b", along: ["logs"] } },
+      plan: { epoch: 2, takeover: { from: "b", along: ["logs"], epochs: { logs: 1 } } },
     };
-    const former = [{ board: "a", epoch: 3, fate: "aside" as const }];
-    expect(decide({ ...stuck, sibling: { source: "b", epoch: 3, former } }).source).toBe("b");
-    expect(decide({ ...stuck, sibling: { source: "b", stage: "choosing" } }).source, "yet to follow").toBe("a");
+    const former = [{ board: "a", epoch: 1, fate: "aside" as const }];
+    expect(decide({ ...stuck, sibling: { source: "b", epoch: 3 } }).source).toBe("b");
+    expect(decide({ ...stuck, sibling: { source: "b", former } }).source, "yet to follow").toBe("a");
   });
 
   it("name the one that has no copies", () => {

@@ -117,8 +117,17 @@ function planMoveWithGroup(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
 function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.takeover === undefined) return undefined;
   const { source } = plan;
-  const { from, along = [] } = plan.takeover;
+  const { from, along = [], epochs = {} } = plan.takeover;
   const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
+  // Follow a volume that has gone back. Otherwise the pod could later start with data from two moments.
+  const goneBack = siblings.find((one) => one.plan.source === from && one.plan.epoch > (epochs[one.claim] ?? Infinity));
+  if (from !== undefined && goneBack !== undefined)
+    return buildGoingBackStep(
+      facts,
+      plan,
+      from,
+      `${goneBack.claim}, a claim of the same pods, could not change to ${source}`,
+    );
   const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
@@ -130,15 +139,15 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     const isAlone = facts.usedOn.every((board) => board === source);
     return isAlone ? { plan: { ...plan, takeover: undefined } } : undefined;
   }
-  // Each volume has its own timer. One that stayed here could later be joined by newer data of the others.
-  const hasGoneBack = ({ plan: other }: Member) =>
-    other.source === from && other.former.some(({ board, epoch }) => board === source && epoch === other.epoch);
-  const mustGoBack = hasWayBack && (siblings.some(hasGoneBack) || (isLate && isReady(facts, from)));
-  if (!mustGoBack) return undefined;
-  // No pod has run since the takeover began, so the previous board still has the newest data.
+  if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
   const { problem = "it has not answered" } = getReport(hanging, source);
   const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
-  const message = `${source} has not turned ${copy} into the volume (${problem}), so the volume stays on ${from}`;
+  return buildGoingBackStep(facts, plan, from, `${source} has not turned ${copy} into the volume (${problem})`);
+}
+
+/** No pod has run since the takeover began, so the previous board still has the newest data. */
+function buildGoingBackStep(facts: CopyFacts, plan: CopyPlan, from: string, cause: string): CopyStep {
+  const message = `${cause}, so the volume stays on ${from}`;
   return {
     plan: planSourceFromLabel({ ...facts, board: from }, plan),
     news: { type: "Warning", reason: "TakeoverFailed", message },
@@ -150,10 +159,10 @@ function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
   const verdict = judgeSitePromotion(facts, plan);
   if (verdict === "wait") return { plan };
   const copyEpochOn = (keeper: string) => getReport(facts, keeper).copy?.epoch ?? 0;
-  const switchTo = (source: string, other: string, mayCopyOther: (keeper: string) => boolean): CopyPlan => {
+  const switchTo = (source: string, other: string, mayHaveCopiedOther: (keeper: string) => boolean): CopyPlan => {
     const next = withSource(facts, plan, source);
     // Even a recent copy of the data on `other` lacks the source's writes since the standby's promotion.
-    const behind = [...plan.behind, ...plan.keepers.filter(mayCopyOther)];
+    const behind = [...plan.behind, ...plan.keepers.filter(mayHaveCopiedOther)];
     return { ...next, behind, former: [...next.former, { board: other, epoch: next.epoch, fate: "aside" }] };
   };
   if (verdict === "adopt" && plan.standby !== undefined) {
@@ -167,10 +176,10 @@ function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
   const outdated = findBoardWithOutdatedPromotion(facts, plan);
   if (outdated === undefined) return undefined;
   const message = `${outdated} had promoted its copy as a standby, but the fleet has gone on with the volume on ${plan.source}, so ${outdated} puts its data aside`;
-  const mayCopyOutdated = (keeper: string) =>
+  const mayHaveCopiedOutdated = (keeper: string) =>
     !isReady(facts, keeper) || [0, getReport(facts, outdated).promoted?.epoch].includes(copyEpochOn(keeper));
   return {
-    plan: switchTo(plan.source, outdated, mayCopyOutdated),
+    plan: switchTo(plan.source, outdated, mayHaveCopiedOutdated),
     news: { type: "Warning", reason: "PromotionOutdated", message },
   };
 }
@@ -289,9 +298,11 @@ function planHandover(
   const { epoch } = next;
   const hasData = getReport(facts, plan.source).isMissing !== true;
   const { from } = plan.takeover ?? { from: hasData ? plan.source : undefined };
+  const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
+  const epochs = Object.fromEntries(siblings.map((sibling) => [sibling.claim, sibling.plan.epoch]));
   return {
     ...next,
-    takeover: { ...(from !== undefined && from !== board && { from }), ...(along.length > 0 && { along }) },
+    takeover: { ...(from !== undefined && from !== board && { from }), ...(along.length > 0 && { along, epochs }) },
     former: [...next.former, { board: plan.source, epoch, fate }, { board, epoch, fate: "aside" }],
   };
 }
