@@ -265,9 +265,7 @@ describe("from a registry", () => {
     onTestFinished(async () => void (await uplink.limitTo("100mbit")));
     await runPod(slow, `${registry.host}/farm/${slow}:1`, { nodeName: "b2", imagePullSecrets });
     await page.goto(`${url}#/pods/default/${slow}/log`);
-    await expect
-      .poll(() => page.textContent("body"), { timeout: 40_000 })
-      .toMatch(/Pulling \S+slow:1 from \S+: [\d.]+ [kM]B of [\d.]+ MB/);
+    await page.getByText(/^Pulling \S+slow:1 from \S+: [\d.]+ [kM]B of [\d.]+ MB$/).waitFor({ timeout: 40_000 });
     await uplink.limitTo("100mbit");
     await page.getByText("Running", { exact: true }).first().waitFor({ timeout: 60_000 });
     expect(await page.locator(".progress").count()).toBe(0);
