@@ -4,6 +4,7 @@ import type { Secret } from "../../../../api/kinds/secret.ts";
 import type { Service } from "../../../../api/kinds/service.ts";
 import { clusterDomain } from "../../../../api/services/cluster-dns.ts";
 import type { ObjectCache } from "../../../../client/object-cache.ts";
+import { percentDecode } from "../../../../lib/percent-decode.ts";
 import { type DestinationSpec, readSecretText } from "../../contract/destination.ts";
 import { destinationNamespace, findUrlError } from "../../contract/destination-settings.ts";
 import type { Destination } from "../ports.ts";
@@ -28,8 +29,8 @@ export function findDestination(
   const url = fault === undefined ? URL.parse(text) : null;
   if (url === null)
     throw new Error(`the url${text === given ? "" : ` in the Secret ${place}`} ${fault ?? "is invalid"}`);
-  const username = readSecretText(secret, "username") ?? (decodeURIComponent(url.username) || undefined);
-  const password = readSecretText(secret, "password") ?? (decodeURIComponent(url.password) || undefined);
+  const username = readSecretText(secret, "username") ?? decodeCredential(url.username);
+  const password = readSecretText(secret, "password") ?? decodeCredential(url.password);
   url.username = "";
   url.password = "";
   return {
@@ -40,6 +41,11 @@ export function findDestination(
     token: readSecretText(secret, "token")?.trim(),
     caPem: readSecretText(secret, "ca.crt"),
   };
+}
+
+/** Decodes the valid escapes and keeps the rest, because people paste passwords with a bare percent sign. */
+function decodeCredential(text: string): string | undefined {
+  return text.replace(/(?:%[\da-f]{2})+/gi, (escapes) => percentDecode(escapes) ?? escapes) || undefined;
 }
 
 /** Returns the cluster IP for a name like `ntfy.default.svc`, because only pods can resolve such names by DNS. */
