@@ -24,6 +24,16 @@ export function siblingsWithCopyOn({ siblings, board }: CopyFacts, keeper: strin
     );
 }
 
+export function listSiblingsNamed({ siblings }: CopyFacts, claims: readonly string[]): readonly Member[] {
+  return siblings.filter(hasPlan).filter(({ claim }) => claims.includes(claim));
+}
+
+/** Returns the board to which a takeover can go back, provided that every claim that came along can go there too. */
+export function findBoardToGoBackTo({ source, takeover }: CopyPlan, group: readonly Member[]): string | undefined {
+  const arrived = group.filter(({ claim, plan }) => takeover?.along?.includes(claim) && plan.source === source);
+  return arrived.every(({ plan }) => plan.takeover?.from === takeover?.from) ? takeover?.from : undefined;
+}
+
 /** The shortest copy interval in the group. */
 export function groupIntervalMs(facts: CopyFacts): number {
   return Math.min(...[facts, ...listCopiedSiblings(facts)].map(({ settings }) => settings.intervalMs));

@@ -37,6 +37,8 @@ interface Scene {
   readonly deleted?: "Retain" | "Delete";
   /** An earlier board of the volume has put its data aside. */
   readonly asideOn?: string;
+  /** How long the plan's round has lasted. */
+  readonly roundMs?: number;
 }
 
 const holds = (copy: Partial<NonNullable<CopyReport["copy"]>> = {}): Board => ({
@@ -92,6 +94,7 @@ function decide({
   isClassMissing,
   deleted,
   asideOn,
+  roundMs = 0,
 }: Scene) {
   const own = objectsOf("data", plan, annotations, label);
   const all = [own, ...(sibling ? [objectsOf("logs", sibling, siblingAnnotations)] : [])];
@@ -120,7 +123,7 @@ function decide({
       awayMs: new Map(
         Object.entries(boards).flatMap(([name, { awayMs }]) => (awayMs ? [[name, awayMs] as const] : [])),
       ),
-      roundMs: () => 0,
+      roundMs: () => roundMs,
       standby: () => undefined,
       claim: (_, name) => all.find(({ claim }) => claim.metadata.name === name)?.claim,
     },
@@ -313,6 +316,30 @@ describe("two claims of one pod", () => {
     const former = [{ board: "a", epoch: 1, fate: "aside" as const }];
     expect(decide({ ...stuck, sibling: { source: "b", epoch: 3 } }).source).toBe("b");
     expect(decide({ ...stuck, sibling: { source: "b", former } }).source, "yet to follow").toBe("a");
+  });
+
+  describe("whose takeover hangs", () => {
+    const plan = { keepers: ["c"], takeover: { from: "b", along: ["logs"], epochs: { logs: 0 } } };
+    const hanging = (takeover: CopyPlan["takeover"], source: Board) =>
+      decide({
+        ...scene,
+        boards: { a: source, b: {}, c: together },
+        plan,
+        sibling: { keepers: ["c"], takeover },
+        roundMs: 60_000,
+      });
+    const whole = { from: "b", along: ["data"] };
+    const lostOnOldBoard = { along: ["data"] };
+
+    it("go back only if the old board has the data of both", () => {
+      expect(hanging(whole, a).source).toBe("b");
+      expect(hanging(lostOnOldBoard, a).source).toBe("a");
+    });
+
+    it("are promoted again if the new board is lost, and they cannot go back", () => {
+      expect(hanging(lostOnOldBoard, { ...a, awayMs: 60_000 }).stage).toBe("choosing");
+      expect(hanging(undefined, { ...a, awayMs: 60_000 }).stage).toBe("choosing");
+    });
   });
 
   it("name the one that has no copies", () => {

@@ -20,8 +20,10 @@ import {
 import {
   areCopiesFromSameMoment,
   claimNames,
+  findBoardToGoBackTo,
   groupIntervalMs,
   hasPlan,
+  listSiblingsNamed,
   type Member,
   planCopyGroup,
   siblingsWithCopyOn,
@@ -118,7 +120,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.takeover === undefined) return undefined;
   const { source } = plan;
   const { from, along = [], epochs = {} } = plan.takeover;
-  const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
+  const siblings = listSiblingsNamed(facts, along);
   // Follow a volume that has gone back. Otherwise the pod could later start with data from two moments.
   const goneBack = siblings.find((one) => one.plan.source === from && one.plan.epoch > (epochs[one.claim] ?? Infinity));
   if (from !== undefined && goneBack !== undefined)
@@ -132,7 +134,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
   const isLate = facts.roundMs >= takeoverMsMax;
-  const hasWayBack = from !== undefined && facts.boards.has(from) && !siblings.some(hasEnded);
+  const hasWayBack = from !== undefined && facts.boards.has(from) && findBoardToGoBackTo(plan, siblings) === from;
   const hanging = [{ ...facts, plan }, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
   if (hanging === undefined) {
     // The pods on other boards are being deleted. No pod starts here before they are gone.
@@ -145,7 +147,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   return buildGoingBackStep(facts, plan, from, `${source} has not turned ${copy} into the volume (${problem})`);
 }
 
-/** No pod has run since the takeover began, so the previous board still has the newest data. */
+/** Returns the volume to its previous board. That has the newest data, since no pod runs during a takeover. */
 function buildGoingBackStep(facts: CopyFacts, plan: CopyPlan, from: string, cause: string): CopyStep {
   const message = `${cause}, so the volume stays on ${from}`;
   return {
@@ -207,7 +209,7 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 function buildPromotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
   const damage = getCopyDamage(facts, board);
   const time = formatTime(getReport(facts, board).copy?.time ?? 0);
-  const siblings = facts.siblings.filter(({ claim }) => along.includes(claim));
+  const siblings = listSiblingsNamed(facts, along);
   const moment = areCopiesFromSameMoment([facts, ...siblings], board)
     ? "whose copy is from the same time"
     : "whose copy may be from another time";
@@ -298,7 +300,7 @@ function planHandover(
   const { epoch } = next;
   const hasData = getReport(facts, plan.source).isMissing !== true;
   const { from } = plan.takeover ?? { from: hasData ? plan.source : undefined };
-  const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
+  const siblings = listSiblingsNamed(facts, along);
   const epochs = Object.fromEntries(siblings.map((sibling) => [sibling.claim, sibling.plan.epoch]));
   return {
     ...next,

@@ -12,6 +12,7 @@ import {
 } from "./facts.ts";
 import {
   areCopiesFromSameMoment,
+  findBoardToGoBackTo,
   findBoardWithoutGroupSupport,
   hasPlan,
   type Member,
@@ -64,8 +65,8 @@ function findAutomaticCandidates(own: Member): Candidates {
   if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
   const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
   // Promote nothing if a stuck takeover can return to the previous board, because that loses no data.
-  if (members.some(({ plan: { takeover } }) => takeover?.from !== undefined && isReady(own, takeover.from)))
-    return { boards: [] };
+  const previousBoards = members.flatMap((member) => findBoardToGoBackTo(member.plan, members) ?? []);
+  if (previousBoards.some((board) => isReady(own, board))) return { boards: [] };
   if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
   const all = (test: (member: Member, board: string) => boolean) => (board: string) =>
     members.every((member) => test(member, board));
