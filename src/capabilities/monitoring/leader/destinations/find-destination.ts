@@ -29,8 +29,10 @@ export function findDestination(
   const url = fault === undefined ? URL.parse(text) : null;
   if (url === null)
     throw new Error(`the url${text === given ? "" : ` in the Secret ${place}`} ${fault ?? "is invalid"}`);
-  const username = readSecretText(secret, "username") ?? decodeCredential(url.username);
-  const password = readSecretText(secret, "password") ?? decodeCredential(url.password);
+  // `url` has escaped further characters, so read the credentials as they were written.
+  const [, writtenName = "", writtenPassword = ""] = /^\w+:\/\/([^:/?#]*)(?::([^/?#]*))?@/.exec(text) ?? [];
+  const username = readSecretText(secret, "username") ?? decodeCredential(writtenName);
+  const password = readSecretText(secret, "password") ?? decodeCredential(writtenPassword);
   url.username = "";
   url.password = "";
   return {
@@ -43,9 +45,9 @@ export function findDestination(
   };
 }
 
-/** Decodes the valid escapes and keeps the rest, because people paste passwords with a bare percent sign. */
+/** Keeps text that is not valid percent-encoding, because people paste passwords with a bare percent sign. */
 function decodeCredential(text: string): string | undefined {
-  return text.replace(/(?:%[\da-f]{2})+/gi, (escapes) => percentDecode(escapes) ?? escapes) || undefined;
+  return (percentDecode(text) ?? text) || undefined;
 }
 
 /** Returns the cluster IP for a name like `ntfy.default.svc`, because only pods can resolve such names by DNS. */
