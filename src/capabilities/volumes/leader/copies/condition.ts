@@ -20,6 +20,7 @@ import {
   claimNames,
   findBoardWithoutGroupSupport,
   hasPlan,
+  listClaimsWithoutWayBack,
   listCopiedSiblings,
   siblingsWithCopyOn,
 } from "./group.ts";
@@ -59,7 +60,9 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const { source } = plan;
   const { isMissing, problem } = getReport(facts, source);
   const isThere = isReady(facts, source);
-  if (isThere && problem !== undefined) return falseCondition("Failing", `${source}: ${problem}`);
+  const wayBack = describeBlockedWayBack(facts, plan);
+  if (isThere && problem !== undefined)
+    return falseCondition("Failing", `${source}: ${problem}${wayBack === undefined ? "" : `; ${wayBack}`}`);
   if (isThere && plan.takeover !== undefined)
     return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
   const sourceDamage = describeSourceDamage(facts, plan, `${claim.name} -n ${claim.namespace}`);
@@ -72,9 +75,17 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const remedy =
     holders.length > 0
       ? `${holders.map((holder) => describeCopy(facts, holder)).join(", and ")}${withheld}. To use the copy: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
-      : describeMissingCopy(facts, plan, claim);
+      : (wayBack ?? describeMissingCopy(facts, plan, claim));
   if (isThere) return falseCondition("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
   return falseCondition("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
+}
+
+/** Says how the volume can return to its previous board, if other claims of its pods prevent that. */
+function describeBlockedWayBack(facts: CopyFacts, plan: CopyPlan): string | undefined {
+  const from = plan.takeover?.from;
+  const others = claimNames(listClaimsWithoutWayBack(plan, facts.siblings.filter(hasPlan)));
+  if (from === undefined || !facts.boards.has(from) || others === "") return undefined;
+  return `${from} still has this claim's data, but its pods also need ${others}. Repair ${plan.source}, or restore ${others} to ${from} from a backup, after which this claim returns there`;
 }
 
 function describeMissingCopy(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {

@@ -28,10 +28,15 @@ export function listSiblingsNamed({ siblings }: CopyFacts, claims: readonly stri
   return siblings.filter(hasPlan).filter(({ claim }) => claims.includes(claim));
 }
 
-/** Returns the board to which a takeover can go back, provided that every claim that came along can go there too. */
-export function findBoardToGoBackTo({ source, takeover }: CopyPlan, group: readonly Member[]): string | undefined {
+/** Lists the claims that came along in a takeover, but cannot go back to its previous board. */
+export function listClaimsWithoutWayBack({ source, takeover }: CopyPlan, group: readonly Member[]): readonly Member[] {
   const arrived = group.filter(({ claim, plan }) => takeover?.along?.includes(claim) && plan.source === source);
-  return arrived.every(({ plan }) => plan.takeover?.from === takeover?.from) ? takeover?.from : undefined;
+  return arrived.filter(({ plan }) => plan.takeover?.from !== takeover?.from);
+}
+
+/** Returns the board to which a takeover can go back with all its claims. */
+export function findBoardToGoBackTo(plan: CopyPlan, group: readonly Member[]): string | undefined {
+  return listClaimsWithoutWayBack(plan, group).length === 0 ? plan.takeover?.from : undefined;
 }
 
 /** The shortest copy interval in the group. */

@@ -336,7 +336,13 @@ describe("two claims of one pod", () => {
       expect(hanging(lostOnOldBoard, a).source).toBe("a");
     });
 
-    it("are promoted again if the new board is lost, and they cannot go back", () => {
+    it.each<Board>([{ awayMs: 1 }, { report: { problem: "EROFS" } }])("name the board with the data (%j)", (source) => {
+      const boards = { a: source, b: {} };
+      const { condition } = decide({ boards, plan, sibling: { takeover: lostOnOldBoard } });
+      expect(condition?.message).toMatch(/; b still has this claim's data, .* restore logs to b /);
+    });
+
+    it("are promoted again if the new board is lost and they cannot go back", () => {
       expect(hanging(lostOnOldBoard, { ...a, awayMs: 60_000 }).stage).toBe("choosing");
       expect(hanging(undefined, { ...a, awayMs: 60_000 }).stage).toBe("choosing");
     });

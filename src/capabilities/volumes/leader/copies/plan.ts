@@ -124,12 +124,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   // Follow a volume that has gone back. Otherwise the pod could later start with data from two moments.
   const goneBack = siblings.find((one) => one.plan.source === from && one.plan.epoch > (epochs[one.claim] ?? Infinity));
   if (from !== undefined && goneBack !== undefined)
-    return buildGoingBackStep(
-      facts,
-      plan,
-      from,
-      `${goneBack.claim}, a claim of the same pods, could not change to ${source}`,
-    );
+    return buildGoingBackStep(facts, plan, from, `${goneBack.claim}, a claim of the same pods, is on ${from} again`);
   const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
@@ -147,7 +142,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   return buildGoingBackStep(facts, plan, from, `${source} has not turned ${copy} into the volume (${problem})`);
 }
 
-/** Returns the volume to its previous board. That has the newest data, since no pod runs during a takeover. */
+/** Plans the return to the previous board, which has the newest data because no pod runs during a takeover. */
 function buildGoingBackStep(facts: CopyFacts, plan: CopyPlan, from: string, cause: string): CopyStep {
   const message = `${cause}, so the volume stays on ${from}`;
   return {
