@@ -89,6 +89,16 @@ it("damage that an ordinary step would repair before the next probe is counted, 
   expect([isUp, health.repairs.get("mesh")]).toEqual([true, 1]);
 });
 
+it("a repair is counted even if other damage comes while it runs", async () => {
+  const { start, pass, health } = board();
+  const damages: string[] = [];
+  start("mesh", { reconcile: async () => void damages.shift(), probe: { everyMs: pulseMs, run: () => damages[0] } });
+  await pass(1);
+  damages.push("the link was down", "the rules were gone");
+  await pass(15);
+  expect([damages, health.repairs.get("mesh")]).toEqual([[], 1]);
+});
+
 it("a repair that does not help is a fault, and no repair", async () => {
   const { start, pass, messages, health } = board();
   start("mesh", { probe: { everyMs: pulseMs, run: () => "the link was down" } });

@@ -126,10 +126,15 @@ export class PartLoop {
     // Skip the probe after a failure: it would report the part's own unfinished work as damage.
     if (probe?.runsBeforeReconcile && this.#failures === 0) this.#damage ??= await findDamage(probe);
     const damage = this.#damage;
-    const outcome = await this.#part.reconcile(damage, this.#stopping.signal);
+    let outcome = await this.#part.reconcile(damage, this.#stopping.signal);
     if (damage === undefined) return outcome;
     // Probes again: otherwise a failed repair would be repeated at every probe, and reported as a success.
-    const left = await probe?.run();
+    let left = await probe?.run();
+    // Other damage may have come during the repair. That does not make the first attempt a failure.
+    if (left !== undefined && left !== damage && this.#failures === 0 && !this.#stopping.signal.aborted) {
+      outcome = await this.#part.reconcile(left, this.#stopping.signal);
+      left = await probe?.run();
+    }
     if (left !== undefined) throw new Error(`${left}, and a repair did not help`);
     this.#damage = undefined;
     // Report the repair only if the first attempt succeeded. Later, something else may have fixed the damage.
