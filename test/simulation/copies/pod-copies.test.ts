@@ -120,3 +120,16 @@ it("a takeover that fails for one claim takes both back", async () => {
   await run(fleet, 90);
   expect([fleet.sources, fleet.sightings.counts.get("TakeoverFailed")]).toEqual([["a", "a"], 2]);
 });
+
+it("no claim goes back to a board that has lost a directory during the takeover", async () => {
+  const fleet = await copiedFleet(seededRandom(1));
+  const [db, files] = fleet.claims;
+  const keeper = fleet.boards.find(({ name }) => name === db.plan?.keepers[0]);
+  db.asked.promoteTo = keeper?.name;
+  while (db.plan?.takeover === undefined && files.plan?.takeover === undefined) await run(fleet, 1);
+  keeper?.directories.delete("/volumes/.copy-files");
+  await run(fleet, 20);
+  expect(fleet.boards[0]?.directories.delete("/volumes/db")).toBe(true);
+  await run(fleet, 90);
+  expect(fleet.sources).toEqual([keeper?.name, keeper?.name]);
+});

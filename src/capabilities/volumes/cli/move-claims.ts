@@ -198,7 +198,8 @@ async function waitForMoveEnd(
   const dueMs = session.io.nowMs() + lastPassDueMs;
   await watchMove(session, claims, move, signal, (states) => {
     const used = states.find(({ plan }) => plan?.source !== move.to && plan?.stage !== "lastPass");
-    if (used !== undefined && session.io.nowMs() > dueMs)
+    // A known obstacle is the better explanation, and `watchMove` reports it.
+    if (used !== undefined && used.obstacle === undefined && session.io.nowMs() > dueMs)
       throw new UsageError(`${used.claim} is still in use, or another command has released it: try again`);
     return states.every(({ plan }) => plan?.source === move.to && plan.takeover === undefined) || undefined;
   });

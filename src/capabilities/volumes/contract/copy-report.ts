@@ -57,7 +57,7 @@ const copyReportSchema = z.object({
   cleared: z.int().optional(),
   /** The epochs for which the board has kept old data under another name. */
   aside: z.array(z.int()).optional(),
-  /** True if the volume belongs to this board, but its directory is missing. */
+  /** True if the volume belongs to this board or may go back to it, but its directory is missing. */
   isMissing: z.boolean().optional(),
   /** True if the volume's own board has seen its directory since copies were switched off. */
   hasData: z.boolean().optional(),

@@ -174,6 +174,11 @@ export class VolumeDuty {
     if (!isSource || volume.plan.stage !== "held")
       this.#presence = isSource ? toDirectoryReport(volume.plan, isThere) : {};
     await this.#options.senders.notePresence(this.#options.name, isThere);
+    // The leader must not take a failed takeover back to a directory that is gone.
+    if (volume?.plan.takeover?.from === node) {
+      if (!(await files.isThere(volume.directory))) this.#presence = { isMissing: true };
+      return directoryEveryMs;
+    }
     if (!isSource || !hasRoleInPlan(volume.plan, node)) return undefined;
     if (!isThere && volume.plan.moveTo !== undefined) throw new Error("the board has no data of the volume");
     return isThere ? volume.plan.intervalMs : directoryEveryMs;

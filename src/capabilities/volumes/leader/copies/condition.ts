@@ -19,6 +19,7 @@ import {
   areCopiesFromSameMoment,
   claimNames,
   findBoardWithoutGroupSupport,
+  findPreviousBoard,
   hasPlan,
   listClaimsWithoutWayBack,
   listCopiedSiblings,
@@ -60,7 +61,7 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const { source } = plan;
   const { isMissing, problem } = getReport(facts, source);
   const isThere = isReady(facts, source);
-  const wayBack = describeBlockedWayBack(facts, plan);
+  const wayBack = describeWayBack(facts, plan);
   if (isThere && problem !== undefined)
     return falseCondition("Failing", `${source}: ${problem}${wayBack === undefined ? "" : `; ${wayBack}`}`);
   if (isThere && plan.takeover !== undefined)
@@ -80,11 +81,13 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   return falseCondition("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
 }
 
-/** Says how the volume can return to its previous board, if other claims of its pods prevent that. */
-function describeBlockedWayBack(facts: CopyFacts, plan: CopyPlan): string | undefined {
-  const from = plan.takeover?.from;
+/** During a takeover, says when the volume returns to its previous board. */
+function describeWayBack(facts: CopyFacts, plan: CopyPlan): string | undefined {
+  const from = findPreviousBoard({ ...facts, plan });
   const others = claimNames(listClaimsWithoutWayBack(plan, facts.siblings.filter(hasPlan)));
-  if (from === undefined || !facts.boards.has(from) || others === "") return undefined;
+  if (from === undefined || !facts.boards.has(from)) return undefined;
+  if (others === "")
+    return `${from} still has this claim's data. If ${from} is online, the claim returns there within a minute`;
   return `${from} still has this claim's data, but its pods also need ${others}. Repair ${plan.source}, or restore ${others} to ${from} from a backup, after which this claim returns there`;
 }
 

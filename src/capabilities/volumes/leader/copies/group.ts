@@ -28,15 +28,21 @@ export function listSiblingsNamed({ siblings }: CopyFacts, claims: readonly stri
   return siblings.filter(hasPlan).filter(({ claim }) => claims.includes(claim));
 }
 
+/** During a takeover, returns the volume's previous board, unless that has lost the directory. */
+export function findPreviousBoard(member: Member): string | undefined {
+  const from = member.plan.takeover?.from;
+  return from === undefined || getReport(member, from).isMissing ? undefined : from;
+}
+
 /** Lists the claims that came along in a takeover, but cannot go back to its previous board. */
 export function listClaimsWithoutWayBack({ source, takeover }: CopyPlan, group: readonly Member[]): readonly Member[] {
   const arrived = group.filter(({ claim, plan }) => takeover?.along?.includes(claim) && plan.source === source);
-  return arrived.filter(({ plan }) => plan.takeover?.from !== takeover?.from);
+  return arrived.filter((member) => findPreviousBoard(member) !== takeover?.from);
 }
 
 /** Returns the board to which a takeover can go back with all its claims. */
-export function findBoardToGoBackTo(plan: CopyPlan, group: readonly Member[]): string | undefined {
-  return listClaimsWithoutWayBack(plan, group).length === 0 ? plan.takeover?.from : undefined;
+export function findBoardToGoBackTo(member: Member, group: readonly Member[]): string | undefined {
+  return listClaimsWithoutWayBack(member.plan, group).length === 0 ? findPreviousBoard(member) : undefined;
 }
 
 /** The shortest copy interval in the group. */

@@ -342,6 +342,16 @@ describe("two claims of one pod", () => {
       expect(condition?.message).toMatch(/; b still has this claim's data, .* restore logs to b /);
     });
 
+    it("advise no restore while they are about to go back", () => {
+      const { condition } = decide({
+        boards: { a: { awayMs: 1 }, b: {} },
+        plan,
+        sibling: { takeover: whole },
+        asideOn: "b",
+      });
+      expect(condition?.message).toMatch(/^a is offline; b still has .* returns there within a minute$/);
+    });
+
     it("are promoted again if the new board is lost and they cannot go back", () => {
       expect(hanging(lostOnOldBoard, { ...a, awayMs: 60_000 }).stage).toBe("choosing");
       expect(hanging(undefined, { ...a, awayMs: 60_000 }).stage).toBe("choosing");

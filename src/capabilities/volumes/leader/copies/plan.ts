@@ -129,8 +129,9 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
   const isLate = facts.roundMs >= takeoverMsMax;
-  const hasWayBack = from !== undefined && facts.boards.has(from) && findBoardToGoBackTo(plan, siblings) === from;
-  const hanging = [{ ...facts, plan }, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
+  const own = { ...facts, plan };
+  const hasWayBack = from !== undefined && facts.boards.has(from) && findBoardToGoBackTo(own, siblings) === from;
+  const hanging = [own, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
   if (hanging === undefined) {
     // The pods on other boards are being deleted. No pod starts here before they are gone.
     const isAlone = facts.usedOn.every((board) => board === source);

@@ -65,7 +65,7 @@ function findAutomaticCandidates(own: Member): Candidates {
   if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
   const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
   // Promote nothing if a stuck takeover can return to the previous board, because that loses no data.
-  const previousBoards = members.flatMap((member) => findBoardToGoBackTo(member.plan, members) ?? []);
+  const previousBoards = members.flatMap((member) => findBoardToGoBackTo(member, members) ?? []);
   if (previousBoards.some((board) => isReady(own, board))) return { boards: [] };
   if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
   const all = (test: (member: Member, board: string) => boolean) => (board: string) =>
