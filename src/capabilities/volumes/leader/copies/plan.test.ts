@@ -342,6 +342,19 @@ describe("two claims of one pod", () => {
       expect(condition?.message).toMatch(/; b still has this claim's data, .* restore logs to b /);
     });
 
+    it.each([
+      [{}, "aside"],
+      [{ took: 1 }, "remove"],
+    ])("lose their old directory only once both have moved (the other: %j)", (logs, fate) => {
+      const { takeover, former } = decide({
+        boards: { a: { report: { took: 1 }, logs }, b: { logs: { isMissing: true } } },
+        plan: { ...plan, former: [{ board: "b", epoch: 1, fate: "remove" }] },
+        sibling: { takeover: whole },
+        roundMs: 60_000,
+      });
+      expect([takeover, former]).toEqual([undefined, [{ board: "b", epoch: 1, fate }]]);
+    });
+
     it("advise no restore while they are about to go back", () => {
       const { condition } = decide({
         boards: { a: { awayMs: 1 }, b: {} },

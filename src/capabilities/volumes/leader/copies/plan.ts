@@ -135,7 +135,9 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (hanging === undefined) {
     // The pods on other boards are being deleted. No pod starts here before they are gone.
     const isAlone = facts.usedOn.every((board) => board === source);
-    return isAlone ? { plan: { ...plan, takeover: undefined } } : undefined;
+    // Keep the old directory if the new board has failed to take another claim: its disk may be faulty.
+    const former = siblings.every(hasTaken) ? plan.former : plan.former.map(withDataPutAside);
+    return isAlone ? { plan: { ...plan, takeover: undefined, former } } : undefined;
   }
   if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
   const { problem = "it has not answered" } = getReport(hanging, source);
@@ -314,8 +316,12 @@ function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan 
   ]);
   const ended = { takeover: undefined, stage: undefined, moveTo: undefined, standby: undefined };
   // Keep the old directories if the last move was not finished, because their data was not transferred.
-  const former = plan.former.map((entry) => (plan.takeover ? { ...entry, fate: "aside" as const } : entry));
+  const former = plan.takeover ? plan.former.map(withDataPutAside) : plan.former;
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
+}
+
+function withDataPutAside(entry: FormerBoard): FormerBoard {
+  return { ...entry, fate: "aside" };
 }
 
 function msUntilRecheck(facts: CopyFacts, plan: CopyPlan): number | undefined {
