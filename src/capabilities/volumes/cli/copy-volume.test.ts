@@ -360,3 +360,25 @@ it.each([
   });
   expect([code, err.includes("too late to stop: notes has been handed to b2")]).toEqual([1, isLate]);
 });
+
+it.each([
+  [{}, "still waiting"],
+  [{ pv: { isMissing: true } }, "b2 has not finished taking notes over: EROFS"],
+  [{ "pv-logs": { isMissing: true } }, "b2 has not finished taking notes over: EROFS"],
+])("a move whose takeover fails waits only if the claims can go back (old board: %j)", async (oldReports, words) => {
+  await addSibling();
+  const annotate = (path: string, key: string, value: unknown) =>
+    fleet.send("PATCH", path, { metadata: { annotations: { [key]: JSON.stringify(value) } } }, merge);
+  let pauses = 0;
+  const { err } = await brambleCommand("volume move notes --to b2", {
+    actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
+    async meanwhile() {
+      if (++pauses > 3) throw new Error("still waiting");
+      const plan = { ...createInitialPlan("b2"), takeover: { from: "b1" } };
+      for (const volume of ["pv", "pv-logs"]) await annotate(`${volumes}/${volume}`, copyPlanAnnotation, plan);
+      await annotate("/api/v1/nodes/b1", copyReportsAnnotation, Object.entries(oldReports));
+      await annotate("/api/v1/nodes/b2", copyReportsAnnotation, [["pv", { problem: "EROFS" }]]);
+    },
+  });
+  expect(err).toContain(words);
+});

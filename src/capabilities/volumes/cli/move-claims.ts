@@ -231,6 +231,7 @@ async function watchMove<T extends string | true>(
     const answer = judge(states);
     if (answer !== undefined) return answer;
     const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);
+    const hasWayBack = !states.some(({ source }) => source?.isMissing);
     for (const state of states) {
       const obstacle = isLate ? "the timeout has expired" : (state.obstacle ?? lastingDamage(state));
       if (obstacle === undefined) continue;
@@ -238,7 +239,8 @@ async function watchMove<T extends string | true>(
       const isTakenAlong = states.some(({ plan }) => plan?.takeover?.along?.includes(state.claim));
       if (state.plan?.source !== move.to && !isTakenAlong)
         throw new UsageError(`${state.claim} stays on ${move.from}: ${obstacle}`);
-      if (isLate || !state.isTargetReady)
+      const isStuck = !hasWayBack && state.target?.problem !== undefined;
+      if (isLate || isStuck || !state.isTargetReady)
         throw new UsageError(`${move.to} has not finished taking ${state.claim} over: ${obstacle}`);
     }
     return undefined;

@@ -355,6 +355,16 @@ describe("two claims of one pod", () => {
       expect([takeover, former]).toEqual([undefined, [{ board: "b", epoch: 1, fate }]]);
     });
 
+    it("do not end one takeover alone on a board that has gone offline", () => {
+      const { takeover } = decide({
+        boards: { a: { report: { took: 1 }, logs: {}, awayMs: 1 }, b: { logs: { isMissing: true } } },
+        plan,
+        sibling: { takeover: whole },
+        roundMs: 60_000,
+      });
+      expect(takeover).toEqual(plan.takeover);
+    });
+
     it("advise no restore while they are about to go back", () => {
       const { condition } = decide({
         boards: { a: { awayMs: 1 }, b: {} },

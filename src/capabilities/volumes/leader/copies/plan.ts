@@ -131,7 +131,8 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const isLate = facts.roundMs >= takeoverMsMax;
   const own = { ...facts, plan };
   const hasWayBack = from !== undefined && facts.boards.has(from) && findBoardToGoBackTo(own, siblings) === from;
-  const hanging = [own, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
+  const mayEndAlone = isLate && !hasWayBack && isReady(facts, source);
+  const hanging = [own, ...(mayEndAlone ? [] : siblings)].find((one) => !hasTaken(one));
   if (hanging === undefined) {
     // The pods on other boards are being deleted. No pod starts here before they are gone.
     const isAlone = facts.usedOn.every((board) => board === source);
