@@ -2,6 +2,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
 import { type BackupList, backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { pathRestoreOrder, pathRestoreReport } from "../contract/path-restore.ts";
 import { findUnfinishedRestore, readRestoreRequest } from "../contract/restoring.ts";
@@ -95,6 +96,14 @@ it("restores the claims of one pod from the newest backup that has both, and say
     /^Pods use default\/db together with default\/files, so all are restored from the backup 0000000a/,
   );
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+});
+
+it("restores neither claim while the board still turns a copy into the volume of one", async () => {
+  const annotations = copyPlanOrder.entry({ ...createInitialPlan("b1"), takeover: { from: "b2" } });
+  await send("PATCH", "/api/v1/persistentvolumes/files", { metadata: { annotations } });
+  const { code, err, asked } = await restore("");
+  expect([code, asked, await copying("db")]).toEqual([1, {}, undefined]);
+  expect(err).toContain("files cannot be restored on b1 until its move or promotion has finished");
 });
 
 it("after a rekey, chooses among the backups of the CA that the voter names, not of the kubeconfig's", async () => {

@@ -197,6 +197,15 @@ it.each(["move notes --to b2", "promote notes --yes", "restore notes notes.tar -
   },
 );
 
+it("during a takeover, a restore is refused on the new board, and allowed on another", async () => {
+  const plan = { ...createInitialPlan("b1"), takeover: { from: "b2" } };
+  const annotations = { [copyPlanAnnotation]: JSON.stringify(plan) };
+  await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
+  const { code, err } = await withClaims("volume restore notes notes.tar");
+  expect([code, err]).toEqual([1, expect.stringContaining("notes cannot be restored on b1 until its move")]);
+  expect((await withClaims("volume restore notes notes.tar --to b2")).code).toBe(0);
+});
+
 it("a restore on another board says that the lost one puts its data aside", async () => {
   await fleet.send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [] } }, merge);
   const { out, err } = await withClaims("volume restore notes notes.tar --to b2");
@@ -320,6 +329,16 @@ it("a promotion of an intact claim without copies advises a copy, not a restore 
 it("a promotion of an intact claim with a copy advises a move in the claim's namespace", async () => {
   const { err } = await promoteWithCopies([{ node: "b2", state: "Complete", ageMs: 1000, isOnline: true }]);
   expect(err).toContain("bramble volume move notes -n default --to b2");
+});
+
+it("a promotion does not advise a restore of another claim that returns to its data", async () => {
+  await addGroup({ takeover: { from: "b2", along: ["notes"] } });
+  const { out, err } = await promoteWithCopies(
+    [{ node: "b2", state: "Complete", ageMs: 1000, isOnline: true }],
+    60_000,
+  );
+  expect(out).toContain("logs, which the same pods use, returns to its data on b2.");
+  expect(err).not.toContain("They start when it is there");
 });
 
 it("a promotion is refused while the standby is offline, and may be running the pod", async () => {

@@ -15,7 +15,7 @@ import { poll } from "../../../lib/poll.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { assignVolume, readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
 import type { BoundClaim } from "../contract/claim-siblings.ts";
-import { requireReadablePlan } from "../contract/copy-plan.ts";
+import { requireNoTakeoverOn, requireReadablePlan } from "../contract/copy-plan.ts";
 import { formatMoveReason, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import { withPodsOfClaimsStopped, withPodsStopped } from "../contract/without-pods.ts";
 import type { ArchiveRequest } from "./volume-actions.ts";
@@ -112,6 +112,7 @@ export async function restoreVolume(
   requireReadablePlan(volume);
   const to = flags.to ?? from;
   await requireReady(session, to);
+  requireNoTakeoverOn(to, volume);
   const { name } = volume.metadata;
   await withPodsStopped(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
     await transfer({ volume: name, to, file }, signal);

@@ -139,3 +139,13 @@ export function explainUnusableVolume(
 export function requireReadablePlan(volume: PersistentVolume): void {
   if (hasUnreadablePlan(volume)) throw new UsageError(unreadablePlanText(volume.metadata.name));
 }
+
+/** Throws `UsageError` while `board` turns its copy into the volume. A restored directory would block that for good. */
+export function requireNoTakeoverOn(board: string, volume: PersistentVolume): void {
+  const plan = getCopyPlan(volume);
+  if (plan?.takeover === undefined || plan.source !== board) return;
+  const { name, namespace } = volume.spec.claimRef ?? {};
+  throw new UsageError(
+    `${name} cannot be restored on ${board} until its move or promotion has finished: see \`bramble describe pvc ${name} -n ${namespace}\`. If ${board} cannot be repaired, switch it off, then restore with --to and --force`,
+  );
+}

@@ -202,7 +202,11 @@ async function printSiblingClaims(
       : "The copies may be from different moments, so check that their data fits together.";
     io.out(`${own.name} is promoted together with ${joinClaimNames(along)}, which the same pods use. ${moment}\n`);
   }
-  for (const { name, claim, isLost } of left) {
+  for (const { name, claim, volume, isLost } of left) {
+    if (getCopyPlan(volume)?.takeover?.from === to && !reports.get(volume.metadata.name)?.isMissing) {
+      io.out(`${name}, which the same pods use, returns to its data on ${to}.\n`);
+      continue;
+    }
     const command = isLost
       ? `bramble backup restore claim ${name} --to ${to} --force`
       : `bramble volume move ${name} --to ${to}`;

@@ -27,7 +27,7 @@ import {
   requireMovable,
   type VolumeFlags,
 } from "../../../volumes/contract/claim-operations.ts";
-import { requireReadablePlan } from "../../../volumes/contract/copy-plan.ts";
+import { requireNoTakeoverOn, requireReadablePlan } from "../../../volumes/contract/copy-plan.ts";
 import { selectedNodeAnnotation } from "../../../volumes/contract/volume-names.ts";
 import {
   isOnOfflineBoard,
@@ -203,6 +203,7 @@ export async function planReplacement(
       "start it, or name another with --to",
     );
   await requireReady(session, to);
+  requireNoTakeoverOn(to, volume);
   // A namespace's user may not move a volume. An empty patch tests the permission before any pod is stopped.
   if (isLost) await patch(session, persistentVolumeResource, volume.metadata, {});
   const pods = await listPodsUsingClaims(session, claim);

@@ -23,6 +23,7 @@ import {
   hasPlan,
   listClaimsWithoutWayBack,
   listCopiedSiblings,
+  type Member,
   siblingsWithCopyOn,
 } from "./group.ts";
 import { findPromotionCandidates } from "./promotion.ts";
@@ -61,7 +62,7 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const { source } = plan;
   const { isMissing, problem } = getReport(facts, source);
   const isThere = isReady(facts, source);
-  const wayBack = describeWayBack(facts, plan);
+  const wayBack = describeWayBack(facts, plan, claim);
   if (isThere && problem !== undefined)
     return falseCondition("Failing", `${source}: ${problem}${wayBack === undefined ? "" : `; ${wayBack}`}`);
   if (isThere && plan.takeover !== undefined)
@@ -82,13 +83,25 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
 }
 
 /** During a takeover, says when the volume returns to its previous board. */
-function describeWayBack(facts: CopyFacts, plan: CopyPlan): string | undefined {
+function describeWayBack(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): string | undefined {
   const from = findPreviousBoard({ ...facts, plan });
-  const others = claimNames(listClaimsWithoutWayBack(plan, facts.siblings.filter(hasPlan)));
+  const others = listClaimsWithoutWayBack(plan, facts.siblings.filter(hasPlan));
   if (from === undefined || !facts.boards.has(from)) return undefined;
-  if (others === "")
+  if (others.length === 0)
     return `${from} still has this claim's data. If ${from} is online, the claim returns there within a minute`;
-  return `${from} still has this claim's data, but its pods also need ${others}. Repair ${plan.source}, or restore ${others} to ${from} from a backup, after which this claim returns there`;
+  const commands = others.map((other) => formatCommandToBring(other, claim.namespace, from)).join("; ");
+  return `${from} still has this claim's data, but its pods also need ${claimNames(others)}, whose data may be older. If ${plan.source} cannot be repaired, an administrator can bring the claims to ${from}: ${commands}`;
+}
+
+/** Returns the command that brings the newest available data of this claim alone to the board `to`. */
+function formatCommandToBring(member: Member, namespace: string, to: string): string {
+  const claim = `${member.claim} -n ${namespace}`;
+  const file = `${member.claim}.tar`;
+  if (isReady(member, member.plan.source))
+    return `bramble volume save ${claim} ${file} && bramble volume restore ${claim} ${file} --to ${to}`;
+  return keepersWithCompleteCopy(member, member.plan).includes(to)
+    ? `bramble volume promote ${claim} --to ${to}`
+    : `bramble backup restore claim ${claim} --to ${to} --only --force`;
 }
 
 function describeMissingCopy(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {

@@ -336,10 +336,15 @@ describe("two claims of one pod", () => {
       expect(hanging(lostOnOldBoard, a).source).toBe("a");
     });
 
-    it.each<Board>([{ awayMs: 1 }, { report: { problem: "EROFS" } }])("name the board with the data (%j)", (source) => {
-      const boards = { a: source, b: {} };
-      const { condition } = decide({ boards, plan, sibling: { takeover: lostOnOldBoard } });
-      expect(condition?.message).toMatch(/; b still has this claim's data, .* restore logs to b /);
+    it.each<[Board, Board, RegExp]>([
+      [{ awayMs: 1 }, {}, /: bramble backup restore claim logs -n \w+ --to b --only --force$/],
+      [{ awayMs: 1 }, { logs: together.logs }, /: bramble volume promote logs -n \w+ --to b$/],
+      [{ report: { problem: "EROFS" } }, {}, /: bramble volume save logs .* && bramble volume restore logs .* --to b$/],
+    ])("name the board with the data, and the way there (%j, %j)", (source, old, command) => {
+      const sibling = { keepers: ["b"], takeover: lostOnOldBoard };
+      const { condition } = decide({ boards: { a: source, b: old }, plan, sibling });
+      expect(condition?.message).toContain("; b still has this claim's data, ");
+      expect(condition?.message).toMatch(command);
     });
 
     it.each([
