@@ -6,8 +6,9 @@ import { mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../../src/lib/testing/eventually.ts";
-import { childrenOf } from "../../src/platform/host/frozen-process.ts";
+import { childrenOf, findOwnProcesses, signalProcess } from "../../src/platform/host/frozen-process.ts";
 import { endProcess, identifyProcess, isRunning } from "../../src/platform/host/lasting-process.ts";
+import { readKernelFile } from "../../src/platform/host/measurements/kernel-text.ts";
 import { boardMounts } from "../../src/platform/host/volumes/board-mounts.ts";
 import { podmanRuntime } from "../../src/platform/podman/podman-runtime.ts";
 import { ownSystem } from "../lab/lab-systems.ts";
@@ -63,8 +64,22 @@ export async function startPrivatePodman(restAfterSeconds?: number): Promise<Pri
     async stop() {
       await Promise.all((await containerIds(socketPath)).map(podmanRuntime(socketPath).remove));
       await kill();
+      await endCleanups(directory);
       await boardMounts.unmountBelow(directory);
       await rm(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
     },
   };
+}
+
+/**
+ * Ends the conmons of the Podman in `directory`, and the `podman container cleanup` that each of them runs last. They outlive
+ * the service, and would mount its storage again while it is being removed.
+ */
+async function endCleanups(directory: string): Promise<void> {
+  const storage = join(directory, "root");
+  await eventually("Podman's cleanups have ended", () => {
+    const left = findOwnProcesses((entry) => readKernelFile(`${entry}/cmdline`).split("\0").includes(storage));
+    for (const pid of left) signalProcess(pid, "SIGKILL");
+    return left.length === 0;
+  });
 }

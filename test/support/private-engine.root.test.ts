@@ -1,0 +1,27 @@
+import { dirname } from "node:path";
+import { expect, it } from "vitest";
+import { plainContainer } from "../../src/agent/testing/plain-container.ts";
+import { runCommand } from "../../src/platform/host/run-command.ts";
+import { podmanRuntime } from "../../src/platform/podman/podman-runtime.ts";
+import { importBusybox } from "./private-docker.ts";
+import { startPrivatePodman } from "./private-engine.ts";
+
+it("leaves no process of a private Podman that could mount its storage again", async () => {
+  const podman = await startPrivatePodman();
+  const listProcesses = async () =>
+    (await runCommand(["ps", "-eww", "-o", "args="]))
+      .split("\n")
+      .filter((line) => line.includes(dirname(podman.socketPath)));
+  try {
+    await importBusybox(podman.socketPath, "busybox:test");
+    const runtime = podmanRuntime(podman.socketPath);
+    const spec = { ...plainContainer, name: "sleeper", image: "busybox:test", command: ["sleep", "600"] };
+    const id = await runtime.create(spec);
+    await runtime.start(id);
+    await runtime.exec(id, ["true"], 20_000);
+    expect(await listProcesses()).toContainEqual(expect.stringContaining("--exit-delay"));
+  } finally {
+    await podman.stop();
+  }
+  expect(await listProcesses()).toEqual([]);
+});
