@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { podStatusSchema } from "../api/kinds/pod-status.ts";
 import { makeService } from "../client/testing/objects.ts";
 import { eventually } from "../lib/testing/eventually.ts";
+import { passTime } from "../lib/testing/pass-time.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { apiObject } from "../protocol/board-link.ts";
 import { label } from "./pod/observed-pod.ts";
@@ -160,8 +161,7 @@ describe("a board's agent", () => {
     it("after 15 s without any voter", async () => {
       await board.startAgent();
       await eventually("the other pod runs", () => bench.running().length === 2);
-      clock.advance(14_000);
-      await new Promise(setImmediate);
+      await passTime(clock, 14_000);
       expect(isBack()).toBe(false);
       clock.advance(1000);
       await eventually("it runs", isBack);
@@ -215,8 +215,7 @@ describe("a board's agent", () => {
     const forgetful = await TestBoard.make(engine, clock);
     try {
       await forgetful.startAgent();
-      clock.advance(600_000);
-      await new Promise(setImmediate);
+      await passTime(clock, 600_000);
       expect(bench.running()).toHaveLength(2);
       forgetful.voter.put(nodeObject);
       forgetful.voter.connect();

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { nodeSchema } from "../api/kinds/node.ts";
 import { isConditionTrue } from "../api/meta/condition.ts";
+import { passTime } from "../lib/testing/pass-time.ts";
 import { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { pauseImage } from "./pause-image/pause-name.ts";
 import { label } from "./pod/observed-pod.ts";
@@ -73,8 +74,7 @@ afterEach(() => board.remove());
 async function until(what: string, holds: () => boolean, stepMs = 100): Promise<void> {
   for (let tries = 0; tries < 5_000; tries += 1) {
     if (holds()) return;
-    clock.advance(stepMs);
-    await new Promise((resolve) => setTimeout(resolve, 1));
+    await passTime(clock, stepMs);
   }
   throw new Error(`not in time: ${what}`);
 }
@@ -106,8 +106,7 @@ it(
         expect(await engine.image(`farm/web:${day - 1}`), "a rollout may go back to it").toBeDefined();
       }
       for (let step = 0; step < stepsADay; step += 1) {
-        clock.advance(stepMs);
-        await new Promise(setImmediate);
+        await passTime(clock, stepMs);
         expect(freeMemory()).toBeGreaterThan(20 * mebibyte);
         expect((await engine.imageSpace()).freeBytes).toBeGreaterThan(50 * mebibyte);
         const status = board.voter.status(`leak-${leaks}`);

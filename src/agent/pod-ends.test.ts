@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { PodCondition } from "../api/kinds/pod-status.ts";
 import { eventually } from "../lib/testing/eventually.ts";
+import { passTime } from "../lib/testing/pass-time.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { label } from "./pod/observed-pod.ts";
 import type { ContainerChange } from "./ports/runtime.ts";
@@ -77,8 +78,7 @@ describe("a board's agent", () => {
     void engine.events(label.container, () => {}, note, new AbortController().signal);
     board.voter.put(podObject("web", spec, { deletionTimestamp: "2026-01-01T00:00:00Z" }));
     await eventually("it is being deleted", () => board.voter.eventReasons.includes("Killing"));
-    await new Promise(setImmediate);
-    clock.advance(graceMs);
+    await passTime(clock, graceMs);
     await eventually("the pod is gone", () => board.voter.isGone("uid-web"));
     return ends;
   }
@@ -112,8 +112,7 @@ describe("a board's agent", () => {
     it("waits for a command for as long as it runs", async () => {
       await begin({ exec: { command: ["slow"] } });
       await isCreated();
-      clock.advance(3_600_000);
-      await new Promise(setImmediate);
+      await passTime(clock, 3_600_000);
       expect(bench.running()).toHaveLength(2);
       bench.commands.slow.resolve({ exitCode: 0, output: "" });
       await bench.settled("web", "Running");
@@ -122,8 +121,7 @@ describe("a board's agent", () => {
     it("sleeps for as long as it is told", async () => {
       await begin({ sleep: { seconds: 200 } });
       await isCreated();
-      clock.advance(199_000);
-      await new Promise(setImmediate);
+      await passTime(clock, 199_000);
       expect(board.voter.eventReasons).not.toContain("Started");
       clock.advance(1_000);
       await bench.settled("web", "Running");
@@ -252,7 +250,7 @@ describe("a board's agent", () => {
       expect(ended.filter((name) => name !== "")).toEqual(["main", "main", "relay"]);
       await eventually("clients hear of it", () => readiness("web") === "False");
       board.voter.put(podObject("late"));
-      clock.advance(10_000);
+      await passTime(clock, 10_000);
       expect(roles()).toEqual(["sandbox", "sandbox"]);
 
       engine.losePower();

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { PodCondition } from "../api/kinds/pod-status.ts";
 import { eventually } from "../lib/testing/eventually.ts";
+import { passTime } from "../lib/testing/pass-time.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { pauseImage } from "./pause-image/pause-name.ts";
 import { label } from "./pod/observed-pod.ts";
@@ -109,10 +110,7 @@ describe("a board's agent", () => {
     clock.advance(2_000);
     await eventually("the images are reported", () => JSON.stringify(items).includes('"images"'));
     const before = [items.length, sent.length, board.store.writes];
-    for (let minute = 0; minute < 30; minute += 1) {
-      clock.advance(60_000);
-      await new Promise(setImmediate);
-    }
+    await passTime(clock, 30 * 60_000, 60_000);
     expect([items.length, sent.length, board.store.writes]).toEqual(before);
   });
 
@@ -172,10 +170,7 @@ describe("a board's agent", () => {
     await board.startAgent();
     board.voter.connect();
     await bench.settled("web", "Running");
-    for (let second = 0; second < 30; second += 1) {
-      clock.advance(1_000);
-      await new Promise(setImmediate);
-    }
+    await passTime(clock, 30_000, 1_000);
     bench.commands.isWell = true;
     clock.advance(1_000);
     await eventually("it is ready", () => bench.conditionsOf("web")["Ready"] === "True");
@@ -276,8 +271,7 @@ describe("a board's agent", () => {
     const waiting = () => board.voter.status("sad")?.["containerStatuses"];
     await eventually("the first restart is over", () => bench.restarts("sad") === 1);
     await eventually("it waits", () => JSON.stringify(waiting()).includes("back-off 10s restarting"));
-    clock.advance(9_000);
-    await new Promise(setImmediate);
+    await passTime(clock, 9_000);
     expect(bench.restarts("sad")).toBe(1);
     clock.advance(1_500);
     await eventually("the second restart", () => bench.restarts("sad") === 2);

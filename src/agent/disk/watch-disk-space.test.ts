@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { silentLogger } from "../../lib/logger.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { passTime } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
@@ -72,12 +73,7 @@ it("a full disk takes the logs of a pod that has ended only after an hour", asyn
   engine.exit(container()?.id ?? "", 0);
   await eventually("the pod has ended", () => board.voter.status("job")?.["phase"] === "Succeeded");
   board.voter.put({ ...job, status: board.voter.status("job") });
-  const pass = async (minutes: number) => {
-    for (let minute = 0; minute < minutes; minute += 1) {
-      clock.advance(60_000);
-      await new Promise((resolve) => setTimeout(resolve, 2));
-    }
-  };
+  const pass = (minutes: number) => passTime(clock, minutes * 60_000, 60_000);
   await pass(55);
   expect(container()).toBeDefined();
   await eventually("the container is gone", async () => {

@@ -3,6 +3,7 @@ import { podResource } from "../../api/kinds/pod.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { partContext } from "../../lib/testing/part-context.ts";
+import { passTime } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
@@ -35,12 +36,7 @@ describe("a board that is short of memory", () => {
   afterEach(() => board.remove());
 
   const isRunning = () => engine.containers.some(({ state }) => state === "running");
-  const run = async (durationMs: number) => {
-    for (let passedMs = 0; passedMs < durationMs; passedMs += checkMs) {
-      clock.advance(checkMs);
-      await new Promise((resolve) => setTimeout(resolve, 1));
-    }
-  };
+  const run = (durationMs: number) => passTime(clock, durationMs, checkMs);
 
   it("evicts a pod, and says so until five minutes after", async () => {
     free = 40 * mebibyte;

@@ -1,6 +1,7 @@
 /** One board with a simulated engine whose containers named `fails` end at once with status 1. */
 import type { PodStatus } from "../../api/kinds/pod-status.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { passTime } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { SimulatedRuntime, type SimulatedRuntimeOptions } from "./simulated-runtime.ts";
@@ -48,8 +49,8 @@ export async function agentBench(options: Partial<SimulatedRuntimeOptions> = {})
       return conditions.find(({ type }: { type: string }) => type === "Ready")?.status;
     },
     advanceUntil: (what: string, look: () => boolean) =>
-      eventually(what, () => {
-        clock.advance(1_000);
+      eventually(what, async () => {
+        await passTime(clock, 1_000);
         return look();
       }),
   };

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { passTime } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { TokenRequest } from "../../protocol/board-link.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
@@ -64,8 +65,7 @@ describe("the tokens of a board's pods", () => {
         expirationSeconds: 1000,
       },
     ]);
-    clock.advance(799_000);
-    await new Promise(setImmediate);
+    await passTime(clock, 799_000);
     expect(asked).toHaveLength(1);
     clock.advance(1_000);
     await shown("2");
@@ -91,8 +91,7 @@ describe("the tokens of a board's pods", () => {
     await board.stopAgent();
     await board.startAgent();
     board.voter.connect();
-    clock.advance(700_000);
-    await new Promise(setImmediate);
+    await passTime(clock, 700_000);
     expect(asked).toHaveLength(1);
     clock.advance(100_000);
     await shown("2");

@@ -3,6 +3,7 @@ import { label } from "../../../agent/pod/observed-pod.ts";
 import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { passTime } from "../../../lib/testing/pass-time.ts";
 import { SimulatedDevices } from "./testing/simulated-devices.ts";
 
 const resource = "devices.bramble.io/zigbee";
@@ -40,12 +41,7 @@ describe("a board with Devices", () => {
   const waitingOf = (pod: string) =>
     bench.statusOf(pod)?.containerStatuses?.find(({ name }) => name === "main")?.state.waiting;
   const offered = () => Object(bench.board.voter.nodes.at(-1))?.status?.allocatable?.[resource];
-  const pass = async (ms: number) => {
-    for (let passed = 0; passed < ms; passed += 500) {
-      bench.clock.advance(500);
-      await new Promise(setImmediate);
-    }
-  };
+  const pass = (ms: number) => passTime(bench.clock, ms, 500);
   const runsWith = (pod: string, files: string) => eventually(`${pod} has ${files}`, () => filesOf(pod) === files);
   const waitsFor = (pod: string, reason: string) => eventually(reason, () => waitingOf(pod)?.reason === reason);
 

@@ -4,7 +4,7 @@ import type { ExtensionHost } from "../../../../agent/extension.ts";
 import { label } from "../../../../agent/pod/observed-pod.ts";
 import { type AgentBench, agentBench } from "../../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../../agent/testing/test-board.ts";
-import { eventually } from "../../../../lib/testing/eventually.ts";
+import { passTime } from "../../../../lib/testing/pass-time.ts";
 import { healthyCondition } from "../../contract/lifecycle.ts";
 import { convertToPod } from "../../contract/testing/converted.ts";
 
@@ -62,13 +62,7 @@ async function exit(name: string, exitCode: number): Promise<void> {
 }
 
 /** Lets more time pass than any back-off takes. */
-async function waitTenMinutes(): Promise<void> {
-  const untilMs = bench.clock.nowMs() + 600_000;
-  await eventually("ten minutes have passed", () => {
-    bench.clock.advance(30_000);
-    return bench.clock.nowMs() > untilMs;
-  });
-}
+const waitTenMinutes = () => passTime(bench.clock, 600_000, 30_000);
 
 async function restartBoard(how: "reboot" | "power cut"): Promise<void> {
   const { board, engine } = bench;
@@ -163,7 +157,7 @@ describe("an image's HEALTHCHECK", () => {
     isHealthy = true;
     await untilCondition("Ready", "True");
     const count = history.length;
-    bench.clock.advance(60_000);
+    await passTime(bench.clock, 60_000);
     expect(history).toHaveLength(count);
   });
 

@@ -1,5 +1,4 @@
 /** One board running the DaemonSet `sensor`. Image tags select each pod's behaviour, and the test acts as leader. */
-import { setTimeout as pause } from "node:timers/promises";
 import { vi } from "vitest";
 import { label } from "../../../../agent/pod/observed-pod.ts";
 import { agentBench } from "../../../../agent/testing/agent-bench.ts";
@@ -7,6 +6,7 @@ import { nodeObject, podObject } from "../../../../agent/testing/test-board.ts";
 import { type Pod, podSchema } from "../../../../api/kinds/pod.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
 import { eventually } from "../../../../lib/testing/eventually.ts";
+import { waitForDisk } from "../../../../lib/testing/pass-time.ts";
 import { trialAnnotation } from "../../contract/trial.ts";
 
 export type RolloutBench = Awaited<ReturnType<typeof rolloutBench>>;
@@ -36,8 +36,6 @@ export function sensorPod(tag: string, { trial, next, container, metadata }: Sen
 export function announcement(tag: string, more: object = {}) {
   return { version: tag, images: [{ image: `sensor:${tag}`, policy: "IfNotPresent" }], pullSecrets: [], ...more };
 }
-
-const isUsingFiles = () => process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq)/.test(kind));
 
 export async function rolloutBench() {
   const bench = await agentBench({
@@ -113,7 +111,7 @@ export async function rolloutBench() {
     }
     // Virtual time stands still while the agent waits for real files, or for its code.
     await vi.dynamicImportSettled();
-    for (let rounds = 0; rounds === 0 || (rounds < 1_000 && isUsingFiles()); rounds += 1) await pause(0);
+    await waitForDisk();
     clock.advance(stepMs);
   }
 
