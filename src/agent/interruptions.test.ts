@@ -36,7 +36,7 @@ describe("a board's agent", () => {
     await board.stopAgent();
     board.voter.items.length = 0;
     await board.startAgent();
-    clock.advance(300_000);
+    await passTime(clock, 300_000);
     await eventually("the network is attached again", () => board.network.attached.size === 2);
     board.voter.connect();
     await eventually("the board reports", () => board.voter.nodes.length > 0);
@@ -163,7 +163,7 @@ describe("a board's agent", () => {
       await eventually("the other pod runs", () => bench.running().length === 2);
       await passTime(clock, 14_000);
       expect(isBack()).toBe(false);
-      clock.advance(1000);
+      await passTime(clock, 1000);
       await eventually("it runs", isBack);
     });
   });
@@ -254,7 +254,7 @@ describe("a board's agent", () => {
     const start = vi.spyOn(engine, "start").mockRejectedValueOnce(new RuntimeUnavailableError("socket hang up"));
     board.voter.put(podObject("db"));
     await eventually("the request has failed", () => start.mock.calls.length > 0);
-    clock.advance(5_000);
+    await passTime(clock, 5_000);
     await bench.settled("db", "Running");
   });
 

@@ -123,7 +123,7 @@ describe("a board's agent", () => {
       await isCreated();
       await passTime(clock, 199_000);
       expect(board.voter.eventReasons).not.toContain("Started");
-      clock.advance(1_000);
+      await passTime(clock, 1_000);
       await bench.settled("web", "Running");
     });
 
@@ -173,7 +173,7 @@ describe("a board's agent", () => {
       await board.startAgent();
       board.voter.connect();
       await bench.settled("web", "Running");
-      clock.advance(4_000);
+      await passTime(clock, 4_000);
       await bench.settled("web", "Failed");
       expect(board.voter.status("web")).toMatchObject({
         reason: "DeadlineExceeded",
@@ -288,7 +288,7 @@ describe("a board's agent", () => {
     it("starts them again if the engine does not stop", async () => {
       await board.endPodsBeforeEngine();
       await eventually("they have ended", () => readiness("web") === "False");
-      clock.advance(30_000);
+      await passTime(clock, 30_000);
       await eventually("it runs again", () => readiness("web") === "True");
     });
 
@@ -303,7 +303,7 @@ describe("a board's agent", () => {
       engine.keepsContainers = () => new Promise(() => {});
       const before = bench.containers();
       const ending = board.endPodsBeforeEngine();
-      clock.advance(5_000);
+      await passTime(clock, 5_000);
       await ending;
       expect(bench.containers()).toEqual(before);
     });

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ImageRequest } from "../capabilities/images/board/ports.ts";
 import { eventually } from "../lib/testing/eventually.ts";
+import { passTime } from "../lib/testing/pass-time.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { FetchError } from "./ports/images.ts";
 import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
@@ -30,7 +31,7 @@ describe("a board's agent", () => {
     board.voter.connect();
     const reason = () => Object(board.voter.status("pull")?.["containerStatuses"])[0]?.state.waiting?.reason;
     await eventually("the pull has failed", () => reason() === "ErrImagePull");
-    clock.advance(10_000);
+    await passTime(clock, 10_000);
     await eventually("it is tried again", () => attempts.length === 2);
     for (const bytes of [500, 600]) attempts[1]?.onProgress({ bytes, totalBytes: 1_000, source: "registry.example" });
     await eventually("it is a download again", () => reason() === "ContainerCreating");
@@ -77,7 +78,7 @@ describe("a board's agent", () => {
     expect(reason("web").message).toBe('configmap "settings" not found');
     await eventually("never waits", () => reason("never")?.reason === "ErrImageNeverPull");
     await eventually("pull waits", () => reason("pull")?.reason === "ErrImagePull");
-    clock.advance(10_000);
+    await passTime(clock, 10_000);
     await eventually("pull has failed twice", () => reason("pull")?.reason === "ImagePullBackOff");
     expect(reason("pull").message).toBe(
       'Failed to pull image "absent:2": manifest for absent:2 not found ' +

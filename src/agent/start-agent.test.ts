@@ -107,7 +107,7 @@ describe("a board's agent", () => {
     await bench.settled("web", "Running");
     await eventually("all is said", () => board.voter.eventReasons.includes("Started"));
     const { items, sent } = board.voter;
-    clock.advance(2_000);
+    await passTime(clock, 2_000);
     await eventually("the images are reported", () => JSON.stringify(items).includes('"images"'));
     const before = [items.length, sent.length, board.store.writes];
     await passTime(clock, 30 * 60_000, 60_000);
@@ -143,10 +143,7 @@ describe("a board's agent", () => {
     board.voter.connect();
     await eventually("it waits", () => JSON.stringify(bench.statusOf("web") ?? "").includes("is not bound yet"));
     expect(board.voter.eventReasons).not.toContain("FailedMount");
-    await eventually("an event says so", () => {
-      clock.advance(1_000);
-      return board.voter.eventReasons.includes("FailedMount");
-    });
+    await bench.advanceUntil("an event says so", () => board.voter.eventReasons.includes("FailedMount"));
   });
 
   it("leaves a pod uninitialized whose init container has failed for good", async () => {
@@ -172,7 +169,7 @@ describe("a board's agent", () => {
     await bench.settled("web", "Running");
     await passTime(clock, 30_000, 1_000);
     bench.commands.isWell = true;
-    clock.advance(1_000);
+    await passTime(clock, 1_000);
     await eventually("it is ready", () => bench.conditionsOf("web")["Ready"] === "True");
     const ready = bench.statusOf("web")?.conditions?.find(({ type }) => type === "Ready");
     expect(Date.parse(ready?.lastTransitionTime ?? "")).toBeGreaterThan(clock.nowMs() - 3_000);
@@ -187,10 +184,7 @@ describe("a board's agent", () => {
     await bench.settled("web", "Running");
     for (const isWell of [true, false]) {
       bench.commands.isWell = isWell;
-      await eventually(`its readiness is ${isWell}`, () => {
-        clock.advance(1_000);
-        return board.agent.isPodReady("uid-web") === isWell;
-      });
+      await bench.advanceUntil(`its readiness is ${isWell}`, () => board.agent.isPodReady("uid-web") === isWell);
     }
   });
 
@@ -273,7 +267,7 @@ describe("a board's agent", () => {
     await eventually("it waits", () => JSON.stringify(waiting()).includes("back-off 10s restarting"));
     await passTime(clock, 9_000);
     expect(bench.restarts("sad")).toBe(1);
-    clock.advance(1_500);
+    await passTime(clock, 1_500);
     await eventually("the second restart", () => bench.restarts("sad") === 2);
     await eventually("it waits longer", () => JSON.stringify(waiting()).includes("back-off 20s restarting"));
     expect(board.voter.status("sad")).toMatchObject({
@@ -316,10 +310,9 @@ describe("a board's agent", () => {
     const message = "exec: executable file not found in $PATH";
     const terminated = { reason: "StartError", exitCode: 128, message };
     expect(board.voter.status("once")).toMatchObject({ containerStatuses: [{ state: { terminated } }] });
-    await eventually("it is tried again", () => {
-      clock.advance(1_000);
-      return JSON.stringify(board.voter.status("again")).includes('"restartCount":2');
-    });
+    await bench.advanceUntil("it is tried again", () =>
+      JSON.stringify(board.voter.status("again")).includes('"restartCount":2'),
+    );
     expect(board.voter.status("again")).toMatchObject({
       phase: "Running",
       containerStatuses: [{ state: { waiting: { reason: "RunContainerError", message } }, lastState: { terminated } }],

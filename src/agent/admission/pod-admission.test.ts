@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { passTime } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
@@ -21,8 +22,8 @@ describe("a board to which a pod is bound that does not fit", () => {
 
   const phase = (name: string) => board.voter.status(name)?.["phase"];
   const until = (name: string, wanted: string) =>
-    eventually(`pod ${name} is ${wanted}`, () => {
-      clock.advance(100);
+    eventually(`pod ${name} is ${wanted}`, async () => {
+      await passTime(clock, 100);
       return phase(name) === wanted;
     });
   const running = () =>
@@ -91,7 +92,7 @@ describe("a board to which a pod is bound that does not fit", () => {
     board.facts = { ...testFacts, memoryBytes: 512 * 1024 ** 2, bootId: "another" };
     await board.startAgent();
     await eventually("both run", () => new Set(running()).size === 2);
-    clock.advance(10_000);
+    await passTime(clock, 10_000);
     board.voter.put(podObject("next"));
     board.voter.connect();
     await until("next", "Running");

@@ -40,7 +40,7 @@ describe("a board that is short of memory", () => {
 
   it("evicts a pod, and says so until five minutes after", async () => {
     free = 40 * mebibyte;
-    clock.advance(checkMs);
+    await passTime(clock, checkMs);
     await eventually("the pod has failed", () => board.voter.status("web")?.["phase"] === "Failed");
     expect(board.voter.status("web")).toMatchObject({ reason: "Evicted" });
     const pressure = () => /"MemoryPressure","status":"(\w+)"/.exec(JSON.stringify(board.voter.nodes.at(-1)))?.[1];
@@ -48,8 +48,8 @@ describe("a board that is short of memory", () => {
     free = 200 * mebibyte;
     await run(calmMs - 2 * checkMs);
     expect(pressure()).toBe("True");
-    await eventually("the pressure is over", () => {
-      clock.advance(checkMs);
+    await eventually("the pressure is over", async () => {
+      await passTime(clock, checkMs);
       return pressure() === "False";
     });
     expect(isRunning()).toBe(false);
@@ -58,11 +58,11 @@ describe("a board that is short of memory", () => {
   it("starts the pod again afterwards if no voter can replace it", async () => {
     board.voter.disconnect();
     free = 40 * mebibyte;
-    clock.advance(checkMs);
+    await passTime(clock, checkMs);
     await eventually("the pod has ended", () => !isRunning());
     free = 200 * mebibyte;
-    await eventually("the pod runs again", () => {
-      clock.advance(checkMs);
+    await eventually("the pod runs again", async () => {
+      await passTime(clock, checkMs);
       return isRunning();
     });
   });
@@ -92,7 +92,7 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
     "both have begun",
     () => board.voter.eventReasons.includes("Started") && engine.containers.length === 4,
   );
-  clock.advance(checkMs);
+  await passTime(clock, checkMs);
   await eventually("the greedy one has failed", () => board.voter.status("greedy")?.["phase"] === "Failed");
   await eventually("its containers are gone", () => engine.containers.length === 2);
   expect(board.voter.status("greedy")).toMatchObject({
@@ -104,8 +104,8 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
   });
   // A look reads once or twice, and begins when the one before has ended.
   const readsMin = reads + 3;
-  await eventually("the board has looked again", () => {
-    clock.advance(checkMs);
+  await eventually("the board has looked again", async () => {
+    await passTime(clock, checkMs);
     return reads >= readsMin;
   });
   expect(board.voter.status("modest")).toMatchObject({ phase: "Running" });
@@ -176,8 +176,8 @@ it("a board that counts the files of its pods can stop at once", async () => {
   await board.startAgent();
   board.voter.connect();
   await eventually("the pod runs", () => board.voter.status("web")?.["phase"] === "Running");
-  await eventually("it counts", () => {
-    clock.advance(checkMs);
+  await eventually("it counts", async () => {
+    await passTime(clock, checkMs);
     return isCounting;
   });
   await board.remove();

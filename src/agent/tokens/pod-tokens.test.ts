@@ -67,7 +67,7 @@ describe("the tokens of a board's pods", () => {
     ]);
     await passTime(clock, 799_000);
     expect(asked).toHaveLength(1);
-    clock.advance(1_000);
+    await passTime(clock, 1_000);
     await shown("2");
     expect(board.store.writes).toBe(1);
   });
@@ -76,11 +76,11 @@ describe("the tokens of a board's pods", () => {
     board.voter.connect();
     await running();
     board.voter.disconnect();
-    clock.advance(2_000_000);
+    await passTime(clock, 2_000_000);
     expect(await token()).toBe("1");
     board.voter.connect();
     await eventually("the token is replaced", async () => {
-      clock.advance(1_000);
+      await passTime(clock, 1_000);
       return (await token()) === "2";
     });
   });
@@ -93,7 +93,7 @@ describe("the tokens of a board's pods", () => {
     board.voter.connect();
     await passTime(clock, 700_000);
     expect(asked).toHaveLength(1);
-    clock.advance(100_000);
+    await passTime(clock, 100_000);
     await shown("2");
   });
 
@@ -104,7 +104,7 @@ describe("the tokens of a board's pods", () => {
     expect(await token()).toBe("none");
     canGrant = true;
     await eventually("the token is there", async () => {
-      clock.advance(1_000);
+      await passTime(clock, 1_000);
       return (await token()) !== "none";
     });
   });

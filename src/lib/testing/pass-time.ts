@@ -1,13 +1,14 @@
-/** Virtual time for code that uses real files. The time stands still while the disk works, however slow that is. */
+/** Virtual time for code that uses real files. It does not wait for sockets or child processes. */
 
 import { setTimeout as pause } from "node:timers/promises";
+import { assert } from "../assert.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
 const diskWaitMsMax = 30_000;
 
 const isUsingFiles = (): boolean => process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq)/.test(kind));
 
-/** Resolves when this process has no file operation in progress. */
+/** Resolves when this process has no file operation in progress. Rejects after 30 seconds. */
 export async function waitForDisk(): Promise<void> {
   const deadlineMs = performance.now() + diskWaitMsMax;
   await new Promise(setImmediate);
@@ -19,6 +20,7 @@ export async function waitForDisk(): Promise<void> {
 
 /** Advances the clock in steps of `stepMs`, and waits for the disk before and after each step. */
 export async function passTime(clock: VirtualClock, durationMs: number, stepMs = durationMs): Promise<void> {
+  assert(stepMs > 0, "a step takes time");
   await waitForDisk();
   for (let leftMs = durationMs; leftMs > 0; leftMs -= stepMs) {
     clock.advance(Math.min(stepMs, leftMs));

@@ -3,6 +3,7 @@ import { label } from "../../../agent/pod/observed-pod.ts";
 import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { passTime } from "../../../lib/testing/pass-time.ts";
 
 const claim = { namespace: "default", name: "data" };
 const logs = { namespace: "default", name: "logs" };
@@ -97,7 +98,7 @@ it("resumes the writers when the last pass fails, takes too long, or the agent s
   await expect(failing.result).rejects.toThrow("the link is lost");
   expect(paused()).toEqual([]);
   const slow = await hold();
-  bench.clock.advance(60_000);
+  await passTime(bench.clock, 60_000);
   await expect(slow.result).rejects.toThrow("longer than the 60 s");
   expect(paused()).toEqual([]);
   await hold();

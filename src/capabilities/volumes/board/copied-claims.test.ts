@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { passTime } from "../../../lib/testing/pass-time.ts";
 import type { CopyPlan } from "../contract/copy-plan.ts";
 
 let bench: AgentBench;
@@ -59,10 +60,7 @@ it("on a standby once it has promoted its copy, although the volume names anothe
   await start({ source: "b2", keepers: ["b1"], standby });
   await waitsFor("is on the board b2 now");
   bench.board.agent.claims.standbys.setStates([{ volume: "pv", promoted: { epoch: 2, pod: standby.pod } }]);
-  await eventually("the pod runs", () => {
-    bench.clock.advance(1_000);
-    return bench.running().length === 4;
-  });
+  await bench.advanceUntil("the pod runs", () => bench.running().length === 4);
 });
 
 it("not on a board whose site has given the volume to the standby", async () => {
@@ -84,8 +82,8 @@ it("after a power loss only when a voter has confirmed it, or none was heard for
   const startMs = clock.monotonicMs();
   await board.startAgent();
   await eventually("the other pod runs", () => bench.running().length === 2);
-  await eventually("it runs", () => {
-    clock.advance(10_000);
+  await eventually("it runs", async () => {
+    await passTime(clock, 10_000);
     return bench.running().length === 4;
   });
   expect(clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(300_000);

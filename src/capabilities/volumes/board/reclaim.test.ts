@@ -6,6 +6,7 @@ import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.
 import type { SimulatedRuntime } from "../../../agent/testing/simulated-runtime.ts";
 import { nodeObject, podObject, type TestBoard } from "../../../agent/testing/test-board.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { passTime } from "../../../lib/testing/pass-time.ts";
 import type { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
 
 describe("a board's agent", () => {
@@ -37,7 +38,7 @@ describe("a board's agent", () => {
     });
     board.voter.put(nodeObject, volume("uid-1"));
     await board.startAgent();
-    clock.advance(60_000);
+    await passTime(clock, 60_000);
     expect(await readdir(path)).toHaveLength(2);
     board.voter.connect();
     await eventually("it is empty", () => board.voter.goneVolumes.length === 1);
@@ -55,7 +56,7 @@ describe("a board's agent", () => {
     board.voter.disconnect();
     await rm(path);
     await mkdir(join(path, "winter"), { recursive: true });
-    clock.advance(300_000);
+    await passTime(clock, 300_000);
     expect(await readdir(path)).toEqual(["winter"]);
     board.voter.connect();
     await eventually("it is empty once more", () => board.voter.goneVolumes.length === 3);

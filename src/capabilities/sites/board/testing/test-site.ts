@@ -1,11 +1,11 @@
 /** Three boards with real agents and decisions, simulated engines, and one clock. b1 holds the pod, b2 is its standby. */
-import { setImmediate } from "node:timers/promises";
 import { label } from "../../../../agent/pod/observed-pod.ts";
 import { SimulatedRuntime } from "../../../../agent/testing/simulated-runtime.ts";
 import { podObject, TestBoard } from "../../../../agent/testing/test-board.ts";
 import { makePolicy, makeService } from "../../../../client/testing/objects.ts";
 import { seededRandom } from "../../../../lib/random.ts";
 import { eventually } from "../../../../lib/testing/eventually.ts";
+import { passTime } from "../../../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../../../lib/testing/virtual-clock.ts";
 import { apiObject } from "../../../../protocol/board-link.ts";
 import { standbyReport } from "../../contract/standby-report.ts";
@@ -142,20 +142,19 @@ export class TestSite implements AsyncDisposable {
   /** Lets time pass in small steps until `check` holds. Throws if the pod runs on two boards meanwhile. */
   async advanceUntil(what: string, check: () => boolean): Promise<void> {
     let hasRunTwice = false;
-    await eventually(what, () => {
-      this.clock.advance(250);
-      hasRunTwice ||= this.get("b1").running.length > 0 && this.get("b2").running.length > 0;
+    const runsTwice = () => this.get("b1").running.length > 0 && this.get("b2").running.length > 0;
+    await eventually(what, async () => {
+      hasRunTwice ||= runsTwice();
+      await passTime(this.clock, 250);
+      hasRunTwice ||= runsTwice();
       return check();
     });
     if (hasRunTwice) throw new Error(`the pod has run twice before this: ${what}`);
   }
 
-  /** Lets minutes pass quickly. The decisions keep pace, but the agents' work with files may not. */
+  /** Lets minutes pass quickly. */
   async advanceTo(monotonicMs: number): Promise<void> {
-    while (this.clock.monotonicMs() < monotonicMs) {
-      this.clock.advance(250);
-      await setImmediate();
-    }
+    await passTime(this.clock, monotonicMs - this.clock.monotonicMs(), 250);
   }
 
   async advanceDuring(what: string, work: Promise<void>): Promise<void> {
