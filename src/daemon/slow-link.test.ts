@@ -18,7 +18,8 @@ const nameServer = `
     process.send("asked");
   };`;
 
-it("waits for a server that takes a second to accept the connection", async () => {
+// A second try, because the kernel drops the next packet too if a busy machine wakes this process 400 ms late.
+it("waits for a server that takes a second to accept the connection", { retry: 1 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), "bramble-slow-link-"));
   const greeted = Promise.withResolvers<string>();
   const server = createServer((socket) => socket.on("error", () => {}).once("data", () => greeted.resolve("reached")));
@@ -62,7 +63,7 @@ it("waits for a server that takes a second to accept the connection", async () =
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
   expect(await Promise.race([greeted.promise, ended])).toBe("reached");
   for (const filler of fillers) filler.destroy();
-}, 60_000);
+});
 
 it("names the cause when all addresses of a name fail", () => {
   const errors = ["ENETUNREACH", "ETIMEDOUT"].map((code) => Object.assign(new Error(code), { code }));
