@@ -36,5 +36,5 @@ export function describeRemedyWithoutCopy(
   }
   const save = `bramble volume save ${aside.name} ${name}.tar -n ${namespace}`;
   const load = `bramble volume restore ${name} ${name}.tar -n ${namespace} --to ${aside.board} --force`;
-  return `The claim ${aside.name} has the data as it was when the volume left ${aside.board}. To continue with that data: \`${save}\`, then \`${load}\`. If a backup is newer: ${restore}`;
+  return `The claim ${aside.name} has the data as it was when the volume left ${aside.board}. To continue with that data: \`${save} && ${load}\`. If a backup is newer: ${restore}`;
 }

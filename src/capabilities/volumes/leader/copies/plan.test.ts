@@ -237,7 +237,7 @@ it("a report that cannot be read stops the plan of its own volume only", () => {
 it("a claim without board and copy names the data that was put aside, and how to go on with it", () => {
   const scene = { boards: { a: { awayMs: 1 }, b: {} }, plan: { keepers: ["b"] } };
   expect(decide({ ...scene, asideOn: "b" }).condition?.message).toMatch(
-    /volume save data-aside-b-2 data.tar -n default.*volume restore data data.tar -n default --to b --force/,
+    /volume save data-aside-b-2 data.tar -n default && bramble volume restore data data.tar -n default --to b --force/,
   );
   const boards = { a: { report: { isMissing: true } }, b: {} };
   expect(decide({ ...scene, boards }).condition?.message).toMatch(/backup restore claim data.*volume start-empty data/);
