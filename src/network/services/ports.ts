@@ -27,6 +27,8 @@ export type StaleFlow =
   | { readonly type: "port"; readonly address: string | undefined; readonly port: string }
   /** UDP flows through a fixed address to a pod that had it. An undefined `client` matches any client. */
   | { readonly type: "fixedAddress"; readonly client: string | undefined; readonly pod: string }
+  /** UDP flows to an address that began before it became a fixed address. An undefined `client` matches any client. */
+  | { readonly type: "newFixedAddress"; readonly client: string | undefined; readonly address: string }
   /** UDP flows that do not belong to a Service. */
   | { readonly type: "withoutService" };
 

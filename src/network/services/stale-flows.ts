@@ -29,8 +29,8 @@ function endpointTexts(elements: Elements): readonly string[] {
 
 /**
  * Returns the conntrack entries to delete after a change: UDP flows and unanswered TCP connections to removed
- * endpoints, and older UDP flows to a new Service port. Cluster IPs have no such older flows: packets without a rule
- * are refused.
+ * endpoints, and older UDP flows to a new Service port or fixed address. Cluster IPs have no such older flows: packets
+ * without a rule are refused.
  */
 export function staleFlows(
   difference: Difference,
@@ -39,8 +39,10 @@ export function staleFlows(
   const { adds, removed } = difference;
   const opened = Array.from(adds.keys()).flatMap((id): readonly StaleFlow[] => {
     if (removed.has(id)) return [];
-    const [map, first = "", second, third = ""] = id.split(" ").filter((part) => part !== ".");
-    if (map === "ports" && first === "udp") return [{ type: "port", address: undefined, port: second ?? "" }];
+    const [map, first = "", second = "", third = ""] = id.split(" ").filter((part) => part !== ".");
+    if (map === "fixed-addresses") return [{ type: "newFixedAddress", client: first, address: second }];
+    if (map === "lan-addresses") return [{ type: "newFixedAddress", client: undefined, address: first }];
+    if (map === "ports" && first === "udp") return [{ type: "port", address: undefined, port: second }];
     if (map !== "addresses" || second !== "udp" || isClusterAddress(first)) return [];
     return [{ type: "port", address: first, port: third }];
   });

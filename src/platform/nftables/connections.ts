@@ -6,6 +6,7 @@ import type { Connections, StaleFlow } from "../../network/services/ports.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 
 const ofServices = ["--mark", `${serviceMark.value}/${serviceMark.mask}`];
+const withoutService = ["--mark", `0/${serviceMark.mask}`];
 
 /** Deletes conntrack entries. Without the `conntrack` program they just expire, for UDP after 30 s of silence. */
 export function createConnections(run: RunCommand): Connections {
@@ -52,8 +53,13 @@ function toConntrackFilter(flow: StaleFlow): readonly string[] {
         ...["--proto", "udp", "--mark", fixedAddressMark, "--reply-src", flow.pod],
         ...(flow.client === undefined ? [] : ["--orig-src", flow.client]),
       ];
+    case "newFixedAddress":
+      return [
+        ...["--proto", "udp", ...withoutService, "--orig-dst", flow.address],
+        ...(flow.client === undefined ? [] : ["--orig-src", flow.client]),
+      ];
     case "withoutService":
-      return ["--proto", "udp", "--mark", `0/${serviceMark.mask}`];
+      return ["--proto", "udp", ...withoutService];
   }
 }
 

@@ -1,5 +1,5 @@
 /** Real packets to Services: two boards on a cable with pods of theirs. The second has no Services, as a stranger has none. */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { HostPort } from "../../../api/kinds/host-ports.ts";
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
@@ -232,10 +232,13 @@ describe("a fixed address", () => {
 
   it("leads only the pods of its namespace to the pod, also after that has changed", async () => {
     // The address is also that of a machine, which everybody else must still reach.
-    await answerIn(boardAt(2).pid, "machine", 8080);
+    onTestFinished(await answerIn(boardAt(2).pid, "machine", 8080));
     await attach("a", "10.42.1.2", "default");
     await attach("b", "10.42.1.3", "other");
     const question = { protocol: "udp", at: "10.99.0.2:8080", from: 40_053 } as const;
+    // This flow begins before the rule, and must follow the rule too.
+    await serve();
+    await heard(podOf("a"), question, ["machine 10.99.0.1"]);
     for (const [addresses, answer] of [
       [["10.42.2.2"], "c 10.42.1.2"],
       [["10.42.1.2"], "a 10.99.0.2"],
@@ -247,6 +250,18 @@ describe("a fixed address", () => {
     for (const run of [podOf("b"), boardAt(1).run]) await heard(run, question, ["machine 10.99.0.1"]);
     networkAt(1).updateServices({ upserts: [], removes: ["default/fixed"] });
     await eventually("the address is free", () => heard(podOf("a"), question, ["machine 10.99.0.1"]), timeoutMs);
+  });
+
+  it("of the LAN gets a UDP flow that reached the board before the rule did", async () => {
+    const address = "10.99.0.78";
+    await boardAt(1).run(["ip", "address", "replace", `${address}/32`, "dev", "lo"]);
+    await serve();
+    const question = { protocol: "udp", at: `${address}:8080`, from: 40_054 } as const;
+    await heard(boardAt(2).run, question, ["ECONNREFUSED"]);
+    const ofLan = { ...fixed([endpoint("10.42.1.2")]), fixedAddresses: [address], lan: { address, serviceUid: "u" } };
+    networkAt(1).updateServices({ upserts: [ofLan], removes: [] });
+    onTestFinished(() => networkAt(1).updateServices({ upserts: [], removes: ["default/fixed"] }));
+    await eventually("the pod answers", () => heard(boardAt(2).run, question, ["a 10.99.0.2"]), timeoutMs);
   });
 });
 
