@@ -27,8 +27,10 @@ export type StaleFlow =
   | { readonly type: "port"; readonly address: string | undefined; readonly port: string }
   /** UDP flows through a fixed address to a pod that had it. An undefined `client` matches any client. */
   | { readonly type: "fixedAddress"; readonly client: string | undefined; readonly pod: string }
-  /** UDP flows to an address that began before it became a fixed address. An undefined `client` matches any client. */
-  | { readonly type: "newFixedAddress"; readonly client: string | undefined; readonly address: string }
+  /** UDP flows of a pod that began before their destination became a fixed address. */
+  | { readonly type: "newFixedAddress"; readonly client: string; readonly address: string }
+  /** The same for an address of the LAN and any client. They are stale only on the board that holds the address. */
+  | { readonly type: "newLanAddress"; readonly address: string }
   /** UDP flows that do not belong to a Service. */
   | { readonly type: "withoutService" };
 

@@ -41,7 +41,7 @@ export function staleFlows(
     if (removed.has(id)) return [];
     const [map, first = "", second = "", third = ""] = id.split(" ").filter((part) => part !== ".");
     if (map === "fixed-addresses") return [{ type: "newFixedAddress", client: first, address: second }];
-    if (map === "lan-addresses") return [{ type: "newFixedAddress", client: undefined, address: first }];
+    if (map === "lan-addresses") return [{ type: "newLanAddress", address: first }];
     if (map === "ports" && first === "udp") return [{ type: "port", address: undefined, port: second }];
     if (map !== "addresses" || second !== "udp" || isClusterAddress(first)) return [];
     return [{ type: "port", address: first, port: third }];

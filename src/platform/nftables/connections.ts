@@ -17,10 +17,15 @@ export function createConnections(run: RunCommand): Connections {
       if (error instanceof UsageError) return "";
       throw error;
     });
+  const isOwnAddress = async (address: string) =>
+    (await run(["ip", "-oneline", "address", "show", "to", address])) !== "";
 
   return {
     async cut(flows) {
-      for (const flow of flows) await conntrack("--delete", ...toConntrackFilter(flow));
+      for (const flow of flows) {
+        if (flow.type === "newLanAddress" && !(await isOwnAddress(flow.address))) continue;
+        await conntrack("--delete", ...toConntrackFilter(flow));
+      }
     },
 
     async cutAllTo(prefix) {
@@ -54,10 +59,9 @@ function toConntrackFilter(flow: StaleFlow): readonly string[] {
         ...(flow.client === undefined ? [] : ["--orig-src", flow.client]),
       ];
     case "newFixedAddress":
-      return [
-        ...["--proto", "udp", ...withoutService, "--orig-dst", flow.address],
-        ...(flow.client === undefined ? [] : ["--orig-src", flow.client]),
-      ];
+      return ["--proto", "udp", ...withoutService, "--orig-src", flow.client, "--orig-dst", flow.address];
+    case "newLanAddress":
+      return ["--proto", "udp", ...withoutService, "--orig-dst", flow.address];
     case "withoutService":
       return ["--proto", "udp", ...withoutService];
   }

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import type { HostPort } from "../../../api/kinds/host-ports.ts";
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { createConnections } from "../../nftables/connections.ts";
 import type { RunCommand } from "../run-command.ts";
 import { answerIn, ask, type Question } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
@@ -236,8 +237,8 @@ describe("a fixed address", () => {
     await attach("a", "10.42.1.2", "default");
     await attach("b", "10.42.1.3", "other");
     const question = { protocol: "udp", at: "10.99.0.2:8080", from: 40_053 } as const;
-    // This flow begins before the rule, and must follow the rule too.
     await serve();
+    // This flow begins before the rule, and must follow the rule too.
     await heard(podOf("a"), question, ["machine 10.99.0.1"]);
     for (const [addresses, answer] of [
       [["10.42.2.2"], "c 10.42.1.2"],
@@ -252,7 +253,7 @@ describe("a fixed address", () => {
     await eventually("the address is free", () => heard(podOf("a"), question, ["machine 10.99.0.1"]), timeoutMs);
   });
 
-  it("of the LAN gets a UDP flow that reached the board before the rule did", async () => {
+  it("on the LAN also receives a UDP flow that began before its rule was added", async () => {
     const address = "10.99.0.78";
     await boardAt(1).run(["ip", "address", "replace", `${address}/32`, "dev", "lo"]);
     await serve();
@@ -262,6 +263,13 @@ describe("a fixed address", () => {
     networkAt(1).updateServices({ upserts: [ofLan], removes: [] });
     onTestFinished(() => networkAt(1).updateServices({ upserts: [], removes: ["default/fixed"] }));
     await eventually("the pod answers", () => heard(boardAt(2).run, question, ["a 10.99.0.2"]), timeoutMs);
+  });
+
+  it("on the LAN does not disturb flows to another machine that has the address", async () => {
+    const { run } = boardAt(1);
+    await ask(podOf("b"), { protocol: "udp", at: "10.99.0.2:8080", from: 40_055 });
+    await createConnections(run).cut([{ type: "newLanAddress", address: "10.99.0.2" }]);
+    expect(await run(["conntrack", "--dump", "--proto", "udp"])).toContain("sport=40055");
   });
 });
 
