@@ -227,7 +227,7 @@ describe("once signed in, the page", () => {
     const saved = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download" }).click();
     expect(await readFile(await (await saved).path(), "utf8")).toBe(await readFile(fixture.logOf("main"), "utf8"));
-    expect(await page.title()).toBe("talker – Bramble");
+    await expect.poll(() => page.title()).toBe("talker – Bramble");
   });
 
   it("follows a log again after its connection broke", async () => {
@@ -281,7 +281,7 @@ describe("once signed in, the page", () => {
     await go("#/attention");
     await page.getByRole("heading", { name: "onerror" }).waitFor();
     expect(await page.locator("main img, main script").count()).toBe(0);
-    expect(await page.title()).toBe("Attention – Bramble");
+    await expect.poll(() => page.title()).toBe("Attention – Bramble");
   });
 
   it("shows Services, Ingresses, ConfigMaps and Secrets, a Secret's value only on request", async () => {
