@@ -27,9 +27,9 @@ export type StaleFlow =
   | { readonly type: "port"; readonly address: string | undefined; readonly port: string }
   /** UDP flows through a fixed address to a pod that had it. An undefined `client` matches any client. */
   | { readonly type: "fixedAddress"; readonly client: string | undefined; readonly pod: string }
-  /** UDP flows of a pod that began before their destination became a fixed address. */
+  /** A pod's UDP flows that began before their destination became a fixed address. */
   | { readonly type: "newFixedAddress"; readonly client: string; readonly address: string }
-  /** The same for an address of the LAN and any client. They are stale only on the board that holds the address. */
+  /** UDP flows that began before their destination became a fixed LAN address, on the board that holds it. */
   | { readonly type: "newLanAddress"; readonly address: string }
   /** UDP flows that do not belong to a Service. */
   | { readonly type: "withoutService" };

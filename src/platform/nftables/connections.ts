@@ -3,6 +3,7 @@ import { UsageError } from "../../lib/errors.ts";
 import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
 import { fixedAddressMark, serviceMark } from "../../network/services/connection-mark.ts";
 import type { Connections, StaleFlow } from "../../network/services/ports.ts";
+import { createLinkCommands } from "../host/network/link-commands.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 
 const ofServices = ["--mark", `${serviceMark.value}/${serviceMark.mask}`];
@@ -18,7 +19,7 @@ export function createConnections(run: RunCommand): Connections {
       throw error;
     });
   const isOwnAddress = async (address: string) =>
-    (await run(["ip", "-oneline", "address", "show", "to", address])) !== "";
+    (await createLinkCommands(run).addresses()).some((own) => own.address === address);
 
   return {
     async cut(flows) {
