@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { passTime } from "../../lib/testing/pass-time.ts";
+import { passTime, passTimeUntil } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
@@ -22,10 +22,7 @@ describe("a board to which a pod is bound that does not fit", () => {
 
   const phase = (name: string) => board.voter.status(name)?.["phase"];
   const until = (name: string, wanted: string) =>
-    eventually(`pod ${name} is ${wanted}`, async () => {
-      await passTime(clock, 100);
-      return phase(name) === wanted;
-    });
+    passTimeUntil(clock, 100, `pod ${name} is ${wanted}`, () => phase(name) === wanted);
   const running = () =>
     engine.containers.filter(({ state }) => state === "running").map(({ labels }) => labels[label.pod] ?? "");
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { passTime } from "../../lib/testing/pass-time.ts";
+import { passTimeUntil } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
@@ -37,15 +37,9 @@ it("ends a pod whose container writes more than it may, and measures no others",
   const resources = { limits: { "ephemeral-storage": "1Mi" } };
   board.voter.put(podObject("free"));
   board.voter.put(podObject("web", { containers: [{ name: "main", image: "busybox:test", resources }] }));
-  await eventually("the pod runs", async () => {
-    await passTime(clock, 100);
-    return board.voter.status("web")?.["phase"] === "Running";
-  });
+  await passTimeUntil(clock, 100, "the pod runs", () => board.voter.status("web")?.["phase"] === "Running");
   diskBytes = 2 ** 21;
-  await eventually("the pod is evicted", async () => {
-    await passTime(clock, 30_000);
-    return board.voter.status("web")?.["reason"] === "Evicted";
-  });
+  await passTimeUntil(clock, 30_000, "the pod is evicted", () => board.voter.status("web")?.["reason"] === "Evicted");
   expect(board.voter.status("web")?.["message"]).toMatch(/^Pod ephemeral local storage usage exceeds the total limit/);
   expect([...measured]).toEqual(["web"]);
 });
@@ -59,15 +53,9 @@ it("starts such a pod again after five minutes if no voter can replace it", asyn
   const isRunning = () =>
     engine.containers.some(({ labels, state }) => labels[label.container] === "main" && state === "running");
   diskBytes = 2 ** 21;
-  await eventually("the pod has ended", async () => {
-    await passTime(clock, 1_000);
-    return !isRunning();
-  });
+  await passTimeUntil(clock, 1_000, "the pod has ended", () => !isRunning());
   diskBytes = 0;
   const endedMs = clock.monotonicMs();
-  await eventually("the pod runs again", async () => {
-    await passTime(clock, 10_000);
-    return isRunning();
-  });
+  await passTimeUntil(clock, 10_000, "the pod runs again", isRunning);
   expect(clock.monotonicMs() - endedMs).toBeGreaterThan(60_000);
 });

@@ -3,7 +3,7 @@ import { podResource } from "../../api/kinds/pod.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { partContext } from "../../lib/testing/part-context.ts";
-import { passTime } from "../../lib/testing/pass-time.ts";
+import { passTime, passTimeUntil } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
@@ -48,10 +48,7 @@ describe("a board that is short of memory", () => {
     free = 200 * mebibyte;
     await run(calmMs - 2 * checkMs);
     expect(pressure()).toBe("True");
-    await eventually("the pressure is over", async () => {
-      await passTime(clock, checkMs);
-      return pressure() === "False";
-    });
+    await passTimeUntil(clock, checkMs, "the pressure is over", () => pressure() === "False");
     expect(isRunning()).toBe(false);
   });
 
@@ -61,10 +58,7 @@ describe("a board that is short of memory", () => {
     await passTime(clock, checkMs);
     await eventually("the pod has ended", () => !isRunning());
     free = 200 * mebibyte;
-    await eventually("the pod runs again", async () => {
-      await passTime(clock, checkMs);
-      return isRunning();
-    });
+    await passTimeUntil(clock, checkMs, "the pod runs again", isRunning);
   });
 });
 
@@ -104,10 +98,7 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
   });
   // A look reads once or twice, and begins when the one before has ended.
   const readsMin = reads + 3;
-  await eventually("the board has looked again", async () => {
-    await passTime(clock, checkMs);
-    return reads >= readsMin;
-  });
+  await passTimeUntil(clock, checkMs, "the board has looked again", () => reads >= readsMin);
   expect(board.voter.status("modest")).toMatchObject({ phase: "Running" });
   await board.remove();
 });
@@ -176,9 +167,6 @@ it("a board that counts the files of its pods can stop at once", async () => {
   await board.startAgent();
   board.voter.connect();
   await eventually("the pod runs", () => board.voter.status("web")?.["phase"] === "Running");
-  await eventually("it counts", async () => {
-    await passTime(clock, checkMs);
-    return isCounting;
-  });
+  await passTimeUntil(clock, checkMs, "it counts", () => isCounting);
   await board.remove();
 });

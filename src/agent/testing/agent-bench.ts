@@ -1,7 +1,7 @@
 /** One board with a simulated engine whose containers named `fails` end at once with status 1. */
 import type { PodStatus } from "../../api/kinds/pod-status.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { passTime } from "../../lib/testing/pass-time.ts";
+import { passTimeUntil } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { SimulatedRuntime, type SimulatedRuntimeOptions } from "./simulated-runtime.ts";
@@ -48,10 +48,6 @@ export async function agentBench(options: Partial<SimulatedRuntimeOptions> = {})
       const conditions = Object(board.voter.nodes.at(-1))?.status?.conditions ?? [];
       return conditions.find(({ type }: { type: string }) => type === "Ready")?.status;
     },
-    advanceUntil: (what: string, look: () => boolean) =>
-      eventually(what, async () => {
-        await passTime(clock, 1_000);
-        return look();
-      }),
+    advanceUntil: (what: string, look: () => boolean) => passTimeUntil(clock, 1_000, what, look),
   };
 }

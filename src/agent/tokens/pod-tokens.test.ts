@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { passTime } from "../../lib/testing/pass-time.ts";
+import { passTime, passTimeUntil } from "../../lib/testing/pass-time.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { TokenRequest } from "../../protocol/board-link.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
@@ -79,10 +79,7 @@ describe("the tokens of a board's pods", () => {
     await passTime(clock, 2_000_000);
     expect(await token()).toBe("1");
     board.voter.connect();
-    await eventually("the token is replaced", async () => {
-      await passTime(clock, 1_000);
-      return (await token()) === "2";
-    });
+    await passTimeUntil(clock, 1_000, "the token is replaced", async () => (await token()) === "2");
   });
 
   it("are known again after a restart of the agent", async () => {
@@ -103,10 +100,7 @@ describe("the tokens of a board's pods", () => {
     await running();
     expect(await token()).toBe("none");
     canGrant = true;
-    await eventually("the token is there", async () => {
-      await passTime(clock, 1_000);
-      return (await token()) !== "none";
-    });
+    await passTimeUntil(clock, 1_000, "the token is there", async () => (await token()) !== "none");
   });
 
   it("come as soon as a voter is there", async () => {

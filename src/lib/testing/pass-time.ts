@@ -2,6 +2,7 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { assert } from "../assert.ts";
+import { eventually } from "./eventually.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
 const diskWaitMsMax = 30_000;
@@ -26,4 +27,17 @@ export async function passTime(clock: VirtualClock, durationMs: number, stepMs =
     clock.advance(Math.min(stepMs, leftMs));
     await waitForDisk();
   }
+}
+
+/** Advances the clock in steps of `stepMs` until `holds` returns true. Rejects as `eventually` does. */
+export async function passTimeUntil(
+  clock: VirtualClock,
+  stepMs: number,
+  what: string,
+  holds: () => boolean | Promise<boolean>,
+): Promise<void> {
+  await eventually(what, async () => {
+    await passTime(clock, stepMs);
+    return holds();
+  });
 }

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
-import { passTime } from "../../../lib/testing/pass-time.ts";
+import { passTimeUntil } from "../../../lib/testing/pass-time.ts";
 import type { CopyPlan } from "../contract/copy-plan.ts";
 
 let bench: AgentBench;
@@ -82,9 +82,6 @@ it("after a power loss only when a voter has confirmed it, or none was heard for
   const startMs = clock.monotonicMs();
   await board.startAgent();
   await eventually("the other pod runs", () => bench.running().length === 2);
-  await eventually("it runs", async () => {
-    await passTime(clock, 10_000);
-    return bench.running().length === 4;
-  });
+  await passTimeUntil(clock, 10_000, "it runs", () => bench.running().length === 4);
   expect(clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(300_000);
 });
