@@ -144,6 +144,18 @@ describe("a form", () => {
     await expect.poll(() => readImage("patient")).toBe("mine:2");
   });
 
+  it("can be sent while it renews the preview of the same input", async () => {
+    await typeNewImage("renewed");
+    const renewal = Promise.withResolvers<unknown>();
+    // These requests get no answer.
+    await page.route(/dryRun/, renewal.resolve);
+    fixture.dropReaders();
+    await renewal.promise;
+    expect(await button("Save").isEnabled()).toBe(true);
+    await button("Save").click();
+    await expect.poll(() => readImage("renewed")).toBe("mine:2");
+  });
+
   it("names the changes that it has made before one failed, and makes the others at the next attempt", async () => {
     await open("#/deploy");
     await typeDeployment("halfway:1", "one");

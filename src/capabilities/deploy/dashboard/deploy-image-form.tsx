@@ -42,7 +42,7 @@ export function DeployImageForm({ givenImage }: { readonly givenImage: string | 
         needs={[{ verb: "create", group: "apps", resource, namespace }]}
         draft={draft}
         plan={(api) => planDeployment(api, form)}
-        planKey={String(isLoaded.value)}
+        renewalKey={String(isLoaded.value)}
         done={`Deployed ${name}.`}
         then={{ view: "workload", namespace, resource, name }}
       >

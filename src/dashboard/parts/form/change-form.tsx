@@ -23,6 +23,8 @@ export interface ChangeFormProps {
   readonly plan: (api: KubeApi) => Promise<readonly PlannedChange[]> | readonly PlannedChange[];
   /** Stands for the data besides the draft that `plan` depends on. */
   readonly planKey?: string | undefined;
+  /** Like `planKey`, but the user may still send the shown preview until the next is there. */
+  readonly renewalKey?: string | undefined;
   /** Shown when the changes are made. */
   readonly done: string;
   /** The page to open, or the function to call, when the changes are made. */
@@ -50,8 +52,12 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
   const failure = useSignal<string | undefined>(undefined);
   /** The objects that unfinished attempts have changed. */
   const made = useSignal<ReadonlySet<string>>(new Set());
-  const key = JSON.stringify([draft.value, planKey, attempts.value, connection.value.type === "live"]);
-  const { preview, isCurrent } = usePreview(async () => sender.preview(await plan(api)), isAllowed ? key : undefined);
+  const key = JSON.stringify([draft.value, planKey, attempts.value]);
+  const { preview, isCurrent } = usePreview(
+    async () => sender.preview(await plan(api)),
+    isAllowed ? key : undefined,
+    JSON.stringify([props.renewalKey, connection.value.type === "live"]),
+  );
   const sendable = isCurrent ? findSendableChanges(preview) : undefined;
 
   // The preview reports a lost voter itself, and stops doing so when the voter is back.

@@ -14,8 +14,15 @@ export type Preview =
 
 const typingPauseMs = 250;
 
-/** Runs `compute` whenever `key` changes, unless it is undefined. The earlier preview stays until the next is there. */
-export function usePreview(compute: () => Promise<readonly PreviewedChange[]>, key: string | undefined) {
+/**
+ * Runs `compute` whenever a key changes, unless `key` is undefined. The earlier preview stays until the next is there.
+ * It also stays current if only `renewalKey` has changed, so that a click at that moment is not lost.
+ */
+export function usePreview(
+  compute: () => Promise<readonly PreviewedChange[]>,
+  key: string | undefined,
+  renewalKey: string,
+) {
   const [latest, setLatest] = useState<{ readonly key: string; readonly preview: Preview } | undefined>(undefined);
   useEffect(() => {
     if (key === undefined) return undefined;
@@ -29,7 +36,7 @@ export function usePreview(compute: () => Promise<readonly PreviewedChange[]>, k
       isWanted = false;
       window.clearTimeout(timer);
     };
-  }, [key]);
+  }, [key, renewalKey]);
   return { preview: latest?.preview, isCurrent: latest !== undefined && latest.key === key };
 }
 
