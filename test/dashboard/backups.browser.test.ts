@@ -22,6 +22,7 @@ let page: Page;
 const read = async (path: string) => (await fixture.https.fleet.get(path)).body;
 const button = (name: string) => page.getByRole("button", { name, exact: true });
 const go = (hash: string) => page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
+const waitUntilLive = () => page.getByText("Live", { exact: true }).waitFor();
 const readHold = async (name: string) =>
   (await read(`${shopPath}/persistentvolumeclaims/${name}`)).metadata.annotations?.["bramble.io/copying"];
 const readHolds = () => Promise.all(claimNames.map(readHold));
@@ -31,8 +32,21 @@ async function openTab(as: string, hash: string): Promise<void> {
   ({ page } = await browser.page());
   await page.route(`**${backupListPath}`, (route) => route.fulfill({ json: backupAnswers[backupListPath] }));
   await signIn(page, fixture.url, as);
-  await page.getByRole("navigation").first().waitFor();
+  await waitUntilLive();
   await go(hash);
+}
+
+/** Breaks the live connection until the page has made a new one. Returns whether any button was disabled meanwhile. */
+async function isDisabledByReconnect(): Promise<boolean> {
+  await page.evaluate(`
+    globalThis.wasDisabled = false;
+    new MutationObserver(() => (wasDisabled = true)).observe(document, { subtree: true, attributeFilter: ["aria-disabled"] });
+  `);
+  const reconnected = page.waitForEvent("websocket");
+  fixture.dropReaders();
+  await reconnected;
+  await waitUntilLive();
+  return page.evaluate("wasDisabled");
 }
 
 async function readSchedule(name: string) {
@@ -194,6 +208,7 @@ it("does not call a restore finished while its new claim has no volume", async (
   await openRestore("orders", { hasPod: false });
   await page.getByText("Beside it", { exact: true }).click();
   await page.getByText("Nothing stops, and the present data").waitFor();
+  expect(await isDisabledByReconnect()).toBe(false);
   await button("Restore into a new claim").click();
   await page.getByRole("heading", { name: "The restore waits until each claim has a volume" }).waitFor();
   await fixture.https.fleet.send("PATCH", path, { metadata: { annotations: null } }, "application/merge-patch+json");
@@ -340,6 +355,7 @@ it("promotes the copies of an offline board after naming the loss, and a damaged
   await page.getByText(/Lost with pi-2: the changes of the 3m\w* before it went offline/).waitFor();
   await page.getByText("The pod till-1 may not run on pi-3. To allow another board").waitFor();
   expect(await readRequests()).toEqual([undefined, undefined]);
+  expect(await isDisabledByReconnect()).toBe(false);
   await button("Promote").click();
   await expect.poll(readRequests, patiently).toEqual(["pi-3", "pi-3"]);
   const annotations = { [copyPlanAnnotation]: JSON.stringify({ ...createInitialPlan("pi-3"), epoch: 2 }) };

@@ -54,20 +54,15 @@ export function RestoreForm({ source, claim, givenBackup = "" }: RestoreFormProp
   const { value, set } = draft;
   const wanted: RestoreWanted = { ...value, claim, backup: value.backup || undefined, to: value.to || undefined };
   const attempts = useSignal(0);
-  const previewKey = JSON.stringify([
-    wanted,
-    unfinished,
-    source.backups[0]?.id,
-    connection.value.type === "live",
-    attempts.value,
-  ]);
+  const previewKey = JSON.stringify([wanted, unfinished, source.backups[0]?.id, attempts.value]);
   const plan = (requests: RequestSession) => planRestore(requests, source, wanted);
   const readPreview = (api: KubeApi) =>
     plan(openRequestSession(api)).then(
       (made): Preview => ({ key: previewKey, plan: made }),
       (error: unknown): Preview => ({ key: previewKey, error }),
     );
-  const preview = useAnswer(readPreview, previewKey).value;
+  // A change of the connection renews the preview, but must not make the form ignore a click.
+  const preview = useAnswer(readPreview, `${previewKey} ${connection.value.type === "live"}`).value;
   const shown = preview?.key === previewKey ? preview.plan : undefined;
   const needed = preview?.error instanceof OptionNeededError ? preview.error.option : undefined;
   const start = async () => {

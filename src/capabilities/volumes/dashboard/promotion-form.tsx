@@ -27,13 +27,14 @@ export function PromotionForm({ claim, onClose }: { readonly claim: ClaimState; 
   const isRunning = useSignal(false);
   const failure = useSignal<string | undefined>(undefined);
   const options = { force: force.value, ...(to.value !== "" && { to: to.value }) };
-  const key = JSON.stringify([options, attempts.value, connection.value.type === "live"]);
+  const key = JSON.stringify([options, attempts.value]);
   const readPreview = (api: KubeApi) =>
     planPromotion(api, claim, options).then(
       (plan): Preview => ({ key, plan }),
       (error: unknown): Preview => ({ key, error }),
     );
-  const preview = useAnswer(readPreview, key).value;
+  // A change of the connection renews the preview, but must not make the form ignore a click.
+  const preview = useAnswer(readPreview, `${key} ${connection.value.type === "live"}`).value;
   const shown = preview?.key === key ? preview.plan : undefined;
   const promote = async () => {
     const api = session.value?.api;

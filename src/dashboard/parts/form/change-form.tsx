@@ -19,11 +19,11 @@ export interface ChangeFormProps {
   /** The rights that the user needs. Without them, the form has no button. */
   readonly needs: readonly Action[];
   readonly draft: Pick<Draft<unknown>, "value" | "isEdited" | "clear">;
-  /** Runs whenever the draft or `planKey` changes. Throws `UsageError` for input that is incomplete or wrong. */
+  /** Runs whenever the draft, a key or the connection changes. Throws `UsageError` for incomplete or wrong input. */
   readonly plan: (api: KubeApi) => Promise<readonly PlannedChange[]> | readonly PlannedChange[];
   /** Stands for the data besides the draft that `plan` depends on. */
   readonly planKey?: string | undefined;
-  /** Like `planKey`, but the user may still send the shown preview until the next is there. */
+  /** Like `planKey`, but the form can still be sent while the new preview loads. */
   readonly renewalKey?: string | undefined;
   /** Shown when the changes are made. */
   readonly done: string;
@@ -127,7 +127,7 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
       )}
       <div class="actions">
         {isAllowed === true && (
-          // Unlike `disabled`, `aria-disabled` lets the button keep the focus while the preview is renewed.
+          // Unlike `disabled`, `aria-disabled` lets the button keep the focus while the preview is out of date.
           <button
             type="submit"
             class={isDestructive ? "button danger" : "button primary"}

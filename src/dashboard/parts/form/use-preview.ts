@@ -15,7 +15,7 @@ export type Preview =
 const typingPauseMs = 250;
 
 /**
- * Runs `compute` whenever a key changes, unless `key` is undefined. The earlier preview stays until the next is there.
+ * Runs `compute` whenever a key changes, unless `key` is undefined. The earlier preview stays until the next is ready.
  * It also stays current if only `renewalKey` has changed, so that a click at that moment is not lost.
  */
 export function usePreview(
