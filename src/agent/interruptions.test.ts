@@ -44,6 +44,22 @@ describe("a board's agent", () => {
     expect(board.voter.sent.at(-1)).toBe("current");
   });
 
+  it("keeps a running pod's host ports after a restart, also while it cannot attach the pod again", async () => {
+    const containers = [{ name: "main", image, ports: [{ containerPort: 80, hostPort: 8080 }] }];
+    board.voter.put(nodeObject, podObject("web", { containers }));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    board.voter.disconnect();
+    await board.stopAgent();
+    board.network.hostPorts.clear();
+    board.services.length = 0;
+    vi.spyOn(board.network, "attach").mockRejectedValue(new Error("ip has failed"));
+    await board.startAgent();
+    await bench.advanceUntil("the rules are written", () => board.services.length > 0);
+    expect([...board.network.hostPorts.values()]).toMatchObject([[{ port: 8080 }]]);
+  });
+
   describe("after a restart, of a pod whose readiness is probed", () => {
     const isReady = (status: string) => () => bench.conditionsOf("web")["Ready"] === status;
     /** What the board's own Services were told of the pod. */

@@ -19,6 +19,8 @@ export interface PodNetwork {
    * Idempotent. Resolves with the host ports that are reserved for the board.
    */
   attach(pod: AttachedPod): Promise<readonly number[]>;
+  /** Keeps the host ports and fixed addresses of a pod that an earlier process attached, until it is attached again. */
+  adopt(pod: AttachedPod): void;
   /** False if the pod's link is gone, down or off the bridge. */
   isAttached(podUid: string): boolean;
   /** Disconnects the pod and removes its host ports. Does nothing if it is not connected. */
@@ -49,6 +51,8 @@ export function createPodNetwork(
       if (inside.length > 0) await links.batchInside(netns, inside);
       return setRules(uid, pod);
     },
+
+    adopt: (pod) => void setRules(pod.uid, pod),
 
     isAttached: (podUid) => links.isOnBridge(podLinkName(podUid)),
 

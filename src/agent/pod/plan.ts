@@ -205,7 +205,7 @@ function hasNewerAttempt(container: PodContainer, observed: ObservedPod): boolea
 }
 
 /** Finds the running sandbox. Skips one that was restarted by hand, since its containers may not share its namespaces. */
-function liveSandbox(observed: ObservedPod): PodContainer | undefined {
+export function liveSandbox(observed: ObservedPod): PodContainer | undefined {
   return observed.sandboxes.find(({ state, finishedAtMs }) => state === "running" && finishedAtMs === undefined);
 }
 

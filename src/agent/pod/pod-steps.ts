@@ -10,6 +10,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
+import type { NetworkPod } from "../ports/network.ts";
 import {
   type Runtime,
   type RuntimeContainerSpec,
@@ -126,15 +127,22 @@ function assignAddress(uid: string, context: AgentContext): string {
 
 export async function attachNetwork(pod: Pod, sandbox: PodContainer, context: AgentContext): Promise<void> {
   if (sandbox.address === undefined) throw new StepError("NetworkNotReady", "the sandbox has no address");
-  const { address } = sandbox;
-  const netns = sandbox.networkPath ?? sandbox.pid;
-  const uid = pod.metadata.uid ?? "";
   context.onPodAddressed();
-  const { namespace } = pod.metadata;
-  const kept = await context.network.attach({ uid, namespace, netns, address, hostPorts: hostPortsOf(pod) });
+  const kept = await context.network.attach(toNetworkPod(pod, sandbox, sandbox.address));
   if (kept.length === 0) return;
   const message = `these host ports are reserved for the board and are not routed to the pod: ${kept.join(", ")}`;
   context.events.record(pod, "Warning", "HostPortNotLed", message);
+}
+
+/** Keeps the rules of a pod that is still connected after a restart of the agent. */
+export function adoptNetwork(pod: Pod, sandbox: PodContainer | undefined, { network }: AgentContext): void {
+  if (sandbox?.address === undefined || !network.isAttached(pod.metadata.uid ?? "")) return;
+  network.adopt(toNetworkPod(pod, sandbox, sandbox.address));
+}
+
+function toNetworkPod(pod: Pod, sandbox: PodContainer, address: string): NetworkPod {
+  const { uid = "", namespace } = pod.metadata;
+  return { uid, namespace, netns: sandbox.networkPath ?? sandbox.pid, address, hostPorts: hostPortsOf(pod) };
 }
 
 /** Starts one container and returns its id. Throws `StepError` with the reason for the pod's status. */

@@ -12,12 +12,12 @@ import type { Resize } from "./container-resizes.ts";
 import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import { type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
-import { type ContainerVerdicts, type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
+import { type ContainerVerdicts, liveSandbox, type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
 import { PodContainers } from "./pod-containers.ts";
 import { firstHookResult, mergeVerdicts } from "./pod-hooks.ts";
 import { PodInterruptions } from "./pod-interruptions.ts";
 import { PodReporter } from "./pod-reporter.ts";
-import { prepareFiles } from "./pod-steps.ts";
+import { adoptNetwork, prepareFiles } from "./pod-steps.ts";
 import { activeDeadlineMs } from "./progress.ts";
 import { sliceFingerprint } from "./references.ts";
 import { isTeardown } from "./step-failure.ts";
@@ -298,6 +298,8 @@ export class PodWorker {
     await this.#updateProbes(observed);
     this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
+    // The pod's first status may let the board write its rules, before the step that attaches the pod.
+    if (pod !== undefined && this.#lastPod === undefined) adoptNetwork(pod, liveSandbox(observed), this.#context);
     if (pod !== undefined) this.#lastPod = pod;
     const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pendingResizes(pod, observed);
     this.#resizeRefusal = pod === undefined || resizes.length === 0 ? undefined : this.#context.resizeRefusal(pod);

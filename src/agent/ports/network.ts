@@ -2,20 +2,24 @@
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { RuntimeContainer } from "./runtime.ts";
 
+export interface NetworkPod {
+  readonly uid: string;
+  readonly namespace?: string | undefined;
+  /** The sandbox's network namespace: a process in it, or the path of a file that holds it. */
+  readonly netns: number | string;
+  readonly address: string;
+  readonly hostPorts: readonly HostPort[];
+}
+
 /** Connects pods to the network; implemented with the board's bridge and WireGuard mesh. */
 export interface PodNetwork {
   /**
    * Gives a sandbox an `eth0` with `address`, and forwards the host ports to it, once its NetworkPolicies apply.
    * Idempotent. Resolves with the host ports that are reserved for the board and were not forwarded.
    */
-  attach(pod: {
-    readonly uid: string;
-    readonly namespace?: string | undefined;
-    /** The sandbox's network namespace: a process in it, or the path of a file that holds it. */
-    readonly netns: number | string;
-    readonly address: string;
-    readonly hostPorts: readonly HostPort[];
-  }): Promise<readonly number[]>;
+  attach(pod: NetworkPod): Promise<readonly number[]>;
+  /** Keeps the host ports and fixed addresses of a pod that an earlier process attached, until it is attached again. */
+  adopt(pod: NetworkPod): void;
   /** False if the pod's link is gone, down or off the bridge. Cheap enough for a probe. */
   isAttached(podUid: string): boolean;
   /** Disconnects the pod from the network. Does nothing if it is not connected. */

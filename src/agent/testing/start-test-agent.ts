@@ -92,7 +92,7 @@ function defaults({ facts, clock }: TestAgentOptions): Omit<AllOptions, Needed> 
     onTime: () => {},
     random: seededRandom(1),
     log: silentLogger,
-    network: { attach: async () => [], isAttached: () => true, detach: async () => {} },
+    network: { attach: async () => [], adopt: () => {}, isAttached: () => true, detach: async () => {} },
     cloneRepository: undefined,
     archiver: undefined,
     fetchImage: undefined,

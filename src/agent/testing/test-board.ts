@@ -17,7 +17,7 @@ import type { FleetChange } from "../../protocol/fleet-part.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import type { Mounts, NfsShare } from "../ports/files.ts";
 import type { BoardFacts } from "../ports/machine.ts";
-import type { PodNetwork } from "../ports/network.ts";
+import type { NetworkPod, PodNetwork } from "../ports/network.ts";
 import type { Runtime } from "../ports/runtime.ts";
 import type { SliceStore } from "../ports/slice-store.ts";
 import { startTestAgent, type TestAgent, type TestAgentOptions } from "./start-test-agent.ts";
@@ -107,10 +107,14 @@ class TestNetwork implements PodNetwork {
   readonly attached = new Map<string, string>();
   readonly hostPorts = new Map<string, readonly HostPort[]>();
 
-  async attach({ uid, address, hostPorts }: Parameters<PodNetwork["attach"]>[0]): Promise<readonly number[]> {
+  async attach({ uid, address, hostPorts }: NetworkPod): Promise<readonly number[]> {
     this.attached.set(uid, address);
     this.hostPorts.set(uid, hostPorts);
     return hostPorts.map(({ port }) => port).filter((port) => port === sshPort);
+  }
+
+  adopt({ uid, hostPorts }: NetworkPod): void {
+    this.hostPorts.set(uid, hostPorts);
   }
 
   isAttached(podUid: string): boolean {
