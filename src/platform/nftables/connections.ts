@@ -62,6 +62,7 @@ function toConntrackFilter(flow: StaleFlow): readonly string[] {
     case "newFixedAddress":
       return ["--proto", "udp", ...withoutService, "--orig-src", flow.client, "--orig-dst", flow.address];
     case "newLanAddress":
+    case "movedLanAddress":
       return ["--proto", "udp", ...withoutService, "--orig-dst", flow.address];
     case "withoutService":
       return ["--proto", "udp", ...withoutService];

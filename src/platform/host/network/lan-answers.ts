@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Answerer, type LanAnswers, lanAddressLink } from "../../../network/lan-addresses/ports.ts";
+import { createConnections } from "../../nftables/connections.ts";
 import { CommandError, type RunCommand, runCommand } from "../run-command.ts";
 import { createLinkCommands } from "./link-commands.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
@@ -30,27 +31,33 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
     throw new UsageError("The program arping is not that of iputils; install it with: apt-get install iputils-arping");
   }
   const links = createLinkCommands(run);
+  const connections = createConnections(run);
+  // The kernel applies its rules only to a flow's first packet, and they depend on whether the address is local.
+  const cutOlderFlows = (addresses: readonly string[]) =>
+    connections.cut(addresses.map((address) => ({ type: "movedLanAddress", address })));
   return {
     async held() {
       return ((await links.addressesOf(lanAddressLink)) ?? []).map((text) => text.slice(0, text.indexOf("/")));
     },
 
     async hold(addresses) {
-      const isThere = (await links.addressesOf(lanAddressLink)) !== undefined;
+      const held = await links.addressesOf(lanAddressLink);
+      const isThere = held !== undefined;
       const times = `valid_lft ${lifetimeSeconds} preferred_lft ${lifetimeSeconds}`;
       await links.batch([
         ...(isThere ? [] : [`link add ${lanAddressLink} type bridge`, `link set ${lanAddressLink} addrgenmode none`]),
         `link set ${lanAddressLink} up`,
         ...addresses.map((address) => `address replace ${address}/32 dev ${lanAddressLink} ${times}`),
       ]);
+      await cutOlderFlows(addresses.filter((address) => !held?.includes(`${address}/32`)));
     },
 
     async release(addresses) {
       const held = (await links.addressesOf(lanAddressLink)) ?? [];
-      const lines = addresses
-        .filter((address) => held.includes(`${address}/32`))
-        .map((address) => `address del ${address}/32 dev ${lanAddressLink}`);
-      if (lines.length > 0) await links.batch(lines);
+      const released = addresses.filter((address) => held.includes(`${address}/32`));
+      if (released.length === 0) return;
+      await links.batch(released.map((address) => `address del ${address}/32 dev ${lanAddressLink}`));
+      await cutOlderFlows(released);
     },
 
     async announce(address, link) {

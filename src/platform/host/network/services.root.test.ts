@@ -7,6 +7,7 @@ import { createConnections } from "../../nftables/connections.ts";
 import type { RunCommand } from "../run-command.ts";
 import { answerIn, ask, type Question } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
+import { createLanAnswers } from "./lan-answers.ts";
 
 const timeoutMs = 20_000;
 let boards: TwoBoards;
@@ -263,6 +264,34 @@ describe("a fixed address", () => {
     networkAt(1).updateServices({ upserts: [ofLan], removes: [] });
     onTestFinished(() => networkAt(1).updateServices({ upserts: [], removes: ["default/fixed"] }));
     await eventually("the pod answers", () => heard(boardAt(2).run, question, ["a 10.99.0.2"]), timeoutMs);
+  });
+
+  it("on the LAN receives a UDP flow that began before the board took the address", async () => {
+    const address = "10.99.0.79";
+    await serve();
+    const ofLan = { ...fixed([endpoint("10.42.1.2")]), fixedAddresses: [address], lan: { address, serviceUid: "u" } };
+    networkAt(1).updateServices({ upserts: [ofLan], removes: [] });
+    onTestFinished(() => networkAt(1).updateServices({ upserts: [], removes: ["default/fixed"] }));
+    await expect.poll(() => boardAt(1).run(["nft", "list", "ruleset"])).toContain(address);
+    await attach("b", "10.42.1.3", "other");
+    const question = { protocol: "udp", at: `${address}:8080`, from: 40_056 } as const;
+    await heard(podOf("b"), question, ["silence"]);
+    await (await createLanAnswers(boardAt(1).run)).hold([address]);
+    await heard(podOf("b"), question, ["a 10.42.1.3"]);
+  });
+
+  it("on the LAN receives a UDP flow from a pod on the board that has released the address", async () => {
+    const address = "10.99.0.80";
+    const answers = await createLanAnswers(boardAt(1).run);
+    await answers.hold([address]);
+    const question = { protocol: "udp", at: `${address}:8080`, from: 40_057 } as const;
+    await heard(podOf("b"), question, ["ECONNREFUSED"]);
+    await answers.release([address]);
+    await boardAt(2).run(["ip", "address", "add", `${address}/32`, "dev", "lo"]);
+    await ask(podOf("b"), question);
+    // Only a flow with the board's address as its source can be answered on the LAN.
+    const flows = await boardAt(1).run(["conntrack", "--dump", "--orig-dst", address]);
+    expect(flows).toContain(`src=${address} dst=10.99.0.1 `);
   });
 
   it("on the LAN does not disturb flows to another machine that has the address", async () => {
