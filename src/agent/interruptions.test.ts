@@ -60,6 +60,19 @@ describe("a board's agent", () => {
     expect([...board.network.hostPorts.values()]).toMatchObject([[{ port: 8080 }]]);
   });
 
+  it("detaches a deleted pod whose sandbox somebody else has removed", async () => {
+    board.voter.put(nodeObject, podObject("web"));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    expect(board.network.attached.size).toBe(1);
+    const removals = engine.containers.map(({ id }) => engine.remove(id));
+    board.voter.put(podObject("web", {}, { deletionTimestamp: "2030-01-01T00:00:00Z", resourceVersion: "99" }));
+    await Promise.all(removals);
+    await bench.advanceUntil("the pod is gone", () => board.voter.items.some(({ type }) => type === "podGone"));
+    expect(board.network.attached.size).toBe(0);
+  });
+
   describe("after a restart, of a pod whose readiness is probed", () => {
     const isReady = (status: string) => () => bench.conditionsOf("web")["Ready"] === status;
     /** What the board's own Services were told of the pod. */

@@ -299,7 +299,8 @@ export class PodWorker {
     this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
     // The pod's first status may let the board write its rules, before the step that attaches the pod.
-    if (pod !== undefined && this.#lastPod === undefined) adoptNetwork(pod, liveSandbox(observed), this.#context);
+    if (pod !== undefined && this.#lastPod === undefined && this.#halting === undefined)
+      adoptNetwork(pod, liveSandbox(observed), this.#context);
     if (pod !== undefined) this.#lastPod = pod;
     const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pendingResizes(pod, observed);
     this.#resizeRefusal = pod === undefined || resizes.length === 0 ? undefined : this.#context.resizeRefusal(pod);

@@ -128,6 +128,8 @@ export class StepRunner {
         return this.#containers.markChanged(...step.sandboxes.map(({ id }) => id));
       }
       case "removeFiles":
+        // The pod still has its rules if somebody else has removed its sandbox.
+        await context.network.detach(this.#uid);
         await removeFiles(this.#uid, context);
         this.#filesGone = true;
         // List all containers again: the engine sends no event for one that a killed agent created but never started.
