@@ -103,6 +103,8 @@ class TestLan {
         release: async () => {
           board.heldUntilMs = 0;
         },
+        // No failover may depend on this.
+        cutOlderFlows: () => Promise.reject(new Error("conntrack has failed")),
         announce: async () => {},
         whoAnswers: () => this.#whoAnswers(board),
       },

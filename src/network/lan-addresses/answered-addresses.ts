@@ -8,6 +8,8 @@ export interface AnsweredAddressesOptions extends PartContext {
   readonly lan: LanAnswers;
 }
 
+type AddressOnLink = Pick<LanAddress, "address" | "link">;
+
 const renewEveryMs = 30_000;
 
 /** The addresses for which this board's kernel answers on the LAN. Renews them, because the kernel forgets them otherwise. */
@@ -15,7 +17,7 @@ export class AnsweredAddresses {
   readonly #options: AnsweredAddressesOptions;
   readonly #loop: PartLoop;
   readonly #answered: Set<string>;
-  #wanted: readonly LanAddress[] = [];
+  #wanted: readonly AddressOnLink[] = [];
   #renewAtMs = 0;
 
   private constructor(options: AnsweredAddressesOptions, answered: readonly string[]) {
@@ -43,13 +45,13 @@ export class AnsweredAddresses {
   }
 
   /** Answers for exactly these addresses from now on. Never throws: failures are retried. */
-  setAddresses(addresses: readonly LanAddress[]): void {
+  setAddresses(addresses: readonly AddressOnLink[]): void {
     this.#wanted = addresses;
     this.#loop.wake();
   }
 
   /** Announces to the LAN that this board now has the address. */
-  announce({ address, link }: LanAddress): void {
+  announce({ address, link }: AddressOnLink): void {
     this.#options.lan.announce(address, link).catch((error: unknown) => {
       this.#options.log.warn("cannot announce a Service's address, so clients may need minutes to find it", {
         address,
@@ -70,6 +72,7 @@ export class AnsweredAddresses {
     const extra = Array.from(this.#answered.difference(names));
     if (extra.length > 0) await lan.release(extra);
     for (const address of extra) this.#answered.delete(address);
+    this.#cutOlderFlows(extra);
     const fresh = wanted.filter(({ address }) => !this.#answered.has(address));
     if (fresh.length > 0 || (names.size > 0 && clock.monotonicMs() >= this.#renewAtMs)) {
       await lan.hold(Array.from(names));
@@ -79,6 +82,18 @@ export class AnsweredAddresses {
       this.#answered.add(one.address);
       this.announce(one);
     }
+    this.#cutOlderFlows(fresh.map(({ address }) => address));
     return { againMs: this.#answered.size === 0 ? undefined : this.#renewAtMs - clock.monotonicMs() };
+  }
+
+  /** Runs in the background, so that it cannot delay a failover. */
+  #cutOlderFlows(addresses: readonly string[]): void {
+    if (addresses.length === 0) return;
+    this.#options.lan.cutOlderFlows(addresses).catch((error: unknown) => {
+      this.#options.log.warn("cannot end old UDP flows to a Service's address, so their clients may get no answer", {
+        addresses: addresses.join(", "),
+        cause: messageOf(error),
+      });
+    });
   }
 }

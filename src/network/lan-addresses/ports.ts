@@ -16,6 +16,11 @@ export interface LanAnswers {
   /** Makes the kernel answer for these addresses. They expire after two minutes, unless this is called again. */
   hold(addresses: readonly string[]): Promise<void>;
   release(addresses: readonly string[]): Promise<void>;
+  /**
+   * Ends the UDP flows to these addresses that no Service forwards. The kernel applies rules only to a flow's first
+   * packet, and the rules depend on whether the board holds the address.
+   */
+  cutOlderFlows(addresses: readonly string[]): Promise<void>;
   /** Announces to all machines on the LAN that this board now has the address. */
   announce(address: string, link: string): Promise<void>;
   /**

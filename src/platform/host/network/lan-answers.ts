@@ -32,33 +32,30 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
   }
   const links = createLinkCommands(run);
   const connections = createConnections(run);
-  // The kernel applies its rules only to a flow's first packet, and they depend on whether the address is local.
-  const cutOlderFlows = (addresses: readonly string[]) =>
-    connections.cut(addresses.map((address) => ({ type: "movedLanAddress", address })));
   return {
     async held() {
       return ((await links.addressesOf(lanAddressLink)) ?? []).map((text) => text.slice(0, text.indexOf("/")));
     },
 
     async hold(addresses) {
-      const held = await links.addressesOf(lanAddressLink);
-      const isThere = held !== undefined;
+      const isThere = (await links.addressesOf(lanAddressLink)) !== undefined;
       const times = `valid_lft ${lifetimeSeconds} preferred_lft ${lifetimeSeconds}`;
       await links.batch([
         ...(isThere ? [] : [`link add ${lanAddressLink} type bridge`, `link set ${lanAddressLink} addrgenmode none`]),
         `link set ${lanAddressLink} up`,
         ...addresses.map((address) => `address replace ${address}/32 dev ${lanAddressLink} ${times}`),
       ]);
-      await cutOlderFlows(addresses.filter((address) => !held?.includes(`${address}/32`)));
     },
 
     async release(addresses) {
       const held = (await links.addressesOf(lanAddressLink)) ?? [];
-      const released = addresses.filter((address) => held.includes(`${address}/32`));
-      if (released.length === 0) return;
-      await links.batch(released.map((address) => `address del ${address}/32 dev ${lanAddressLink}`));
-      await cutOlderFlows(released);
+      const lines = addresses
+        .filter((address) => held.includes(`${address}/32`))
+        .map((address) => `address del ${address}/32 dev ${lanAddressLink}`);
+      if (lines.length > 0) await links.batch(lines);
     },
+
+    cutOlderFlows: (addresses) => connections.cut(addresses.map((address) => ({ type: "movedLanAddress", address }))),
 
     async announce(address, link) {
       // Sends both ARP requests (-U) and replies (-A), as some machines learn a new MAC only from one kind.

@@ -3,8 +3,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import type { HostPort } from "../../../api/kinds/host-ports.ts";
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { partContext } from "../../../lib/testing/part-context.ts";
+import { AnsweredAddresses } from "../../../network/lan-addresses/answered-addresses.ts";
 import { createConnections } from "../../nftables/connections.ts";
 import type { RunCommand } from "../run-command.ts";
+import { systemClock } from "../system-clock.ts";
 import { answerIn, ask, type Question } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
 import { createLanAnswers } from "./lan-answers.ts";
@@ -231,6 +234,13 @@ describe("a fixed address", () => {
     const { pid: netns } = boards.pod(name);
     return networkAt(1).podNetwork.attach({ uid: name.repeat(12), namespace, netns, address, hostPorts: [] });
   };
+  const answerOnlyFor = async (...addresses: readonly string[]) => {
+    const lan = await createLanAnswers(boardAt(1).run);
+    const answered = await AnsweredAddresses.open({ lan, ...partContext(systemClock) });
+    answered.setAddresses(addresses.map((address) => ({ address, link: "eth0" })));
+    await expect.poll(() => lan.held()).toEqual(addresses);
+    await answered.stop();
+  };
 
   it("leads only the pods of its namespace to the pod, also after that has changed", async () => {
     // The address is also that of a machine, which everybody else must still reach.
@@ -276,22 +286,23 @@ describe("a fixed address", () => {
     await attach("b", "10.42.1.3", "other");
     const question = { protocol: "udp", at: `${address}:8080`, from: 40_056 } as const;
     await heard(podOf("b"), question, ["silence"]);
-    await (await createLanAnswers(boardAt(1).run)).hold([address]);
-    await heard(podOf("b"), question, ["a 10.42.1.3"]);
+    await answerOnlyFor(address);
+    await eventually("the pod answers", () => heard(podOf("b"), question, ["a 10.42.1.3"]), timeoutMs);
   });
 
-  it("on the LAN receives a UDP flow from a pod on the board that has released the address", async () => {
+  it("on the LAN is treated as another machine's by a pod's UDP flow once the board has released it", async () => {
     const address = "10.99.0.80";
-    const answers = await createLanAnswers(boardAt(1).run);
-    await answers.hold([address]);
+    await (await createLanAnswers(boardAt(1).run)).hold([address]);
     const question = { protocol: "udp", at: `${address}:8080`, from: 40_057 } as const;
     await heard(podOf("b"), question, ["ECONNREFUSED"]);
-    await answers.release([address]);
+    await answerOnlyFor();
     await boardAt(2).run(["ip", "address", "add", `${address}/32`, "dev", "lo"]);
-    await ask(podOf("b"), question);
+    const sendAndListFlows = async () => {
+      await ask(podOf("b"), question);
+      return boardAt(1).run(["conntrack", "--dump", "--orig-dst", address]);
+    };
     // Only a flow with the board's address as its source can be answered on the LAN.
-    const flows = await boardAt(1).run(["conntrack", "--dump", "--orig-dst", address]);
-    expect(flows).toContain(`src=${address} dst=10.99.0.1 `);
+    await expect.poll(sendAndListFlows).toContain(`src=${address} dst=10.99.0.1 `);
   });
 
   it("on the LAN does not disturb flows to another machine that has the address", async () => {
