@@ -134,7 +134,7 @@ export async function attachNetwork(pod: Pod, sandbox: PodContainer, context: Ag
   context.events.record(pod, "Warning", "HostPortNotLed", message);
 }
 
-/** Keeps the rules of a pod that is still connected after a restart of the agent. */
+/** Keeps the packet rules of a pod that is still connected after a restart of the agent. */
 export function adoptNetwork(pod: Pod, sandbox: PodContainer | undefined, { network }: AgentContext): void {
   if (sandbox?.address === undefined || !network.isAttached(pod.metadata.uid ?? "")) return;
   network.adopt(toNetworkPod(pod, sandbox, sandbox.address));

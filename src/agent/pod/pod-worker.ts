@@ -298,7 +298,7 @@ export class PodWorker {
     await this.#updateProbes(observed);
     this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
-    // The pod's first status may let the board write its rules, before the step that attaches the pod.
+    // After a restart, the board rewrites its packet rules once every pod has a status, even if not attached yet.
     if (pod !== undefined && this.#lastPod === undefined && this.#halting === undefined)
       adoptNetwork(pod, liveSandbox(observed), this.#context);
     if (pod !== undefined) this.#lastPod = pod;

@@ -128,7 +128,7 @@ export class StepRunner {
         return this.#containers.markChanged(...step.sandboxes.map(({ id }) => id));
       }
       case "removeFiles":
-        // The pod still has its rules if somebody else has removed its sandbox.
+        // The pod still has its packet rules if somebody else has removed its sandbox.
         await context.network.detach(this.#uid);
         await removeFiles(this.#uid, context);
         this.#filesGone = true;

@@ -103,7 +103,7 @@ class TestLan {
         release: async () => {
           board.heldUntilMs = 0;
         },
-        // No failover may depend on this.
+        // Every failover must work even if conntrack fails.
         cutOlderFlows: () => Promise.reject(new Error("conntrack has failed")),
         announce: async () => {},
         whoAnswers: () => this.#whoAnswers(board),

@@ -86,7 +86,7 @@ export class AnsweredAddresses {
     return { againMs: this.#answered.size === 0 ? undefined : this.#renewAtMs - clock.monotonicMs() };
   }
 
-  /** Runs in the background, so that it cannot delay a failover. */
+  /** Ends older UDP flows to these addresses in the background, so that this cannot delay a failover. */
   #cutOlderFlows(addresses: readonly string[]): void {
     if (addresses.length === 0) return;
     this.#options.lan.cutOlderFlows(addresses).catch((error: unknown) => {
