@@ -98,7 +98,9 @@ class TestLan {
       lan: {
         held: async () => (isHeld() ? [vip] : []),
         hold: async () => {
+          const added = isHeld() ? [] : [vip];
           board.heldUntilMs = clock.monotonicMs() + lifetimeMs;
+          return added;
         },
         release: async () => {
           board.heldUntilMs = 0;

@@ -75,14 +75,15 @@ export class AnsweredAddresses {
     this.#cutOlderFlows(extra);
     const fresh = wanted.filter(({ address }) => !this.#answered.has(address));
     if (fresh.length > 0 || (names.size > 0 && clock.monotonicMs() >= this.#renewAtMs)) {
-      await lan.hold(Array.from(names));
+      const added = await lan.hold(Array.from(names));
+      const restored = added.filter((address) => this.#answered.has(address));
+      this.#cutOlderFlows([...fresh.map(({ address }) => address), ...restored]);
       this.#renewAtMs = clock.monotonicMs() + renewEveryMs;
     }
     for (const one of fresh) {
       this.#answered.add(one.address);
       this.announce(one);
     }
-    this.#cutOlderFlows(fresh.map(({ address }) => address));
     return { againMs: this.#answered.size === 0 ? undefined : this.#renewAtMs - clock.monotonicMs() };
   }
 

@@ -13,8 +13,8 @@ export interface Answerer {
 export interface LanAnswers {
   /** Addresses for which the kernel still answers, from an earlier process. */
   held(): Promise<readonly string[]>;
-  /** Makes the kernel answer for these addresses. They expire after two minutes, unless this is called again. */
-  hold(addresses: readonly string[]): Promise<void>;
+  /** Makes the kernel answer for these addresses for the next two minutes. Returns those that were newly added. */
+  hold(addresses: readonly string[]): Promise<readonly string[]>;
   release(addresses: readonly string[]): Promise<void>;
   /**
    * Ends the UDP flows to these addresses that no Service forwards. The kernel applies rules only to a flow's first

@@ -31,7 +31,7 @@ export type StaleFlow =
   | { readonly type: "newFixedAddress"; readonly client: string; readonly address: string }
   /** UDP flows that began before their destination became a fixed LAN address, on the board that holds it. */
   | { readonly type: "newLanAddress"; readonly address: string }
-  /** UDP flows without a Service that began before this board took or released their destination on the LAN. */
+  /** UDP flows to a LAN address that this board has just taken or released, unless a Service forwards them. */
   | { readonly type: "movedLanAddress"; readonly address: string }
   /** UDP flows that do not belong to a Service. */
   | { readonly type: "withoutService" };

@@ -29,7 +29,8 @@ it("answers for an address until it is released, or the network removed", async 
   expect(await answers.held()).toEqual([]);
   expect(await ask()).toBeUndefined();
 
-  await answers.hold([service]);
+  expect(await answers.hold([service])).toEqual([service]);
+  expect(await answers.hold([service])).toEqual([]);
   expect(await answers.held()).toEqual([service]);
   const [{ address: hardwareAddress }] = JSON.parse(await one.run(["ip", "-json", "link", "show", "dev", "eth0"]));
   expect(await ask()).toEqual({ hardwareAddress, isBoard: false });

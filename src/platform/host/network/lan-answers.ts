@@ -38,13 +38,15 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
     },
 
     async hold(addresses) {
-      const isThere = (await links.addressesOf(lanAddressLink)) !== undefined;
+      const held = await links.addressesOf(lanAddressLink);
+      const isThere = held !== undefined;
       const times = `valid_lft ${lifetimeSeconds} preferred_lft ${lifetimeSeconds}`;
       await links.batch([
         ...(isThere ? [] : [`link add ${lanAddressLink} type bridge`, `link set ${lanAddressLink} addrgenmode none`]),
         `link set ${lanAddressLink} up`,
         ...addresses.map((address) => `address replace ${address}/32 dev ${lanAddressLink} ${times}`),
       ]);
+      return addresses.filter((address) => !held?.includes(`${address}/32`));
     },
 
     async release(addresses) {
