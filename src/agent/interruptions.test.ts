@@ -73,6 +73,30 @@ describe("a board's agent", () => {
     expect(board.network.attached.size).toBe(0);
   });
 
+  it("detaches a pod that ends because somebody else has removed its sandbox", async () => {
+    board.voter.put(nodeObject, podObject("job", { restartPolicy: "Never" }));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("job", "Running");
+    expect(board.network.attached.size).toBe(1);
+    const stop = vi.spyOn(engine, "stop");
+    const detach = vi.spyOn(board.network, "detach");
+    const sandboxes = engine.containers.filter(({ labels }) => labels[label.role] === "sandbox");
+    await Promise.all(sandboxes.map(({ id }) => engine.remove(id)));
+    await bench.advanceUntil("the pod is detached", () => board.network.attached.size === 0);
+    // Containers may need the network while they stop.
+    expect(stop).toHaveBeenCalledBefore(detach);
+  });
+
+  it("does not detach a deleted pod that has no sandbox at the start, since a stand-in may use its link", async () => {
+    const detach = vi.spyOn(board.network, "detach");
+    board.voter.put(nodeObject, podObject("web", {}, { deletionTimestamp: "2030-01-01T00:00:00Z" }));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.advanceUntil("the pod is gone", () => board.voter.items.some(({ type }) => type === "podGone"));
+    expect(detach).not.toHaveBeenCalled();
+  });
+
   describe("after a restart, of a pod whose readiness is probed", () => {
     const isReady = (status: string) => () => bench.conditionsOf("web")["Ready"] === status;
     /** What the board's own Services were told of the pod. */

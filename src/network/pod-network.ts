@@ -23,7 +23,7 @@ export interface PodNetwork {
   adopt(pod: AttachedPod): void;
   /** False if the pod's link is gone, down or off the bridge. */
   isAttached(podUid: string): boolean;
-  /** Disconnects the pod and removes its host ports. Does nothing if it is not connected. */
+  /** Removes the pod's link, host ports and other packet rules. Idempotent. */
   detach(podUid: string): Promise<void>;
   detachAll(): Promise<void>;
 }

@@ -61,6 +61,7 @@ function observe(sandboxes: readonly PodContainer[], containers: readonly PodCon
 const settledMemory: PodMemory = {
   filesReady: true,
   filesGone: false,
+  needsDetach: false,
   attachedSandbox: "sandbox",
   unhealthy: new Set(),
   starting: new Set(),

@@ -47,6 +47,8 @@ export interface PodMemory {
   /** Whether another board may already run a replacement. If so, a running pod continues, but none is started. */
   readonly mayBeReplaced: boolean;
   readonly filesGone: boolean;
+  /** True from the first sight of a sandbox until `removeSandbox` detaches the pod, even if somebody else removes it. */
+  readonly needsDetach: boolean;
   readonly verdicts?: ContainerVerdicts;
 }
 
@@ -129,8 +131,8 @@ export function planPod(view: PodView): PodPlan {
   const { pod, observed, nowMs, deadlineMs } = view;
   if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return planDeletion(view);
   if (view.eviction !== undefined) return planEviction(view, pod, view.eviction);
-  if (hasFinished(pod, observed)) return planFinished(pod, observed, "podFinished");
-  if (deadlineMs !== undefined && nowMs >= deadlineMs) return planFinished(pod, observed, "deadlineExceeded");
+  if (hasFinished(pod, observed)) return planFinished(view, pod, "podFinished");
+  if (deadlineMs !== undefined && nowMs >= deadlineMs) return planFinished(view, pod, "deadlineExceeded");
   const plan =
     planLeftovers(observed, pod) ?? planRequestedStop(view) ?? planSandbox(view, pod) ?? planContainers(view, pod);
   return plan.type === "wait" ? { ...plan, untilMs: earlierTime(plan.untilMs, deadlineMs) } : plan;
@@ -149,25 +151,28 @@ function planDeletion({ pod, observed, memory }: PodView): PodPlan {
         : (pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds);
     return { type: "stop", containers: running, graceSeconds, why: "deleted" };
   }
-  if (observed.sandboxes.length > 0) return { type: "removeSandbox", sandboxes: observed.sandboxes };
+  if (observed.sandboxes.length > 0 || memory.needsDetach)
+    return { type: "removeSandbox", sandboxes: observed.sandboxes };
   if (observed.containers.length > 0) return { type: "remove", containers: observed.containers };
   return memory.filesGone ? { type: "gone" } : { type: "removeFiles" };
 }
 
 /** Keeps the ended containers for their logs and exit codes, and removes everything else. */
-function planFinished(pod: Pod, observed: ObservedPod, why: StopReason): PodPlan {
+function planFinished({ observed, memory }: PodView, pod: Pod, why: StopReason): PodPlan {
   const running = observed.containers.filter(({ state }) => state === "running");
   if (running.length > 0) {
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
     return { type: "stop", containers: running, graceSeconds, why };
   }
-  if (observed.sandboxes.length > 0) return { type: "removeSandbox", sandboxes: observed.sandboxes };
+  if (observed.sandboxes.length > 0 || memory.needsDetach)
+    return { type: "removeSandbox", sandboxes: observed.sandboxes };
   return settled;
 }
 
 /** Plans an eviction. If it must free disk space, it also removes all of the pod's data except that in claims. */
-function planEviction({ observed, memory }: PodView, pod: Pod, { freesDisk }: Eviction): PodPlan {
-  const plan = planFinished(pod, observed, "evicted");
+function planEviction(view: PodView, pod: Pod, { freesDisk }: Eviction): PodPlan {
+  const { observed, memory } = view;
+  const plan = planFinished(view, pod, "evicted");
   if (plan.type === "stop") return { ...plan, graceSeconds: Math.min(plan.graceSeconds, evictionGraceSecondsMax) };
   if (plan.type !== "wait" || !freesDisk) return plan;
   if (observed.containers.length > 0) return { type: "remove", containers: observed.containers };

@@ -294,11 +294,12 @@ export class PodWorker {
   async #runNextStep(): Promise<boolean> {
     const { clock, addresses, hooks } = this.#context;
     const observed = await this.#observePod();
+    this.#steps.recordSandboxes(observed);
     addresses.recordPodAddress(observed);
     await this.#updateProbes(observed);
     this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
-    // After a restart, the board rewrites its packet rules once every pod has a status, even if not attached yet.
+    // Keep the pod's packet rules after a restart until it is attached again, unless a halt is removing them.
     if (pod !== undefined && this.#lastPod === undefined && this.#halting === undefined)
       adoptNetwork(pod, liveSandbox(observed), this.#context);
     if (pod !== undefined) this.#lastPod = pod;

@@ -43,6 +43,7 @@ export class StepRunner {
   #filesReady = false;
   #filesGone = false;
   #attachedSandbox: string | undefined;
+  #needsDetach = false;
   #sandboxes = 0;
 
   constructor(uid: string, context: AgentContext, containers: PodContainers) {
@@ -53,8 +54,13 @@ export class StepRunner {
   }
 
   /** The step results that cannot be read from the engine. */
-  get done(): Pick<PodMemory, "filesReady" | "filesGone" | "attachedSandbox"> {
-    return { filesReady: this.#filesReady, filesGone: this.#filesGone, attachedSandbox: this.#attachedSandbox };
+  get done(): Pick<PodMemory, "filesReady" | "filesGone" | "attachedSandbox" | "needsDetach"> {
+    return {
+      filesReady: this.#filesReady,
+      filesGone: this.#filesGone,
+      attachedSandbox: this.#attachedSandbox,
+      needsDetach: this.#needsDetach,
+    };
   }
 
   forgetFiles(): void {
@@ -64,6 +70,10 @@ export class StepRunner {
 
   forgetAttachment(): void {
     this.#attachedSandbox = undefined;
+  }
+
+  recordSandboxes({ sandboxes }: ObservedPod): void {
+    if (sandboxes.length > 0) this.#needsDetach = true;
   }
 
   /** Runs one step. Rejects if it fails or is interrupted; after a failure, call `recordFailure`. */
@@ -125,11 +135,10 @@ export class StepRunner {
         const isLast = step.sandboxes.length === observed.sandboxes.length;
         if (isLast) this.#attachedSandbox = undefined;
         await removeSandboxes(this.#uid, step.sandboxes, isLast, context);
+        if (isLast) this.#needsDetach = false;
         return this.#containers.markChanged(...step.sandboxes.map(({ id }) => id));
       }
       case "removeFiles":
-        // The pod still has its packet rules if somebody else has removed its sandbox.
-        await context.network.detach(this.#uid);
         await removeFiles(this.#uid, context);
         this.#filesGone = true;
         // List all containers again: the engine sends no event for one that a killed agent created but never started.

@@ -22,7 +22,7 @@ export interface PodNetwork {
   adopt(pod: NetworkPod): void;
   /** False if the pod's link is gone, down or off the bridge. Cheap enough for a probe. */
   isAttached(podUid: string): boolean;
-  /** Disconnects the pod from the network. Does nothing if it is not connected. */
+  /** Removes the pod's link, host ports and other packet rules. Idempotent. */
   detach(podUid: string): Promise<void>;
 }
 
