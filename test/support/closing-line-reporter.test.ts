@@ -19,3 +19,14 @@ describe("a lamp", () => {
 
 2 passed, 0 failed`);
 });
+
+it("counts a suite whose setup fails as a failure", { timeout: 60_000 }, async () => {
+  const text = `describe("a lamp", () => {
+  beforeAll(() => {
+    throw new Error("no power");
+  });
+  it("glows", () => {});
+});`;
+  const reporters = [join(import.meta.dirname, "closing-line-reporter.ts")];
+  expect(await vitestOn(text, { reporters })).toBe("0 passed, 1 failed, 1 skipped");
+});

@@ -17,7 +17,9 @@ export default class ClosingLineReporter implements Reporter {
         if (test.diagnostic()?.flaky) retried.push(test);
       }
       // A file that could not be collected, or a hook that threw, failed without a test to its name.
-      if (module.state() === "failed" && module.errors().length > 0) counts.failed += 1;
+      for (const suite of [module, ...module.children.allSuites()]) {
+        if (suite.state() === "failed" && suite.errors().length > 0) counts.failed += 1;
+      }
     }
     counts.failed += unhandled.length;
     if (reason === "interrupted") counts.failed += 1;
