@@ -39,6 +39,7 @@ export class UpdateFleet implements AsyncDisposable {
   readonly clock = new VirtualClock();
   isRegistryAway = false;
   isClockTrusted = true;
+  #openRequests = 0;
   #term = new AbortController();
   #led: Promise<unknown> = Promise.resolve();
 
@@ -89,7 +90,12 @@ export class UpdateFleet implements AsyncDisposable {
     const timeMs = () => (this.isClockTrusted ? Date.UTC(2027, 0) + clock.monotonicMs() : undefined);
     const { controllers } = updatesLeader({ ...context, timeMs }, async (access) => {
       this.looks.push(access);
-      return registryReader(registryRepository(access.image, () => [], { mirrors: new Map() }, plainNetwork));
+      const reader = registryReader(registryRepository(access.image, () => [], { mirrors: new Map() }, plainNetwork));
+      return {
+        listTags: (...question) => this.#trackRequest(reader.listTags(...question)),
+        find: (...question) => this.#trackRequest(reader.find(...question)),
+        readBuilds: (...question) => this.#trackRequest(reader.readBuilds(...question)),
+      };
     });
     this.#led = runControllers(context, controllers, this.#term.signal);
   }
@@ -119,21 +125,19 @@ export class UpdateFleet implements AsyncDisposable {
   /** Advances the clock of the looks in steps of 10 minutes, and lets each look end. */
   async passHours(hours: number): Promise<void> {
     for (let step = 0; step < hours * 6; step += 1) {
-      const looks = this.looks.length;
       this.clock.advance(600_000);
       await this.rollouts.small.pass(60);
-      if (this.looks.length > looks) await this.#waitForSilence();
+      await vi.waitUntil(() => this.#openRequests === 0, { timeout: 90_000 });
     }
   }
 
-  async #waitForSilence(): Promise<void> {
-    let asked = -1;
-    const isSilent = () => {
-      const before = asked;
-      asked = this.registry.asked.length;
-      return asked === before;
-    };
-    await vi.waitUntil(isSilent, { timeout: 90_000, interval: 100 });
+  async #trackRequest<T>(request: Promise<T>): Promise<T> {
+    this.#openRequests += 1;
+    try {
+      return await request;
+    } finally {
+      this.#openRequests -= 1;
+    }
   }
 
   async lookNow(): Promise<void> {
