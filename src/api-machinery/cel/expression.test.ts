@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { measureProcessorMs } from "../../lib/testing/processor-time.ts";
 import { celValue, compileExpression, optionalValue } from "./expression.ts";
 import { CostError } from "./metered.ts";
 
@@ -98,10 +99,11 @@ describe("the cost of an expression", () => {
       `${doubled(10).replace("'0123456789'", ten)}.all(x, self.ports != ${doubled(10).replace("'0123456789'", ten)})`,
     ],
   ])("has a limit: %s", (_, text) => {
-    const beginning = performance.now();
-    expect(() => evaluate(text)).toThrow(CostError);
+    const usedMs = measureProcessorMs(() => {
+      expect(() => evaluate(text)).toThrow(CostError);
+    });
     // Far less than a leader's heartbeat; without the limit, each takes minutes or all memory.
-    expect(performance.now() - beginning).toBeLessThan(5_000);
+    expect(usedMs).toBeLessThan(5_000);
   });
 
   it("is paid by expressions that fail, too", () => {

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { canonicalJson } from "../../lib/canonical-json.ts";
+import { measureProcessorMs } from "../../lib/testing/processor-time.ts";
 import {
   difference,
   type FieldSet,
@@ -95,9 +96,10 @@ describe("a field set", () => {
 
   it("is stored in time proportional to its elements", () => {
     const set = new Map(Array.from({ length: 100_000 }, (_, at) => [`f:key${at}`, leafNode]));
-    const startedMs = performance.now();
-    expect(fieldSetText(set).length).toBe(888_889);
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    const usedMs = measureProcessorMs(() => {
+      expect(fieldSetText(set).length).toBe(888_889);
+    });
+    expect(usedMs).toBeLessThan(5_000);
   });
 
   it("is the same however a client writes its elements", () => {

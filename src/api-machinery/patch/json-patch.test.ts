@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { measureProcessorMs } from "../../lib/testing/processor-time.ts";
 import { applyJsonPatch } from "./json-patch.ts";
 
 const json = (text: string) => JSON.parse(text);
@@ -76,9 +77,10 @@ describe("applyJsonPatch", () => {
       path: `/data/k${index}`,
       value: "w",
     }));
-    const startedMs = performance.now();
-    applyJsonPatch({ data }, patch);
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    const usedMs = measureProcessorMs(() => {
+      applyJsonPatch({ data }, patch);
+    });
+    expect(usedMs).toBeLessThan(5_000);
   });
 });
 

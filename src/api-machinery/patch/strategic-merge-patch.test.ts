@@ -4,6 +4,7 @@ import { daemonSetSchema } from "../../api/kinds/apps/daemon-set.ts";
 import { configMapSchema } from "../../api/kinds/config-map.ts";
 import { nodeSchema } from "../../api/kinds/node.ts";
 import { podSchema } from "../../api/kinds/pod.ts";
+import { measureProcessorMs } from "../../lib/testing/processor-time.ts";
 import { applyMergePatch } from "./merge-patch.ts";
 import { applyStrategicMergePatch } from "./strategic-merge-patch.ts";
 
@@ -168,9 +169,11 @@ describe("a strategic merge patch of many elements", () => {
       metadata: { finalizers: texts.map((text) => `${text}x`), "$deleteFromPrimitiveList/finalizers": texts },
       ...spec(elements.toReversed(), { "$setElementOrder/containers": elements.toReversed() }),
     };
-    const startedMs = performance.now();
-    const patched = applyStrategicMergePatch({ metadata: { finalizers: texts }, ...spec(elements) }, patch, podSchema);
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    let patched: Record<string, unknown> = {};
+    const usedMs = measureProcessorMs(() => {
+      patched = applyStrategicMergePatch({ metadata: { finalizers: texts }, ...spec(elements) }, patch, podSchema);
+    });
+    expect(usedMs).toBeLessThan(5_000);
     expect(patched["metadata"]).toEqual({ finalizers: texts.map((text) => `${text}x`) });
     expect(patched["spec"]).toEqual({ containers: elements.toReversed() });
   });
