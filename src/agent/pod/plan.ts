@@ -47,7 +47,7 @@ export interface PodMemory {
   /** Whether another board may already run a replacement. If so, a running pod continues, but none is started. */
   readonly mayBeReplaced: boolean;
   readonly filesGone: boolean;
-  /** True from the first sight of a sandbox until `removeSandbox` detaches the pod, even if somebody else removes it. */
+  /** Whether the pod may still have a link and packet rules. Stays true if somebody else removes its sandbox. */
   readonly needsDetach: boolean;
   readonly verdicts?: ContainerVerdicts;
 }
