@@ -3,12 +3,12 @@ import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer } from "node:http";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
-import { afterAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { finished, Kubectl, kubectls } from "./testing/run-kubectl.ts";
 import { StreamFleet } from "./testing/stream-fleet.ts";
 
@@ -154,40 +154,43 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
     expect(sha(await readFile(join(back, "large")))).toBe(sha(large));
   });
 
-  it("forwards a port, many connections at a time", async () => {
-    const web = createHttpServer((request, response) => response.end(request.url === "/large" ? part : "hello"));
-    await once(web.listen(0, "127.0.0.1"), "listening");
-    const { port } = web.address() as AddressInfo;
-    const client = kubectl.start("port-forward", "web", `:${port}`);
-    const [line = ""] = await once(createInterface({ input: client.stdout }), "line");
-    const local = /127\.0\.0\.1:(\d+)/u.exec(line)?.[1];
-    const get = async (path: string) =>
-      Buffer.from(await (await fetch(`http://127.0.0.1:${local}${path}`)).arrayBuffer());
-    expect((await get("/")).toString()).toBe("hello");
-    const all = await Promise.all(Array.from({ length: 10 }, () => get("/large")));
-    expect(all.map(sha)).toEqual(all.map(() => sha(part)));
-    const given = await fetch(`http://127.0.0.1:${local}/large`);
-    await given.body?.cancel();
-    expect((await get("/")).toString()).toBe("hello");
-    client.kill();
-    await once(client, "close");
-    web.closeAllConnections();
-    web.close();
-  });
+  describe("port-forward", () => {
+    const webServer = () =>
+      createHttpServer((request, response) => response.end(request.url === "/large" ? part : "hello"));
+    const request = (port: number, path: string) => fetch(`http://127.0.0.1:${port}${path}`);
+    const get = async (port: number, path: string) => Buffer.from(await (await request(port, path)).arrayBuffer());
 
-  it("ends a forwarded connection that the pod has ended", async () => {
-    const server = createServer((socket) => socket.end("goodbye"));
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    const { port } = server.address() as AddressInfo;
-    const client = kubectl.start("port-forward", "web", `:${port}`);
-    const [line = ""] = await once(createInterface({ input: client.stdout }), "line");
-    const local = Number(/127\.0\.0\.1:(\d+)/u.exec(line)?.[1]);
-    for (let count = 0; count < 3; count += 1) {
-      expect(await text(connect({ host: "127.0.0.1", port: local, allowHalfOpen: true }))).toBe("goodbye");
+    /** Returns a local port that leads to the server until the test ends. */
+    async function forwardTo(server: Server): Promise<number> {
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      onTestFinished(() => void server.close());
+      const { port } = server.address() as AddressInfo;
+      const client = kubectl.start("port-forward", "web", `:${port}`);
+      const [line = ""] = await once(createInterface({ input: client.stdout }), "line");
+      return Number(/127\.0\.0\.1:(\d+)/u.exec(line)?.[1]);
     }
-    client.kill();
-    await once(client, "close");
-    server.close();
+
+    it("carries many connections at a time", async () => {
+      const port = await forwardTo(webServer());
+      expect((await get(port, "/")).toString()).toBe("hello");
+      const all = await Promise.all(Array.from({ length: 10 }, () => get(port, "/large")));
+      expect(all.map(sha)).toEqual(all.map(() => sha(part)));
+    });
+
+    // kubectl 1.20 neither reads nor resets the abandoned stream, and then blocks on its own queue of frames.
+    it.skipIf(version.startsWith("v1.20."))("goes on after an abandoned download", async () => {
+      const port = await forwardTo(webServer());
+      await (await request(port, "/large")).body?.cancel();
+      // A download takes long enough for the abandoned one's frames to arrive too.
+      expect(sha(await get(port, "/large"))).toBe(sha(part));
+    });
+
+    it("ends a connection that the pod has ended", async () => {
+      const port = await forwardTo(createServer((socket) => socket.end("goodbye")));
+      for (let count = 0; count < 3; count += 1) {
+        expect(await text(connect({ host: "127.0.0.1", port, allowHalfOpen: true }))).toBe("goodbye");
+      }
+    });
   });
 
   it("shows logs: all, the end, and as they come", async () => {

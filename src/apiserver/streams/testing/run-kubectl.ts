@@ -3,6 +3,7 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:c
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { onTestFinished } from "vitest";
 
 const debiansOwn = join(import.meta.dirname, "../../../../.tools/kubectl");
 
@@ -40,16 +41,23 @@ export class Kubectl {
     this.#kubeconfig = kubeconfig;
   }
 
+  /** The client ends with the test, so that a failed test leaves no stream open for the next. */
   start(...args: readonly string[]): ChildProcessWithoutNullStreams {
-    return spawn(this.#program, ["--kubeconfig", this.#kubeconfig, ...args]);
+    const client = this.#spawn(args);
+    onTestFinished(() => void client.kill("SIGKILL"));
+    return client;
   }
 
   /** Without input unless it is given. */
   async run(args: readonly string[], input?: Buffer | string): Promise<Finished> {
-    const child = this.start(...args);
+    const child = this.#spawn(args);
     child.stdin.on("error", () => {});
     child.stdin.end(input);
     return finished(child);
+  }
+
+  #spawn(args: readonly string[]): ChildProcessWithoutNullStreams {
+    return spawn(this.#program, ["--kubeconfig", this.#kubeconfig, ...args]);
   }
 }
 
