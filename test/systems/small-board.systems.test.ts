@@ -16,7 +16,7 @@ import { buildRelease, writeReleaseDisk } from "./release-disk.ts";
 import { chosenFleets } from "./systems.ts";
 import { type Board, boardOn, layLan, removeLan, startMachine } from "./virtual-machine.ts";
 
-const system = chosenFleets(process.env["BRAMBLE_SYSTEMS"] ?? "debian-13")
+const system = chosenFleets(process.env["BRAMBLE_SYSTEMS"] || "debian-13")
   .flat()
   .reduce((first) => first);
 const { engine } = system;
