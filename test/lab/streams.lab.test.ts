@@ -96,7 +96,6 @@ describe.each(kubectls)("kubectl %s", (_, program) => {
     for (let count = 0; count < 3; count += 1) {
       expect(await (await fetch(`http://127.0.0.1:${port}/`)).text()).toContain("hello from web");
     }
-    client.kill();
     for (const place of ["pods/web:8080", "services/web"]) {
       const { stdout } = await at("b3").run(["get", "--raw", `/api/v1/namespaces/default/${place}/proxy/`]);
       expect(stdout.toString()).toContain("hello from web");
