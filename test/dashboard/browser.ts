@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type BrowserContext, chromium, type Page } from "playwright-core";
 
 /** The whole browser needs much more processor time for the same pages. */
-const program = process.env["BRAMBLE_CHROMIUM"] ?? "/usr/bin/chromium-headless-shell";
+const program = process.env["BRAMBLE_CHROMIUM"] || "/usr/bin/chromium-headless-shell";
 const flags = [
   ...["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"],
   ...["--disable-component-update", "--disable-sync", "--disable-dev-shm-usage"],

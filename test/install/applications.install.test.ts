@@ -24,7 +24,7 @@ beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-applications-"));
   await removeLab(name);
   // Kept for the next run if it is named.
-  const archive = process.env["BRAMBLE_APPLICATIONS_ARCHIVE"] ?? join(scratch, "root.tar");
+  const archive = process.env["BRAMBLE_APPLICATIONS_ARCHIVE"] || join(scratch, "root.tar");
   if (!existsSync(archive)) await makeArchive(archive);
   lab = await upLab({ name, boards: boards.length, voters: boards.length, bramble: true, say: () => {} });
   await Promise.all(

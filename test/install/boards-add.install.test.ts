@@ -47,7 +47,7 @@ afterAll(async () => {
 });
 
 async function bootSystem(suite: string, index: number): Promise<DebianRoot> {
-  const archive = `${process.env["BRAMBLE_DEBIAN_ARCHIVE"] ?? join(scratch, "debian.tar")}.board-${suite}.tar`;
+  const archive = `${process.env["BRAMBLE_DEBIAN_ARCHIVE"] || join(scratch, "debian.tar")}.board-${suite}.tar`;
   if (!existsSync(archive)) await makeBoardArchive(archive, suite);
   const system = await bootDebian(archive, scratch, index);
   systems.push(system);

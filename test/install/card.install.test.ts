@@ -33,7 +33,7 @@ beforeAll(async () => {
   opened.defer(await useAptKey(scratch));
   const flags = ["--arch", "x64", "--out", release, "--compression", "gzip", "--no-figures", "--apt-key", aptKey];
   await runTool([process.execPath, join(repository, "scripts/release.ts"), ...flags]);
-  archive = `${process.env["BRAMBLE_DEBIAN_ARCHIVE"] ?? join(scratch, "debian.tar")}.cloud-init.tar`;
+  archive = `${process.env["BRAMBLE_DEBIAN_ARCHIVE"] || join(scratch, "debian.tar")}.cloud-init.tar`;
   if (!existsSync(archive)) await makeDebianArchive(archive, packages.split(" "), [], "trixie");
   await layLan();
   const [nsenter, network] = onLan;

@@ -31,7 +31,7 @@ afterAll(async () => {
 
 /** Beside the archive that is kept for the next run, if one is. */
 function keptPath(name: string): string {
-  const { BRAMBLE_DEBIAN_ARCHIVE: kept = join(scratch, "debian.tar") } = process.env;
+  const kept = process.env["BRAMBLE_DEBIAN_ARCHIVE"] || join(scratch, "debian.tar");
   return join(dirname(kept), `${name}-${basename(kept)}`);
 }
 

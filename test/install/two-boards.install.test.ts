@@ -33,7 +33,7 @@ const before = new Map<string, readonly string[]>();
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-install-"));
   const release = join(scratch, "release");
-  const archive = process.env["BRAMBLE_DEBIAN_ARCHIVE"] ?? join(scratch, "debian.tar");
+  const archive = process.env["BRAMBLE_DEBIAN_ARCHIVE"] || join(scratch, "debian.tar");
   const flags = ["--arch", process.arch, "--out", release, "--compression", "gzip", "--no-figures"];
   await runTool([join(repository, "node_modules/node/bin/node"), join(repository, "scripts/release.ts"), ...flags]);
   await writeSampleImage(join(release, "hello.tar"));

@@ -68,7 +68,7 @@ async function build(version: string, name: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  const archive = process.env["BRAMBLE_DEBIAN_ARCHIVE"] ?? join(scratch, "debian.tar");
+  const archive = process.env["BRAMBLE_DEBIAN_ARCHIVE"] || join(scratch, "debian.tar");
   await Promise.all([build(old, "old"), build(next, "next"), existsSync(archive) || makeDebianArchive(archive)]);
   await writeSampleImage(join(scratch, "files/hello.tar"));
   await layLan();

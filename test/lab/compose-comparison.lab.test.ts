@@ -22,7 +22,7 @@ import { removeLab } from "./remove-lab.ts";
 const timeout = 1_800_000;
 const chosen = process.env["BRAMBLE_COMPOSE_PROJECTS"];
 const projects = chooseProjects(chosen);
-const compose = process.env["BRAMBLE_COMPOSE"] ?? "/usr/libexec/docker/cli-plugins/docker-compose";
+const compose = process.env["BRAMBLE_COMPOSE"] || "/usr/libexec/docker/cli-plugins/docker-compose";
 /** The answers of this run, where Docker Compose is installed. */
 const answers = new Map<string, Answers>();
 const reports = join(tmpdir(), "compose-comparison");

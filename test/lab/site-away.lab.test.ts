@@ -12,7 +12,7 @@ import { removeLab } from "./remove-lab.ts";
 const name = "test-away";
 const barn = ["b2", "b3", "b4"];
 /** The usual cut outlasts the toleration of pods and a restart of the leader. */
-const cutMs = Number(process.env["BRAMBLE_CUT_SECONDS"] ?? 130) * 1_000;
+const cutMs = Number(process.env["BRAMBLE_CUT_SECONDS"] || 130) * 1_000;
 const stepMsMax = 600_000;
 const patiently = { timeout: 150_000, interval: 5_000 };
 /** The pods that can run only in the barn, each for another reason. */

@@ -11,7 +11,7 @@ import { mirrorOptions } from "../../scripts/image/make-root.ts";
 import { runProgram } from "../../scripts/image/run-program.ts";
 import { addressOf, laptopAddress, type System } from "./systems.ts";
 
-export const cacheDirectory = process.env["BRAMBLE_SYSTEMS_CACHE"] ?? "/var/cache/bramble-virtual-machines";
+export const cacheDirectory = process.env["BRAMBLE_SYSTEMS_CACHE"] || "/var/cache/bramble-virtual-machines";
 
 const basePackages = "systemd-sysv udev dbus kmod openssh-server ca-certificates busybox-static tzdata".split(" ");
 /** What `install.sh` and Bramble may install, beside the engine. */

@@ -12,7 +12,7 @@ const releaseScript = join(import.meta.dirname, "../../scripts/release.ts");
 /** Builds one release for these systems in `out`, and returns its directory: `BRAMBLE_SYSTEMS_RELEASE` if that is set. */
 export async function releaseFor(systems: readonly System[], out: string): Promise<string> {
   const given = process.env["BRAMBLE_SYSTEMS_RELEASE"];
-  if (given !== undefined) return given;
+  if (given) return given;
   await buildRelease(systems, out);
   return out;
 }
