@@ -181,7 +181,7 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
     it.skipIf(version.startsWith("v1.20."))("goes on after an abandoned download", async () => {
       const port = await forwardTo(webServer());
       await (await request(port, "/large")).body?.cancel();
-      // A download takes long enough for the abandoned one's frames to arrive too.
+      // The second download is large, so that frames of the abandoned one arrive before it ends.
       expect(sha(await get(port, "/large"))).toBe(sha(part));
     });
 
@@ -236,8 +236,8 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
     const file = join(fleet.directory, `unplugged-${version}`);
     await writeFile(file, "one\n");
     fleet.board.logs.set("main", file);
-    const command = exec([], ["sleep", "1000"]);
-    const log = kubectl.run(["logs", "-f", "web"]);
+    const command = finished(kubectl.start("exec", "web", "--", "sleep", "1000"));
+    const log = finished(kubectl.start("logs", "-f", "web"));
     await expect.poll(() => fleet.board.openCount).toBe(2);
     fleet.board.unplug("the board b1 has gone: try again when it is back");
     expect(await command).toMatchObject({ code: 1, stderr: expect.stringContaining("the board b1 has gone") });

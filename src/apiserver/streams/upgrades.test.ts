@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { type TLSSocket, connect as tlsConnect } from "node:tls";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { type ClientOptions, WebSocket } from "ws";
 import { SpdyFrameReader } from "./spdy/frame-reader.ts";
 import { SpdyFrameWriter } from "./spdy/frame-writer.ts";
-import type { SpdyFrame } from "./spdy/spdy-frame.ts";
+import { resetStatus, type SpdyFrame } from "./spdy/spdy-frame.ts";
 import { StreamFleet } from "./testing/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
@@ -203,6 +204,29 @@ describe("a SPDY session", () => {
     client.socket.destroy();
   });
 
+  it("closes the pod's connection when the client resets a download, and serves the next", async () => {
+    const server = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const port = String((server.address() as AddressInfo).port);
+    const client = forward();
+    onTestFinished(() => void client.socket.destroy());
+    const connect = async (id: number): Promise<Socket> => {
+      client.open(id - 2, { streamtype: "error", port, requestid: String(id) });
+      client.open(id, { streamtype: "data", port, requestid: String(id) });
+      const [socket] = await once(server, "connection");
+      return socket.on("error", () => {}).resume();
+    };
+
+    const abandoned = await connect(3);
+    abandoned.write(Buffer.alloc(1024 * 1024));
+    await client.nextText(3);
+    client.send({ type: "rstStream", streamId: 3, status: resetStatus.cancel });
+    (await connect(7)).end("hello");
+    expect(await client.nextText(7)).toBe("hello");
+    await expect.poll(() => abandoned.destroyed).toBe(true);
+  });
+
   it("resets streams that make no sense", async () => {
     const client = forward();
     client.open(1, { streamtype: "data", port: "70000", requestid: "0" });
@@ -336,6 +360,14 @@ class SpdyClient {
   async next(): Promise<SpdyFrame | undefined> {
     const { value } = await this.#frames.next();
     return value ?? undefined;
+  }
+
+  /** Returns the text of this stream's next data frame, and drops all frames before it. */
+  async nextText(streamId: number): Promise<string> {
+    for (let frame = await this.next(); frame !== undefined; frame = await this.next()) {
+      if (frame.type === "data" && frame.streamId === streamId) return Buffer.from(frame.bytes).toString();
+    }
+    throw new Error(`the session ended before stream ${streamId} had data`);
   }
 }
 
