@@ -87,7 +87,7 @@ async function release(architecture: Architecture, scratch: string, flags: Flags
   const committed = () => runTool(["git", "-C", root, "log", "-1", "--format=%ct"]);
   // Unpacked sources have no git, and their files have the commit's time.
   const unpacked = () => Math.floor(statSync(join(root, "package.json")).mtimeMs / 1_000);
-  const sourceDateEpoch = Number(process.env["SOURCE_DATE_EPOCH"] ?? (await committed().catch(unpacked)));
+  const sourceDateEpoch = Number(process.env["SOURCE_DATE_EPOCH"] || (await committed().catch(unpacked)));
   const file = await makeDebianPackage(
     { architecture, executable, version: bundledVersion, notices, compression, sourceDateEpoch },
     join(scratch, `${architecture.name}-package`),

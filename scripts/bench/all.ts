@@ -27,7 +27,7 @@ const parts: readonly Part[] = [
 
 /** Where the figures are kept for the next run, unless `--out` names a file. */
 export const lastFigures = join(
-  process.env["XDG_STATE_HOME"] ?? join(homedir(), ".local/state"),
+  process.env["XDG_STATE_HOME"] || join(homedir(), ".local/state"),
   "bramble/benchmarks.json",
 );
 

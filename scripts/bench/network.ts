@@ -15,7 +15,7 @@ import { keepBoardProfiles } from "./profile/profiles.ts";
 import { median } from "./statistics.ts";
 import { bareTunnel, encryptedOverlay, tunnelProcesses } from "./tunnels.ts";
 
-const { BRAMBLE_BENCH_LAB: name = "bench-network" } = process.env;
+const name = process.env["BRAMBLE_BENCH_LAB"] || "bench-network";
 const goals = { tunnel: 0.97, swarm: 1, ingress: 0.9 };
 
 interface Traffic {

@@ -5,7 +5,7 @@ import { leaves } from "./leftovers.ts";
 import { keepBoardProfiles } from "./profile/profiles.ts";
 
 /** Another name keeps two benches apart that run at a time. */
-export const { BRAMBLE_BENCH_LAB: benchLab = "bench" } = process.env;
+export const benchLab = process.env["BRAMBLE_BENCH_LAB"] || "bench";
 
 const sampleDaemonSet = new URL("../../config/samples/hello-daemonset.yaml", import.meta.url).pathname;
 

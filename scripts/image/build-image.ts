@@ -44,7 +44,7 @@ export async function buildImage({ board, out, deb, work, raw, say }: BuildReque
   const image = join(out, `bramble-${board}.img`);
   const log = `${image}.log`;
   writeFileSync(log, "");
-  const workplace = work ?? mkdtempSync(join(process.env["TMPDIR"] ?? tmpdir(), "bramble-image-"));
+  const workplace = work ?? mkdtempSync(join(tmpdir(), "bramble-image-"));
   mkdirSync(workplace, { recursive: true });
   const step = steps(say);
   try {
