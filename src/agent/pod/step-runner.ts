@@ -72,7 +72,7 @@ export class StepRunner {
     this.#attachedSandbox = undefined;
   }
 
-  /** Remembers that the pod has a sandbox, so that it is detached even if the sandbox vanishes. */
+  /** Remembers that the pod has a sandbox, so that the pod is detached even if the sandbox vanishes. */
   recordSandboxes({ sandboxes }: ObservedPod): void {
     if (sandboxes.length > 0) this.#needsDetach = true;
   }

@@ -102,7 +102,7 @@ describe("the cost of an expression", () => {
     const usedMs = measureProcessorMs(() => {
       expect(() => evaluate(text)).toThrow(CostError);
     });
-    // Far less than a leader's heartbeat; without the limit, each takes minutes or all memory.
+    // Without the cost limit, each takes minutes or all memory.
     expect(usedMs).toBeLessThan(5_000);
   });
 

@@ -1,4 +1,4 @@
-/** Runs `work`, and returns the processor time that it took. Unlike wall time, that hardly grows on a busy machine. */
+/** Runs synchronous `work` and returns its CPU time. Unlike wall time, CPU time hardly grows on a busy machine. */
 export function measureProcessorMs(work: () => void): number {
   const before = process.cpuUsage();
   work();

@@ -290,7 +290,7 @@ describe("a fixed address", () => {
     await eventually("the pod answers", () => heard(podOf("b"), question, ["a 10.42.1.3"]), timeoutMs);
   });
 
-  it("on the LAN, once it has moved away, gets a pod's UDP flow from the board's address", async () => {
+  it("on the LAN has a pod's UDP flow masqueraded after this board releases the address", async () => {
     const address = "10.99.0.80";
     await (await createLanAnswers(boardAt(1).run)).hold([address]);
     const question = { protocol: "udp", at: `${address}:8080`, from: 40_057 } as const;
