@@ -10,7 +10,11 @@ mount -t tmpfs board /var/lib/containers
 
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then hierarchies=(/sys/fs/cgroup/); else
   # crun refuses a machine that has controllers in both versions of cgroups, so the board sees only version 1.
-  ! mountpoint -q /sys/fs/cgroup/unified || umount /sys/fs/cgroup/unified
+  if mountpoint -q /sys/fs/cgroup/unified; then
+    umount /sys/fs/cgroup/unified
+    # crun still makes directories here, and systemd mounts /sys/fs/cgroup read-only.
+    mount -t tmpfs board /sys/fs/cgroup/unified
+  fi
   hierarchies=(/sys/fs/cgroup/*/)
 fi
 # Podman has no setting for the parent of its containers' cgroups.
