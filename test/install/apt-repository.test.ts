@@ -34,7 +34,7 @@ async function offeredFile(architecture: string): Promise<string> {
   mkdirSync(join(root, "var/lib/apt/lists"), { recursive: true });
   writeFileSync(
     join(root, "etc/apt/sources.list"),
-    `deb [signed-by=${release}/bramble-keyring.asc] copy:${release} ./`,
+    `deb [signed-by=${release}/bramble-keyring.asc] file:${release} ./`,
   );
   const settings = `Dir "${root}"; Dir::State::status "/dev/null"; Dir::Cache "${root}"; APT::Sandbox::User "root";
     APT::Architecture "${architecture}"; APT::Architectures "${architecture}";`;
