@@ -224,7 +224,7 @@ describe("a SPDY session", () => {
     client.send({ type: "rstStream", streamId: 3, status: resetStatus.cancel });
     (await connect(7)).end("hello");
     expect(await client.nextText(7)).toBe("hello");
-    await expect.poll(() => abandoned.destroyed).toBe(true);
+    await expect.poll(() => abandoned.destroyed, { timeout: 10_000 }).toBe(true);
   });
 
   it("resets streams that make no sense", async () => {

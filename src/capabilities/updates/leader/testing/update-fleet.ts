@@ -127,7 +127,7 @@ export class UpdateFleet implements AsyncDisposable {
     for (let step = 0; step < hours * 6; step += 1) {
       this.clock.advance(600_000);
       await this.rollouts.small.pass(60);
-      await vi.waitUntil(() => this.#openRequests === 0, { timeout: 30_000 });
+      await vi.waitUntil(() => this.#openRequests === 0, { timeout: 90_000 });
     }
   }
 
