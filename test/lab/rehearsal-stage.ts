@@ -235,7 +235,8 @@ export class LabStage implements Stage {
 
   async #run(program: string, args: readonly string[], input = ""): Promise<Answer> {
     let answer: Answer | undefined;
-    const options = { timeout: timeoutMs, killSignal: "SIGINT" } as const;
+    // Some advice saves a file in the working directory.
+    const options = { cwd: labDirectory(this.#lab.record.name), timeout: timeoutMs, killSignal: "SIGINT" } as const;
     const child = execFile(program, [...args, "--kubeconfig", this.#lab.kubeconfig], options, (error, out, err) => {
       answer = { isOk: error === null, text: out + err || (error === null ? "" : messageOf(error)) };
     });
