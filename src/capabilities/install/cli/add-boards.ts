@@ -222,14 +222,16 @@ class Addition {
     // Whoever brings a release has a key of their own for it.
     const ownerKey = flags.release === undefined ? await actions.ensureOwnerKey() : undefined;
     const founded = await this.#forEachBoard([founder], (board) =>
-      this.#joinOrCreateFleet(board, "founding the fleet", {
-        args: ["init", "--fleet", name],
-        ownerKey: ownerKey?.text,
-      }),
+      this.#enterFleet(board, "founding the fleet", { args: ["init", "--fleet", name], ownerKey: ownerKey?.text }),
     );
     if (founded.length === 0)
       throw new UsageError(
         `${founder.destination} could not found the fleet: fix the problem, or leave that board out, and run this command again`,
+      );
+    const running = await this.#forEachBoard(founded, (board) => this.#finishBoard(board, board.plan.node));
+    if (running.length === 0)
+      throw new UsageError(
+        `${founder.destination} has founded the fleet, but could not finish: fix the problem, and run this command again; without that board it would found a second fleet`,
       );
     this.results.ownerKeyPath = ownerKey?.secretPath;
     return connectToFleet({ name, voter: founder.link, known: undefined }, flags, actions, context.io);
@@ -238,17 +240,18 @@ class Addition {
   async #join(board: NewBoard, { control }: Fleet): Promise<void> {
     const { server } = await readVoters(control);
     await withToken(control, async (token) => {
-      await this.#joinOrCreateFleet(board, "joining the fleet", { args: ["join", server], token });
+      await this.#enterFleet(board, "joining the fleet", { args: ["join", server], token });
+      await this.#finishBoard(board, board.plan.node);
     });
   }
 
-  async #joinOrCreateFleet(board: NewBoard, doing: string, entry: FleetEntry): Promise<Board> {
+  async #enterFleet(board: NewBoard, doing: string, entry: FleetEntry): Promise<NewBoard> {
     const { link, plan, facts } = board;
     const address = await chooseAddress(link, facts);
     const args = [...entry.args, "--name", plan.node, ...(address === undefined ? [] : ["--address", address])];
     this.#lines.show(board.destination, doing);
     await enterFleet(link, { ...entry, args });
-    return this.#finishBoard(board, plan.node);
+    return board;
   }
 
   async #finishBoard(board: Board, node: string): Promise<Board> {

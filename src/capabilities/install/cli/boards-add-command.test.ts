@@ -109,6 +109,22 @@ it.each([
   expect(code).toBe(1);
 });
 
+it.each([
+  ["init", "pi@shed could not found the fleet: fix the problem, or leave that board out"],
+  ["status --wait", "pi@shed has founded the fleet, but could not finish"],
+])("tells whether the founder may be left out after bramble %s has failed", async (command, advice) => {
+  const scripts: string[] = [];
+  const run = async (script: string) => {
+    scripts.push(script);
+    return script.includes(command) ? { status: 1, output: "the disk is full" } : { status: 0, output: piFacts };
+  };
+  const { code, err } = await boardsAdd("shed=pi@shed hall=pi@hall", async () => ({ ...shellOf(piFacts), run }));
+  expect(err).toContain("bramble: pi@shed: the disk is full\n");
+  expect(err).toContain(advice);
+  expect(scripts.filter((script) => script.includes("'--name'"))).toHaveLength(1);
+  expect(code).toBe(1);
+});
+
 it("founds no second fleet for a mistyped --fleet", async () => {
   const known = [{ fleet: "home", caSha256: "aa", path: "home.yaml", isChosen: true }];
   const flags = ["--kubeconfig", "home.yaml", "--fleet", "hoem"];
