@@ -8,7 +8,7 @@ import { type CopyReport, serializeCopyReports } from "../../../src/capabilities
 import { copyReportsAnnotation } from "../../../src/capabilities/volumes/contract/volume-names.ts";
 import { StandbyFleet } from "../../support/capabilities/sites/leader/standbys/standby-fleet.ts";
 
-it("the standby keeps the claim's copy, and the volume follows the pod to it without a restart", async () => {
+async function startProtectedPod() {
   const fleet = await StandbyFleet.start(["b1", "b2"]);
   onTestFinished(() => fleet.small.stop());
   const { client, test } = fleet.small;
@@ -39,7 +39,15 @@ it("the standby keeps the claim's copy, and the volume follows the pod to it wit
     const metadata = { annotations: { [copyReportsAnnotation]: serializeCopyReports(new Map([[name, copy]])) } };
     return client.mergePatch(nodeResource, { name: standby }, { metadata });
   };
-  await report({ isKept: true, copy: { epoch: 1 } });
+  return { fleet, order, holder, standby, podUid, readVolume, readPlan, report };
+}
+
+it.each([
+  ["has told of its copy", { isKept: true, copy: { epoch: 1 } }],
+  ["has completed its copy while it was away", { isKept: true }],
+])("the volume follows the pod without a restart to a standby that %s", async (_, lastReport) => {
+  const { fleet, order, holder, standby, podUid, readVolume, readPlan, report } = await startProtectedPod();
+  await report(lastReport);
 
   // The standby's report on the pod arrives before that on the volume.
   fleet.unplug([holder]);
@@ -61,4 +69,21 @@ it("the standby keeps the claim's copy, and the volume follows the pod to it wit
     spec.nodeName,
   ]);
   expect(pods).toEqual([[podUid, undefined, standby]]);
+});
+
+it("the pod leaves a standby that reports no copy when it is asked, and the volume stays", async () => {
+  const { fleet, order, holder, standby, podUid, readPlan, report } = await startProtectedPod();
+  await report({ isKept: true });
+  const isPodKept = async () =>
+    (await fleet.pods()).some(({ metadata }) => metadata.uid === podUid && metadata.deletionTimestamp === undefined);
+
+  fleet.unplug([holder]);
+  fleet.takeOver(order, [standby]);
+  await fleet.until("the leader asks for the copy", async () => (await readPlan())?.stage === "choosing");
+  await fleet.pass(10_000);
+  expect(await isPodKept()).toBe(true);
+  await fleet.pass(10_000);
+  expect(await isPodKept()).toBe(false);
+  await fleet.until("the leader asks no more", async () => (await readPlan())?.stage === undefined);
+  expect((await readPlan())?.source).toBe(holder);
 });

@@ -7,6 +7,7 @@ import { formatTime } from "../../../../api/meta/time.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
 import { formatMoveReason } from "../../contract/volume-names.ts";
+import { mustAskStandby } from "./adoption.ts";
 import { getCopyDamage, moveRefusalReason } from "./damage.ts";
 import {
   boardOfflineMs,
@@ -189,11 +190,11 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   // The request for another claim of the group has already promoted this copy.
   if (facts.promoteTo === plan.source) return { plan, endsRequests: true };
   const { boards, obstacle = "it is offline, or has no complete copy" } = findPromotionCandidates(facts, plan);
-  if (boards.length === 0) {
-    if (facts.promoteTo === undefined) return undefined;
+  if (boards.length === 0 && facts.promoteTo !== undefined) {
     const message = `the copy on ${facts.promoteTo} cannot be promoted: ${obstacle}`;
     return { plan, endsRequests: true, news: { type: "Warning", reason: "PromotionRefused", message } };
   }
+  if (boards.length === 0 && !mustAskStandby(facts, plan)) return undefined;
   if (plan.stage !== "choosing") return { plan: withStage({ ...plan, moveTo: undefined }, "choosing") };
   const board = findBoardWithNewestCopy(facts, plan, boards);
   if (board === undefined) return { plan };

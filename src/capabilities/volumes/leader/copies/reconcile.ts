@@ -40,6 +40,7 @@ import {
   promoteToAnnotation,
 } from "../../contract/volume-names.ts";
 import { copiesFinalizer } from "../claims/names.ts";
+import { isPodBeingAdopted } from "./adoption.ts";
 import {
   type CopyCondition,
   computeCopiedCondition,
@@ -50,7 +51,6 @@ import {
 import { type CopyFacts, isReady, isSourceAvailable } from "./facts.ts";
 import { type FleetObjects, gatherCopyFacts, mayWrite } from "./gather-facts.ts";
 import { type CopyDecision, planCopies } from "./plan.ts";
-import { isPodBeingAdopted } from "./standby.ts";
 
 const again: Outcome = { kind: "after", delayMs: 0 };
 

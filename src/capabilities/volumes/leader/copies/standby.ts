@@ -4,7 +4,7 @@ import { isPromotionOfPlan } from "../../contract/copy-plan.ts";
 import { type CopyFacts, getReport, isReady, type StandbyRoles } from "./facts.ts";
 
 /** Lists the roles for all pods that use a claim of the group. */
-function listRoles(facts: CopyFacts): readonly StandbyRoles[] {
+export function listRoles(facts: CopyFacts): readonly StandbyRoles[] {
   return [facts, ...facts.siblings].flatMap(({ standbys = [] }) => standbys);
 }
 
@@ -76,11 +76,4 @@ export function findBoardWithOutdatedPromotion(facts: CopyFacts, plan: CopyPlan)
   // Putting data aside takes a new epoch, which would end a stage, or outdate the promotion of an unseen standby.
   const mustWait = (plan.takeover ?? plan.stage) !== undefined || (standby && !isReady(facts, standby.board));
   return mustWait ? undefined : [...facts.boards.keys()].find(isOutdated);
-}
-
-/** Whether the pod stays although it is not on the volume's board, because its takeover is being adopted. */
-export function isPodBeingAdopted(facts: CopyFacts, plan: CopyPlan, pod: string | undefined): boolean {
-  if (listRoles(facts).some((roles) => roles.pod === pod && roles.holder === plan.source)) return true;
-  const standby = plan.standby?.pod === pod ? findStandbyWithPod(facts, plan) : undefined;
-  return standby !== undefined && (plan.stage === "choosing" || !isReady(facts, standby));
 }
