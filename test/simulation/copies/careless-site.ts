@@ -142,7 +142,8 @@ export class CarelessSite {
         this.order = { uid: `pod-${++this.#pods}`, holder: source, standby: undefined };
     } else if (order.standby === undefined) {
       const standby = siteBoards.find((board) => board !== order.holder && isReady(board));
-      if (standby !== undefined && isReady(order.holder)) this.order = { ...order, standby };
+      const hasVolumes = this.volumes.sources.every((board) => board === order.holder);
+      if (standby !== undefined && isReady(order.holder) && hasVolumes) this.order = { ...order, standby };
     } else if (isReady(order.standby) && this.#takeovers.get(order)?.has(order.standby))
       this.order = { uid: order.uid, holder: order.standby, standby: undefined };
   }

@@ -87,3 +87,17 @@ it("the pod leaves a standby that reports no copy when it is asked, and the volu
   await fleet.until("the leader asks no more", async () => (await readPlan())?.stage === undefined);
   expect((await readPlan())?.source).toBe(holder);
 });
+
+it("the former holder does not stand by with its older data while the volume has not followed", async () => {
+  const { fleet, order, holder, standby, podUid, report } = await startProtectedPod();
+  await report({ isKept: true, copy: { epoch: 1 } });
+  const readOrder = async () => (await fleet.orders())[0];
+
+  fleet.takeOver(order, [holder, standby]);
+  await fleet.until("the roles have changed", async () => (await readOrder())?.spec.holder === standby);
+  expect((await readOrder())?.spec.standby).toBeUndefined();
+  expect((await readOrder())?.status.message).toContain(`the claim data has not followed the pod to ${standby} yet`);
+
+  await report({ promoted: { epoch: 2, pod: podUid } });
+  await fleet.until("the former holder stands by", async () => (await readOrder())?.spec.standby === holder);
+});

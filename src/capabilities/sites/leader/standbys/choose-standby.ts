@@ -4,6 +4,7 @@ import { firstReleases, lacksFeature } from "../../../../api/declared-features.t
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
 import { formatBoardNames } from "../../../../lib/board-names.ts";
 import type { Filter, Placement } from "../../../../scheduler/candidate.ts";
 import { fitsOnBoard, planPlacement } from "../../../../scheduler/plan.ts";
@@ -82,6 +83,12 @@ function listPossibleBoards(facts: ChoiceFacts): readonly Node[] | Problem {
   const problems = upgraded.map((node) => findClaimsProblem(claims, classes, node));
   const allowed = upgraded.filter((_, index) => problems[index] === undefined);
   if (allowed.length === 0 && problems[0] !== undefined) return problems[0];
+  // The board that still has the volume would take the pod back with the data from before the takeover.
+  const left = claims.find(({ volume }) => volume.metadata.labels?.[boardLabel] !== holder);
+  if (left !== undefined) {
+    const message = `the claim ${left.claim.metadata.name} has not followed the pod to ${holder} yet: see the claim's conditions`;
+    return { reason: "Preparing", message };
+  }
   const online = allowed.filter(isNodeReady);
   if (online.length > 0) return online;
   return { reason: offlineReason, message: `the boards that could stand by are offline: ${formatNodeNames(allowed)}` };
