@@ -45,20 +45,16 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       },
     ],
   },
-  // A volume without copies whose directory is missing begins again, empty.
+  // A volume whose directory is missing begins again, empty.
   "empty-start": {
     story: /starts on b\d with an empty volume/,
     substitutions: [
       {
-        file: "src/capabilities/volumes/contract/volume-creation.ts",
-        from: "volume.metadata.annotations?.[createdAnnotation] !== undefined || ",
-        to: "",
-      },
-      {
         file: "src/capabilities/volumes/board/volume-directories.ts",
-        from: ' || own !== undefined || marker === "unreadable" ?',
-        to: " ?",
+        from: 'hadDirectory(volume) || own !== undefined || marker === "unreadable" ?',
+        to: "false ?",
       },
+      startsOnAnyData,
     ],
   },
   // Deleting a PersistentVolume gives up its data and its copies, whatever its policy.
