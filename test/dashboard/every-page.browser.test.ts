@@ -40,7 +40,8 @@ it.each(everyPage)("the page $name passes axe in light and dark, and fits every 
   await expectGuide(page);
   for (const size of windowSizes) {
     await page.setViewportSize(size);
-    expect(await page.evaluate("document.documentElement.scrollWidth"), "the width").toBeLessThanOrEqual(size.width);
+    // A chart takes its new width in the next frame.
+    await expect.poll(() => page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(size.width);
     expect(await page.evaluate(misplaced), `at ${size.width} px`).toEqual([]);
   }
   await page.emulateMedia({ colorScheme: "dark" });
