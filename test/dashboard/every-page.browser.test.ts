@@ -41,7 +41,8 @@ it.each(everyPage)("the page $name passes axe in light and dark, and fits every 
   for (const size of windowSizes) {
     await page.setViewportSize(size);
     // A chart takes its new width in the next frame.
-    await expect.poll(() => page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(size.width);
+    await page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))");
+    expect(await page.evaluate("document.documentElement.scrollWidth"), "the width").toBeLessThanOrEqual(size.width);
     expect(await page.evaluate(misplaced), `at ${size.width} px`).toEqual([]);
   }
   await page.emulateMedia({ colorScheme: "dark" });
