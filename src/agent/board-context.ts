@@ -122,6 +122,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
     ...options,
     slice: {
       applyMessage: take,
+      nodeArcs: () => slice.nodeArcs(),
       get digest() {
         return slice.digest;
       },

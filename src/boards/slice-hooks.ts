@@ -29,6 +29,11 @@ export interface SliceHooks {
   shareKinds?(share: ShareKind): void;
   /** The keys of the Service's annotations that boards need. */
   serviceAnnotations?(service: Service): readonly string[];
+  /**
+   * Whether boards use all endpoints of this Service, whatever its traffic policy. The answer may change only with an
+   * object of its namespace whose kind is registered by `shareKinds`.
+   */
+  usesEndpointsOf?(service: Service): boolean;
   /** Whether the board runs a proxy, which NetworkPolicies can name as a peer. */
   hasProxy?(node: Node): boolean;
   /** The annotations that boards set on their own Nodes. All others are dropped from their reports. */

@@ -20,11 +20,12 @@ import { partQuestionSchema } from "../protocol/slice-parts.ts";
 import { FleetSender } from "./fleet-part/fleet-sender.ts";
 import { FleetStream } from "./fleet-part/fleet-stream.ts";
 import { feedFromInformers } from "./fleet-part/informed-stream.ts";
+import { listPeerTopics } from "./fleet-part/policy-peers.ts";
 import { type PresenceChannel, reportPresence } from "./presence/presence-reporter.ts";
 import { wireGuardKeysOf } from "./reports/plan.ts";
 import { ReportReceiver } from "./reports/report-receiver.ts";
 import { informerSource } from "./slice/informer-source.ts";
-import { listPodsOfSlice } from "./slice/plan.ts";
+import { listPodsOfSlice, listPoliciesOfPods } from "./slice/plan.ts";
 import type { FleetVoter } from "./slice/reductions.ts";
 import { SharedRead } from "./slice/shared-read.ts";
 import { SliceSender } from "./slice/slice-sender.ts";
@@ -60,10 +61,12 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const voters = () => options.voters().filter(({ role }) => role !== "learner");
   const onTouched = (board: string | undefined) => {
     slices.scheduleUpdate(board);
-    if (board !== undefined)
-      for (const other of hooks.flatMap((each) => each.boardsHoldingPodsOf?.(board) ?? []))
-        slices.scheduleUpdate(other);
-    fleet.podsChanged();
+    if (board === undefined) return;
+    fleet.podsChanged(board);
+    for (const other of hooks.flatMap((each) => each.boardsHoldingPodsOf?.(board) ?? [])) {
+      slices.scheduleUpdate(other);
+      fleet.podsChanged(other);
+    }
   };
   const touch = (boards: readonly string[]) => new Set(boards).forEach(onTouched);
   const touchAll = () => onTouched(undefined);
@@ -104,6 +107,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
     stream,
     caughtUp: feedFromInformers(stream, informers, hooks, () => fleet.scheduleFlush()),
     namespacesOn: (board) => new Set(listPodsOfSlice(board, source).map(({ metadata }) => metadata.namespace ?? "")),
+    topicsOf: (board) => listPeerTopics(listPoliciesOfPods(listPodsOfSlice(board, source), source)),
     clock,
   });
   const cachedPod = (namespace: string, name: string) => pods.cache.get(`${namespace}/${name}`);
@@ -117,6 +121,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
       const body: unknown = JSON.parse(new TextDecoder().decode(payload));
       if (kind === "hello") {
         const hello = helloSchema.parse(body);
+        links.setPacking?.(board, hello.takesPacked === true);
         desk.startSession(board, hello.session);
         slices.startSession(board, hello);
         if (hello.fleet !== undefined) fleet.startSession(board, hello.fleet);
@@ -143,6 +148,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   });
   links.onPresence((board, connected) => {
     if (connected) return;
+    links.setPacking?.(board, false);
     slices.endSession(board);
     fleet.endSession(board);
     desk.endSession(board);

@@ -32,6 +32,8 @@ export const fleetHeldSchema = z.object({
   revisions: z.record(z.string(), z.string()),
   /** Whether the link is metered. Changes that do not concern the board's pods may then be batched. */
   metered: z.boolean().optional(),
+  /** Whether the board takes patches of endpoints, and does without entries that it cannot use. */
+  takesPatches: z.boolean().optional(),
 });
 export type FleetHeld = z.infer<typeof fleetHeldSchema>;
 
@@ -44,6 +46,10 @@ export const helloSchema = z.object({
   fleet: fleetHeldSchema.optional(),
   /** Whether the board accepts large slices in parts (`slice-parts.ts`). Older boards need them whole. */
   takesParts: z.boolean().optional(),
+  /** Whether the board's link unpacks compressed messages. */
+  takesPacked: z.boolean().optional(),
+  /** The digests of the slice's Nodes by arcs (`fleet-digest.ts`), so that only those that differ are sent. */
+  nodeArcs: z.array(digest).max(64).optional(),
 });
 export type Hello = z.infer<typeof helloSchema>;
 
@@ -51,7 +57,16 @@ export type Hello = z.infer<typeof helloSchema>;
 export const sliceMessageSchema = z.discriminatedUnion("type", [
   /** The board's slice is current. */
   z.object({ type: z.literal("current"), session, sequence, digest, timeMs }),
-  z.object({ type: z.literal("whole"), session, sequence, digest, timeMs, objects: z.array(apiObject) }),
+  z.object({
+    type: z.literal("whole"),
+    session,
+    sequence,
+    digest,
+    timeMs,
+    /** The answer to `nodeArcs`: `objects` has the Nodes of these arcs only, and the board keeps its others. */
+    sentArcs: z.array(z.int()).optional(),
+    objects: z.array(apiObject),
+  }),
   z.object({
     type: z.literal("change"),
     session,
@@ -157,6 +172,8 @@ export type DownKind = (typeof downKinds)[number];
 
 /** The board's end of its one connection; the home voter behind it may change at any time. */
 export interface AgentLink {
+  /** Whether the voter may compress its messages. The link hands them on unpacked. */
+  readonly takesPacked?: boolean;
   /** Resolves when the broker has acknowledged the message. Rejects if the link is down. */
   send(kind: UpKind, payload: Uint8Array): Promise<void>;
   onMessage(handler: (kind: DownKind, payload: Uint8Array) => void): void;
@@ -175,6 +192,8 @@ export interface BoardLinks {
   send(node: string, kind: DownKind, payload: Uint8Array): void;
   onMessage(handler: (node: string, kind: UpKind, payload: Uint8Array) => void): void;
   onPresence(handler: (node: string, connected: boolean) => void): void;
+  /** Sets whether messages to the board are compressed. */
+  setPacking?(node: string, isPacking: boolean): void;
   /** Boards connected to this broker now. */
   readonly connected: ReadonlySet<string>;
   /**

@@ -4,6 +4,7 @@
  * equal ranges (arcs). Each arc has its own digest, so two sides can find where they differ.
  */
 import { fnv1a } from "../lib/fnv.ts";
+import { type SliceObject, sliceKey } from "./board-link.ts";
 
 export const ringLength = 2 ** 32;
 export const arcCount = 64;
@@ -26,6 +27,15 @@ export function arcStart(arc: number): number {
 export class FleetDigest {
   /** Two 32-bit halves per arc: the XOR of its entries' hashes, which does not depend on their order. */
   readonly #halves = new Uint32Array(2 * arcCount);
+
+  /** The digest of all entries of these digests, which have none in common. */
+  static join(digests: readonly FleetDigest[]): FleetDigest {
+    const joined = new FleetDigest();
+    for (const digest of digests) {
+      for (const [at, half] of digest.#halves.entries()) joined.#halves[at] = (joined.#halves[at] ?? 0) ^ half;
+    }
+    return joined;
+  }
 
   /** Adds an entry to the digest, or removes it if it is already included. */
   toggleEntry(key: string, version: string): void {
@@ -51,6 +61,13 @@ export class FleetDigest {
       return toHex32(this.#halves[2 * arc] ?? 0) + toHex32(this.#halves[2 * arc + 1] ?? 0);
     });
   }
+}
+
+/** The digests of the arcs at half their length, for a slice's Nodes: the slice's own digest checks the result. */
+export function shortArcsOf(objects: Iterable<SliceObject>): readonly string[] {
+  const digest = new FleetDigest();
+  for (const object of objects) digest.toggleEntry(sliceKey(object), object.metadata.resourceVersion);
+  return digest.arcs.map((arc) => arc.slice(0, 8));
 }
 
 /** MurmurHash3's finalizer. FNV-1a alone gives similar texts similar hashes, which XOR would cancel out. */

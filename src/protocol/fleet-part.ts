@@ -1,5 +1,5 @@
 /**
- * The part of the fleet's state that every board gets: Services and their endpoints, with the fields that boards need
+ * The part of the fleet's state that boards share: Services and their endpoints, with the fields that boards need
  * (`down/fleet`).
  *
  * A voter numbers the changes, the same for all of its boards. A board names its last number in `hello`, and gets the
@@ -8,6 +8,7 @@
  */
 import { z } from "zod";
 import { apiObject, fleetHeldSchema, type SliceObject } from "./board-link.ts";
+import { endpointPatchSchema } from "./endpoint-patch.ts";
 import { arcCount, ringLength } from "./fleet-digest.ts";
 
 /**
@@ -58,6 +59,8 @@ export const fleetMessageSchema = z.discriminatedUnion("type", [
     upserts: z.array(apiObject),
     /** The keys of the removed objects; see `sliceKey`. */
     removes: z.array(z.string()),
+    /** Only for a board that has declared `takesPatches`. */
+    patches: z.array(endpointPatchSchema).optional(),
   }),
 ]);
 export type FleetMessage = z.infer<typeof fleetMessageSchema>;

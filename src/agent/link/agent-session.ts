@@ -34,7 +34,7 @@ const helloAgain = { delayMsMin: 1_000, delayMsMax: 60_000 };
 
 export interface SessionOptions {
   readonly link: AgentLink;
-  readonly slice: Pick<SliceHolder, "digest" | "applyMessage">;
+  readonly slice: Pick<SliceHolder, "digest" | "nodeArcs" | "applyMessage">;
   readonly version: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -116,7 +116,7 @@ export class AgentSession {
 
   #startSession(): void {
     if (this.#ended || !this.#connected) return;
-    const { random, slice, version, fleetHeld } = this.#options;
+    const { random, link, slice, version, fleetHeld } = this.#options;
     this.#session = `${random.below(2 ** 32).toString(16)}${random.below(2 ** 32).toString(16)}`;
     this.#sliceNext = undefined;
     this.#reportSequence = -1;
@@ -129,6 +129,9 @@ export class AgentSession {
       version,
       fleet: fleetHeld(),
       takesParts: true,
+      takesPacked: link.takesPacked,
+      // After a failure the board asks for all Nodes, in case their short digests have misled the voter.
+      nodeArcs: this.#failures === 0 ? slice.nodeArcs() : undefined,
     } satisfies Hello);
   }
 

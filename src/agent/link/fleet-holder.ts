@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import { type FleetHeld, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { applyPatch, isPatchable, type PatchableSlice } from "../../protocol/endpoint-patch.ts";
 import { arcStart, FleetDigest, ringPositionOf } from "../../protocol/fleet-digest.ts";
 import type { FleetChange, FleetMessage, FleetQuestion, RingRange } from "../../protocol/fleet-part.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
@@ -18,6 +19,8 @@ export class FleetHolder {
   readonly #isMetered: boolean;
   /** The resource version of each object, by `sliceKey`. */
   readonly #versions = new Map<string, string>();
+  /** The EndpointSlices of which the voter sends single endpoints, by `sliceKey`. */
+  readonly #patchable = new Map<string, PatchableSlice>();
   readonly #digest = new FleetDigest();
   #revisions: Readonly<Record<string, string>> = {};
   /** The position in the voter's stream; undefined until a voter has sent one. */
@@ -78,6 +81,11 @@ export class FleetHolder {
     }
   }
 
+  /** Call this for a message that cannot be read, because it may have been a change. */
+  noteUnreadable(): void {
+    this.#requestComparison();
+  }
+
   /**
    * Writes a change to disk. Changes of endpoints and policy peers wait for the next write that is needed anyway, so
    * that pods on other boards do not wear out this board's SD card.
@@ -116,7 +124,12 @@ export class FleetHolder {
     if (sequence < this.#position.sequence) return noChange;
     this.#position = { epoch, sequence };
     this.#revisions = revisions;
-    const change = this.#apply(message);
+    // The digest shows if a slice is missing, unless it is among the ranges that the board has asked for.
+    const patched = (message.patches ?? []).flatMap((patch) => {
+      const slice = this.#patchable.get(patch.key);
+      return slice === undefined ? [] : [applyPatch(slice, patch)];
+    });
+    const change = this.#apply({ upserts: [...message.upserts, ...patched], removes: message.removes });
     const isInStep = this.#question !== undefined || digest === undefined || digest === this.#digest.whole;
     // The sequence numbers agree but the digests do not. Comparing the entries shows where they differ.
     if (!isInStep) this.#position = undefined;
@@ -142,6 +155,7 @@ export class FleetHolder {
       digest: this.#digest.whole,
       position: this.#position,
       revisions: this.#revisions,
+      takesPatches: true,
       ...(this.#isMetered && { metered: true }),
     };
   }
@@ -149,13 +163,16 @@ export class FleetHolder {
   /** Applies the change, and returns only the entries that really changed. */
   #apply({ upserts, removes }: FleetChange): FleetChange {
     return {
-      removes: removes.filter((key) => this.#setVersion(key, undefined)),
-      upserts: upserts.filter((object) => this.#setVersion(sliceKey(object), object.metadata.resourceVersion)),
+      removes: removes.filter((key) => this.#setEntry(key, undefined)),
+      upserts: upserts.filter((object) => this.#setEntry(sliceKey(object), object)),
     };
   }
 
-  #setVersion(key: string, version: string | undefined): boolean {
+  #setEntry(key: string, object: SliceObject | undefined): boolean {
     const before = this.#versions.get(key);
+    const version = object?.metadata.resourceVersion;
+    if (object !== undefined && isPatchable(object)) this.#patchable.set(key, object);
+    else this.#patchable.delete(key);
     if (before === version) return false;
     if (before !== undefined) this.#digest.toggleEntry(key, before);
     if (version === undefined) this.#versions.delete(key);

@@ -5,7 +5,12 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Random } from "../../lib/random.ts";
 import type { AgentLink, FleetHeld } from "../../protocol/board-link.ts";
-import { type FleetChange, type FleetQuestion, fleetMessageSchema } from "../../protocol/fleet-part.ts";
+import {
+  type FleetChange,
+  type FleetMessage,
+  type FleetQuestion,
+  fleetMessageSchema,
+} from "../../protocol/fleet-part.ts";
 import type { FleetHolder } from "./fleet-holder.ts";
 
 /** Interval between repeated requests: messages may be lost, and the voter may be waiting for its own state. */
@@ -57,7 +62,7 @@ export class FleetSession {
   async #handleMessage(payload: Uint8Array): Promise<void> {
     const { holder, log, onChange, onInStep } = this.#options;
     try {
-      const change = holder.applyMessage(fleetMessageSchema.parse(JSON.parse(new TextDecoder().decode(payload))));
+      const change = holder.applyMessage(this.#readMessage(payload));
       if (holder.question !== this.#asked) this.#sendRequest(0);
       const isNew = change.upserts.length + change.removes.length > 0;
       // Notifies before the disk write, which may be slow and only matters for the next start.
@@ -66,6 +71,17 @@ export class FleetSession {
       if (isNew) await holder.save(change);
     } catch (error) {
       log.error("cannot process the Services and endpoints from the voter", { error: messageOf(error) });
+    }
+  }
+
+  #readMessage(payload: Uint8Array): FleetMessage {
+    const { holder } = this.#options;
+    try {
+      return fleetMessageSchema.parse(JSON.parse(new TextDecoder().decode(payload)));
+    } catch (error) {
+      holder.noteUnreadable();
+      if (holder.question !== this.#asked) this.#sendRequest(0);
+      throw error;
     }
   }
 

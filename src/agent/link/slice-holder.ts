@@ -1,8 +1,12 @@
 /** The board's slice in memory and on disk, and the effect of the voter's messages on it. */
 import { type SliceMessage, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { arcOf, ringPositionOf, shortArcsOf } from "../../protocol/fleet-digest.ts";
 import type { SliceStore } from "../ports/slice-store.ts";
 import type { SliceObjects } from "../slice/slice-view.ts";
 import { SliceInventory } from "./slice-inventory.ts";
+
+/** Fewer Nodes cost hardly more than their digests. */
+const comparedNodesMin = 10;
 
 export class SliceHolder {
   readonly #store: SliceStore;
@@ -36,6 +40,12 @@ export class SliceHolder {
     return this.#digest;
   }
 
+  /** See `Hello.nodeArcs`. */
+  nodeArcs(): string[] | undefined {
+    const nodes = this.#nodes();
+    return nodes.length < comparedNodesMin ? undefined : [...shortArcsOf(nodes)];
+  }
+
   /**
    * Applies the next message, and writes only changes to disk. `inStep` tells whether the board now has the same slice
    * as the voter. If not, it must request the whole slice.
@@ -44,9 +54,12 @@ export class SliceHolder {
     if (message.type === "current") return { changed: false, inStep: message.digest === this.#digest };
     if (message.digest === this.#digest) return { changed: false, inStep: true };
     if (message.type === "whole") {
-      await this.#store.replace(message.objects);
+      const { sentArcs } = message;
+      const kept = this.#nodes().filter((node) => sentArcs?.includes(arcOf(ringPositionOf(sliceKey(node)))) === false);
+      const objects = new Map([...kept, ...message.objects].map((object) => [sliceKey(object), object]));
+      await this.#store.replace(Array.from(objects.values()));
       this.#known = true;
-      this.#setObjects(new Map(message.objects.map((object) => [sliceKey(object), object])));
+      this.#setObjects(objects);
     } else {
       if (!this.#known) return { changed: false, inStep: false };
       const next = new Map(this.#objects);
@@ -63,6 +76,10 @@ export class SliceHolder {
       this.#digest = this.#inventory.digest;
     }
     return { changed: true, inStep: message.digest === this.#digest };
+  }
+
+  #nodes(): readonly SliceObject[] {
+    return Array.from(this.#objects.values()).filter(({ kind }) => kind === "Node");
   }
 
   #setObjects(objects: Map<string, SliceObject>): void {

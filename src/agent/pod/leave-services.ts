@@ -5,8 +5,8 @@ import { type Clock, delay } from "../../lib/clock.ts";
 import type { AgentContext } from "../agent-context.ts";
 
 /**
- * Additional time for other boards: they receive the change at the same moment, but may be slower to update their
- * rules.
+ * Additional time for other boards: they receive the change up to half a second later, and may be slower to update
+ * their rules.
  */
 const otherBoardsMs = 2_000;
 /** Longest wait, because a pod must be able to end even if no leader updates the endpoints. */

@@ -36,6 +36,15 @@ describe("ServicePublisher", () => {
     expect(told).toHaveLength(1);
   });
 
+  it("lets a pod wait for its clients if only this board leads to it, and the fleet names no endpoint", () => {
+    const { teller, wants } = start();
+    const { metadata, ...service } = makeService("web", { spec: { internalTrafficPolicy: "Local" } });
+    teller.fleetChanged({ upserts: [{ ...service, metadata: { ...metadata, resourceVersion: "1" } }], removes: [] });
+    wants({ ...pod, metadata: { ...pod.metadata, labels: { app: "web" } } });
+    teller.podSeen("uid-web", running);
+    expect(teller.leavesServices("uid-web")).toBeInstanceOf(Promise);
+  });
+
   it("tells when a pod has left its Services: once the fleet calls it terminating", async () => {
     const { teller, wants } = start();
     const web = { ...pod, metadata: { ...pod.metadata, labels: { app: "web" } } };

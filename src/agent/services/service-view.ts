@@ -134,6 +134,9 @@ export class ServiceView {
     let standing: "leaving" | undefined;
     for (const [key, service] of this.#services) {
       if (!isSelectedBy(service, pod)) continue;
+      // The voter may send no endpoints of a Service that each board serves alone, but it has clients on this board.
+      if (service.spec.internalTrafficPolicy === "Local" && endpointState(service.spec, pod).serving)
+        standing = "leaving";
       for (const endpoint of this.#fleetEndpointsOf(key)) {
         if (endpoint.address !== address || !endpoint.serving) continue;
         if (!endpoint.terminating) return "offered";

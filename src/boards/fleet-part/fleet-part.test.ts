@@ -4,6 +4,7 @@ import { FleetWires, type WiredBoard, type WiredVoter } from "../../../test/supp
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { FleetDigest } from "../../protocol/fleet-digest.ts";
 import { fleetMessageBytesMax } from "../../protocol/fleet-part.ts";
+import { wholeView } from "./board-view.ts";
 
 const entry = (kind: string, name: string, version: number, size = 0): SliceObject => ({
   apiVersion: "v1",
@@ -17,7 +18,7 @@ const many = (count: number, size = 0) => Array.from({ length: count }, (_, at) 
 function expectInStep(board: WiredBoard, { stream }: WiredVoter): void {
   const digest = new FleetDigest();
   for (const [key, version] of board.held) digest.toggleEntry(key, version);
-  expect(digest.whole).toBe(stream.digest);
+  expect(digest.whole).toBe(stream.digestFor(wholeView));
 }
 
 describe("the fleet part between voters and boards", () => {
@@ -189,7 +190,7 @@ describe("the fleet part between voters and boards", () => {
     await wires.pass();
     expect(wires.sent).toHaveLength(2);
     voter.namespaces.add("elsewhere");
-    voter.sender.podsChanged();
+    voter.sender.podsChanged("b1");
     await wires.pass();
     expect(wires.sent).toHaveLength(3);
     await wires.pass(60_000);

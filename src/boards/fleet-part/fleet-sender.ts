@@ -1,18 +1,25 @@
-/** Sends Services and endpoints to the boards connected here. Boards that are equally up to date share one encoding. */
+/** Sends the fleet part to the boards connected here. Boards with the same view and the same state share one encoding. */
 import type { Clock } from "../../lib/clock.ts";
 import type { BoardLinks, FleetHeld } from "../../protocol/board-link.ts";
 import type { FleetMessage, FleetQuestion } from "../../protocol/fleet-part.ts";
-import { encodeJson, type FleetStream } from "./fleet-stream.ts";
+import { type BoardView, WantedTopics, wholeView } from "./board-view.ts";
+import { encodeJson } from "./fleet-entries.ts";
+import type { FleetStream, SentState } from "./fleet-stream.ts";
+import { FlushTimer } from "./flush-timer.ts";
 
-/** Delay that collects changes before they are sent: a rollout often changes an EndpointSlice several times. */
-const gatherMs = 10;
+/** As for slices, so that a pod's peers arrive together with the pod. */
+const gatherPodsMs = 10;
 const gatherMeteredMs = 60_000;
 
 interface Follower {
   readonly ended: AbortController;
   readonly isMetered: boolean;
-  /** Number of the last change that was sent to the board; undefined until its `hello` is answered. */
-  sentSequence: number | undefined;
+  /** Undefined for a board of an earlier release, which gets everything. */
+  readonly topics: WantedTopics | undefined;
+  /** Whether the board's pods may have changed since its topics were computed. */
+  areTopicsDue: boolean;
+  /** Undefined until the board's `hello` is answered. */
+  sent: SentState | undefined;
 }
 
 export interface FleetSenderOptions {
@@ -24,26 +31,40 @@ export interface FleetSenderOptions {
   readonly caughtUp: (revisions: Readonly<Record<string, string>>, signal: AbortSignal) => Promise<void>;
   /** Namespaces in which the board has pods, or stands by for one. */
   readonly namespacesOn: (board: string) => ReadonlySet<string>;
+  /** The topics of the entries that the board can use, besides those that all boards get. */
+  readonly topicsOf: (board: string) => ReadonlySet<string>;
   readonly clock: Clock;
 }
 
 export class FleetSender {
   readonly #options: FleetSenderOptions;
   readonly #followers = new Map<string, Follower>();
-  #cancelFlush: (() => void) | undefined;
+  readonly #timer: FlushTimer;
+  /** The number of the last change at the last flush. */
+  #flushedSequence = 0;
+  /** The boards whose pods have changed, and that wait for a look at what they need now. */
+  readonly #touched = new Set<string>();
+  #cancelPodsFlush: (() => void) | undefined;
   #cancelMeteredFlush: (() => void) | undefined;
 
   constructor(options: FleetSenderOptions) {
     this.#options = options;
+    this.#timer = new FlushTimer(options.clock, () => {
+      this.#flushedSequence = options.stream.sequence;
+      this.#flush(this.#followers.keys());
+    });
   }
 
   /** Starts sending to a board that has sent `hello` or has missed a message. */
   startSession(board: string, held: FleetHeld): void {
+    const topics = held.takesPatches === true ? (this.#followers.get(board)?.topics ?? new WantedTopics()) : undefined;
     this.endSession(board);
     const follower: Follower = {
       ended: new AbortController(),
       isMetered: held.metered === true,
-      sentSequence: undefined,
+      topics,
+      areTopicsDue: true,
+      sent: undefined,
     };
     this.#followers.set(board, follower);
     const { signal } = follower.ended;
@@ -55,10 +76,12 @@ export class FleetSender {
   }
 
   answer(board: string, question: FleetQuestion): void {
+    const { stream } = this.#options;
+    const sent = this.#followers.get(board)?.sent;
     if (question.type === "compare") this.startSession(board, question.held);
     // Ignores a request from another voter's epoch: the board has sent a new `hello` since then.
-    else if (this.#followers.get(board)?.sentSequence !== undefined && question.epoch === this.#options.stream.epoch)
-      this.#send(board, [this.#options.stream.rangesMessage(question.ranges)]);
+    else if (sent !== undefined && question.epoch === stream.epoch)
+      this.#send(board, [stream.rangesMessage(question.ranges, sent.view)]);
   }
 
   endSession(board: string): void {
@@ -68,71 +91,108 @@ export class FleetSender {
 
   endAll(): void {
     for (const board of Array.from(this.#followers.keys())) this.endSession(board);
-    this.#cancelFlush?.();
+    this.#timer.cancel();
+    this.#cancelPodsFlush?.();
     this.#cancelMeteredFlush?.();
-    this.#cancelFlush = this.#cancelMeteredFlush = undefined;
+    this.#cancelPodsFlush = this.#cancelMeteredFlush = undefined;
   }
 
   /** Schedules sending the latest changes of the stream. */
   scheduleFlush(): void {
-    this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => {
-      this.#cancelFlush = undefined;
-      this.#flush(({ isMetered }, board) => !isMetered || this.#hasRelevantChanges(board));
-    });
+    this.#timer.schedule(this.#options.stream.urgentSequence > this.#flushedSequence);
   }
 
-  /** The namespaces of the board's pods may have changed. */
-  podsChanged(): void {
-    if (this.#cancelMeteredFlush !== undefined) this.scheduleFlush();
+  /** The board's pods, or their NetworkPolicies, may have changed. */
+  podsChanged(board: string): void {
+    const follower = this.#followers.get(board);
+    if (follower === undefined) return;
+    follower.areTopicsDue = true;
+    const waitsForChanges = follower.isMetered && this.#cancelMeteredFlush !== undefined;
+    if (!this.#options.stream.hasAudiences && !waitsForChanges) return;
+    this.#touched.add(board);
+    this.#cancelPodsFlush ??= this.#options.clock.after(gatherPodsMs, () => {
+      this.#cancelPodsFlush = undefined;
+      const boards = Array.from(this.#touched);
+      this.#touched.clear();
+      this.#flush(boards);
+    });
   }
 
   #answerHello(board: string, follower: Follower, held: FleetHeld): void {
     const { stream } = this.#options;
     if (follower.ended.signal.aborted) return;
-    follower.sentSequence = stream.sequence;
-    const { position } = held;
-    if (held.digest === stream.digest) this.#send(board, [stream.currentMessage()]);
-    else if (position !== undefined && position.sequence < stream.sequence && stream.hasChangesAfter(position))
-      this.#send(board, stream.changesAfter(position.sequence));
-    else this.#send(board, [stream.arcsMessage()]);
+    const view = this.#viewOf(board, follower);
+    follower.sent = this.#presentState(view);
+    if (held.digest === stream.digestFor(view)) {
+      this.#send(board, [stream.currentMessage(view)]);
+      return;
+    }
+    // If the board had another view, the digest behind the changes tells it so.
+    const sequence = held.position && stream.hasChangesAfter(held.position) ? held.position.sequence : stream.sequence;
+    const changes = stream.changesAfter({ sequence, checkedSequence: sequence, view }, view);
+    this.#send(board, changes.length > 0 ? changes : [stream.arcsMessage(view)]);
   }
 
-  /** Sends changes at once to the boards that `isDue` selects, and to the other (metered) boards within a minute. */
-  #flush(isDue: (follower: Follower, board: string) => boolean): void {
-    const { stream, clock } = this.#options;
-    const messages = new Map<number, readonly Uint8Array[]>();
-    for (const [board, follower] of this.#followers) {
-      const { sentSequence } = follower;
-      if (sentSequence === undefined || sentSequence === stream.sequence) continue;
-      if (!isDue(follower, board)) {
-        this.#cancelMeteredFlush ??= clock.after(gatherMeteredMs, () => {
-          this.#cancelMeteredFlush = undefined;
-          this.#flush(() => true);
-        });
+  /** Sends these boards what they lack. A metered board waits up to a minute for changes that do not concern its pods. */
+  #flush(boards: Iterable<string>, { isMeteredDue = false } = {}): void {
+    const { stream, links } = this.#options;
+    const encodings = new Map<string, readonly Uint8Array[]>();
+    for (const board of boards) {
+      const follower = this.#followers.get(board);
+      const sent = follower?.sent;
+      if (follower === undefined || sent === undefined) continue;
+      const view = this.#viewOf(board, follower);
+      if (view === sent.view && sent.checkedSequence === stream.sequence) continue;
+      if (view === sent.view && follower.isMetered && !isMeteredDue && !this.#concernsPods(board, sent)) {
+        this.#scheduleMeteredFlush();
         continue;
       }
-      const encoded = messages.get(sentSequence) ?? this.#messagesSince(sentSequence).map(encodeJson);
-      messages.set(sentSequence, encoded);
-      follower.sentSequence = stream.sequence;
-      for (const payload of encoded) this.#options.links.send(board, "fleet", payload);
+      const id = [sent.sequence, sent.checkedSequence, sent.view.id, view.id].join("\n");
+      const encoded = encodings.get(id) ?? this.#messagesSince(sent, view).map(encodeJson);
+      encodings.set(id, encoded);
+      follower.sent = { ...this.#presentState(view), ...(encoded.length === 0 && { sequence: sent.sequence }) };
+      for (const payload of encoded) links.send(board, "fleet", payload);
     }
   }
 
-  #messagesSince(sentSequence: number): readonly FleetMessage[] {
+  #scheduleMeteredFlush(): void {
+    this.#cancelMeteredFlush ??= this.#options.clock.after(gatherMeteredMs, () => {
+      this.#cancelMeteredFlush = undefined;
+      this.#flush(this.#followers.keys(), { isMeteredDue: true });
+    });
+  }
+
+  #viewOf(board: string, follower: Follower): BoardView {
+    const { stream, topicsOf, clock } = this.#options;
+    if (follower.topics === undefined) return wholeView;
+    if (follower.areTopicsDue && stream.hasAudiences) {
+      follower.areTopicsDue = false;
+      follower.topics.set(topicsOf(board), clock.monotonicMs());
+    }
+    return follower.topics.viewAt(clock.monotonicMs());
+  }
+
+  #presentState(view: BoardView): SentState {
+    const { sequence } = this.#options.stream;
+    return { sequence, checkedSequence: sequence, view };
+  }
+
+  #messagesSince(sent: SentState, view: BoardView): readonly FleetMessage[] {
     const { stream } = this.#options;
-    return stream.hasChangesAfter({ epoch: stream.epoch, sequence: sentSequence })
-      ? stream.changesAfter(sentSequence)
-      : [stream.arcsMessage()];
+    return this.#hasChangesSince(sent) ? stream.changesAfter(sent, view) : [stream.arcsMessage(view)];
+  }
+
+  #hasChangesSince({ checkedSequence }: SentState): boolean {
+    const { stream } = this.#options;
+    return stream.hasChangesAfter({ epoch: stream.epoch, sequence: checkedSequence });
   }
 
   /** Whether a change that the board does not have yet is in a namespace where it has pods. */
-  #hasRelevantChanges(board: string): boolean {
+  #concernsPods(board: string, sent: SentState): boolean {
     const { stream, namespacesOn } = this.#options;
-    const sentSequence = this.#followers.get(board)?.sentSequence;
-    if (sentSequence === undefined || !stream.hasChangesAfter({ epoch: stream.epoch, sequence: sentSequence }))
-      return true;
+    if (!this.#hasChangesSince(sent)) return true;
     const namespaces = namespacesOn(board);
-    return Array.from(stream.keysAfter(sentSequence).keys()).some((key) => namespaces.has(namespaceOf(key)));
+    return Array.from(stream.keysAfter(sent.checkedSequence)).some((key) => namespaces.has(namespaceOf(key)));
   }
 
   #send(board: string, messages: readonly FleetMessage[]): void {

@@ -8,6 +8,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
+import { wholeView } from "./board-view.ts";
 import { FleetStream } from "./fleet-stream.ts";
 import { feedFromInformers } from "./informed-stream.ts";
 
@@ -47,7 +48,7 @@ it("shows Services as they were at a given revision or later, with a digest that
     await caughtUp(versions, signal);
     expect(stream.sequence).toBe(2);
   }
-  const [first, second] = voters.map(({ stream }) => stream.digest);
+  const [first, second] = voters.map(({ stream }) => stream.digestFor(wholeView));
   expect(first).toBe(second);
 
   // A label is nothing that boards need.

@@ -12,6 +12,7 @@ import { SharedInformers } from "../../client/shared-informers.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
+import { wholeView } from "./board-view.ts";
 import { FleetStream } from "./fleet-stream.ts";
 import { feedFromInformers } from "./informed-stream.ts";
 
@@ -29,7 +30,8 @@ afterEach(async () => {
 
 /** The spec of each entry, by the pod's name. */
 function peersIn(stream: FleetStream): Readonly<Record<string, unknown>> {
-  const objects = stream.changesAfter(0).flatMap((message) => (message.type === "change" ? message.upserts : []));
+  const messages = stream.changesAfter({ sequence: 0, checkedSequence: 0, view: wholeView }, wholeView);
+  const objects = messages.flatMap((message) => (message.type === "change" ? message.upserts : []));
   const peers = objects.filter(({ kind }) => kind === policyPeerKind);
   return Object.fromEntries(peers.map(({ metadata, spec }) => [metadata.name, spec]));
 }
@@ -82,7 +84,7 @@ it("names the pods that policies name, and none without policies", async () => {
   await client.mergePatch(networkPolicyResource, place, { spec: { ingress: [{ from }] } });
   await eventually("the proxy is a peer, too", () => peersIn(stream)["proxy:b3"] !== undefined);
   expect(peersIn(stream)["proxy:b3"]).toMatchObject({ node: "b3", address: "10.42.3.1" });
-  await eventually("another voter agrees", () => voters[1]?.digest === stream.digest);
+  await eventually("another voter agrees", () => voters[1]?.digestFor(wholeView) === stream.digestFor(wholeView));
   await client.delete(networkPolicyResource, place);
   await eventually("nobody is named any more", () => Object.keys(peersIn(stream)).length === 0);
 });

@@ -1,11 +1,16 @@
-/** Adds the pods and proxies that NetworkPolicies name as peers to the data that every board receives. */
+/** Adds the pods and proxies that NetworkPolicies name as peers to the fleet part, for the boards that have those policies. */
 import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
+import { type NetworkPolicy, networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import type { ApiObject, ObjectMeta } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
-import { collectAllPeers, describePeer, type PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
+import {
+  collectAllPeers,
+  describePeer,
+  type NamedPeers,
+  type PolicyPeer,
+} from "../../api/rules/network-policy/policy-peers.ts";
 import { groupsOfProxies, proxyNamespaces } from "../../api/rules/network-policy/proxy-peers.ts";
 import type { Labels } from "../../api/selectors/label-selector.ts";
 import { endpointAddress } from "../../api/services/service-endpoint.ts";
@@ -18,11 +23,19 @@ import type { SliceObject } from "../../protocol/board-link.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
 import type { FleetStream } from "./fleet-stream.ts";
 
+type PlacedPeer = PolicyPeer & { readonly node: string };
+
 export interface InformedPeers {
   /** The informers from which the peers are computed, by kind. */
   readonly followed: ReadonlyMap<string, Pick<Informer<ApiObject>, "whenCaughtUp">>;
   /** Brings `stream` up to date with the informers. */
   update(): void;
+}
+
+/** The topics of the peers that a board with these policies needs: their groups and named ports. */
+export function listPeerTopics(policies: readonly NetworkPolicy[]): ReadonlySet<string> {
+  const { groups, ports } = collectAllPeers(policies);
+  return new Set([...groups.keys(), ...ports.keys()]);
 }
 
 export function informPolicyPeers(
@@ -40,10 +53,15 @@ export function informPolicyPeers(
   /** Whether all pods must be compared with the policies again. */
   let isStale = false;
 
-  const publishPeer = (place: Pick<ObjectMeta, "namespace" | "name">, peer: SliceObject | undefined) => {
-    if (!stream.set(`${policyPeerKind} ${place.namespace}/${place.name}`, peer)) return;
-    for (const [kind, version] of latest) stream.setRevision(kind, String(version));
+  const publishPeer = (place: Pick<ObjectMeta, "namespace" | "name">, peer: PlacedPeer | undefined) => {
+    const audience = peer && [...peer.groups, ...Object.keys(peer.ports).sort()];
+    if (!stream.set(`${policyPeerKind} ${place.namespace}/${place.name}`, peer && peerObject(place, peer), audience))
+      return;
+    publishRevisions();
     onChange();
+  };
+  const publishRevisions = () => {
+    for (const [kind, version] of latest) stream.setRevision(kind, String(version));
   };
   const updatePodPeer = (pod: Pod) => {
     const labels = namespaces.cache.get(pod.metadata.namespace ?? "")?.metadata.labels;
@@ -65,6 +83,8 @@ export function informPolicyPeers(
   ) => {
     informer.onChange(({ type, object }) => {
       latest.set(kind, Math.max(latest.get(kind) ?? 0, versionNumber(object.metadata.resourceVersion)));
+      // A board's peers depend on its own pods too, so its next voter must not know fewer of them.
+      if (hasNamedPeers()) publishRevisions();
       react(object, type === "deleted");
     });
   };
@@ -99,15 +119,11 @@ export function informPolicyPeers(
 }
 
 /** Returns the pod as a policy peer; undefined if no policy names it, or it has no address of its own. */
-function podAsPeer(
-  pod: Pod,
-  namespaceLabels: Labels | undefined,
-  named: ReturnType<typeof collectAllPeers>,
-): SliceObject | undefined {
+function podAsPeer(pod: Pod, namespaceLabels: Labels | undefined, named: NamedPeers): PlacedPeer | undefined {
   const address = endpointAddress(pod);
   const peer = describePeer(pod, namespaceLabels, named);
   if (address === undefined || peer === undefined) return undefined;
-  return peerObject(pod.metadata, { node: pod.spec.nodeName ?? "", address, ...peer });
+  return { node: pod.spec.nodeName ?? "", address, ...peer };
 }
 
 /** Returns the namespace and name of a board's proxy. The colon keeps it distinct from all pod names. */
@@ -116,18 +132,15 @@ function proxyPeerName({ metadata }: Node) {
 }
 
 /** Returns the board's proxy as a policy peer; undefined if no policy names the proxies. */
-function proxyAsPeer(node: Node, named: ReturnType<typeof collectAllPeers>): SliceObject | undefined {
+function proxyAsPeer(node: Node, named: NamedPeers): PlacedPeer | undefined {
   const range = parsePrefix(node.spec.podCIDR ?? "");
   const groups = groupsOfProxies(named);
   if (range === undefined || groups.length === 0) return undefined;
   // Use the address of the board's bridge, because other boards see the proxy's traffic come from there.
-  return peerObject(proxyPeerName(node), { node: node.metadata.name, address: addressAt(range, 1), groups, ports: {} });
+  return { node: node.metadata.name, address: addressAt(range, 1), groups, ports: {} };
 }
 
-function peerObject(
-  { name, namespace }: Pick<ObjectMeta, "namespace" | "name">,
-  spec: PolicyPeer & { readonly node: string },
-): SliceObject {
+function peerObject({ name, namespace }: Pick<ObjectMeta, "namespace" | "name">, spec: PlacedPeer): SliceObject {
   return {
     apiVersion: "bramble.io/v1",
     kind: policyPeerKind,

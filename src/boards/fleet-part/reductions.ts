@@ -12,11 +12,12 @@ import { fixedAddressesAnnotation, listFixedAddresses } from "../../api/services
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
+import { sortEndpoints } from "../../protocol/endpoint-patch.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 
 export type IsKept = (key: string, value: string) => boolean;
 
-const serviceNameLabel = "kubernetes.io/service-name";
+export const serviceNameLabel = "kubernetes.io/service-name";
 
 export function serviceForBoards(service: Service, hooks: readonly SliceHooks[]): SliceObject {
   const { metadata, spec, status } = service;
@@ -52,6 +53,18 @@ function mayGetEvents(service: Service): boolean {
   return isExposed || sessionAffinity === "ClientIP" || ports.some(({ protocol }) => protocol === "SCTP");
 }
 
+/**
+ * Whether each board leads this Service to its own pods only, and needs to know of no others. Some annotations, and
+ * Compose's label, give its endpoints addresses or names that all boards answer for.
+ */
+export function isServedLocally(service: Service, hooks: readonly SliceHooks[]): boolean {
+  const { type, clusterIP, internalTrafficPolicy, externalIPs = [], selector = {} } = service.spec;
+  if (internalTrafficPolicy !== "Local" || type !== "ClusterIP" || clusterIP === "None") return false;
+  if (externalIPs.length > 0 || Object.keys(selector).length === 0) return false;
+  const { labels, annotations } = serviceForBoards(service, hooks).metadata;
+  return labels === undefined && annotations === undefined && !hooks.some((each) => each.usesEndpointsOf?.(service));
+}
+
 /** Reduces an EndpointSlice to the fields that boards need. Undefined if it belongs to no Service. */
 export function endpointSliceForBoards(slice: EndpointSlice): SliceObject | undefined {
   const service = slice.metadata.labels?.[serviceNameLabel];
@@ -63,7 +76,7 @@ export function endpointSliceForBoards(slice: EndpointSlice): SliceObject | unde
     { labels: { [serviceNameLabel]: service } },
     {
       addressType: slice.addressType,
-      endpoints: slice.endpoints.map(({ addresses, conditions, hostname, nodeName }) => ({
+      endpoints: sortEndpoints(slice.endpoints).map(({ addresses, conditions, hostname, nodeName }) => ({
         addresses,
         conditions,
         hostname,

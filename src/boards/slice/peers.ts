@@ -5,6 +5,7 @@
 import type { Node } from "../../api/kinds/node.ts";
 import { memoize } from "../../lib/memoize.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { arcOf, ringPositionOf, shortArcsOf } from "../../protocol/fleet-digest.ts";
 import { peerNode } from "./reductions.ts";
 
 export interface SliceChange {
@@ -28,6 +29,7 @@ export class Peers {
   readonly #keys: readonly string[];
   #inventory: Joined | undefined;
   #json: Joined | undefined;
+  #arcs: readonly string[] | undefined;
   /** The last computed difference. Boards at the same state get the same one. */
   #latest: { readonly next: Peers; readonly change: SliceChange } | undefined;
 
@@ -47,6 +49,13 @@ export class Peers {
   jsonAround(key: string): Around {
     this.#json ??= joinTexts(Array.from(this.objects.values(), peerJson));
     return this.#splitAround(this.#json, key);
+  }
+
+  /** The arcs in which a board's Nodes differ from these, and the Nodes of those arcs. */
+  compareArcs(held: readonly string[]): { readonly arcs: readonly number[]; readonly nodes: readonly SliceObject[] } {
+    this.#arcs ??= shortArcsOf(this.objects.values());
+    const arcs = new Set(this.#arcs.flatMap((digest, arc) => (digest === held[arc] ? [] : [arc])));
+    return { arcs: [...arcs], nodes: Array.from(this.objects.values()).filter((peer) => arcs.has(arcOfPeer(peer))) };
   }
 
   /** Splits the joined bytes into those before and after the entry of `key`, which need not exist. */
@@ -74,6 +83,7 @@ export function inventoryLine(object: SliceObject): string {
 }
 
 const entryOf = memoize((peer: SliceObject) => [sliceKey(peer), peer] as const);
+const arcOfPeer = memoize((peer: SliceObject) => arcOf(ringPositionOf(sliceKey(peer))));
 const peerLine = memoize(inventoryLine);
 const peerJson = memoize((peer: SliceObject) => `,${JSON.stringify(peer)}`);
 

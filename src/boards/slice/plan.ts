@@ -98,13 +98,17 @@ export function listPodsOfSlice(board: string, source: SliceSource): readonly Po
  * travel together with the pods, so that a board never starts a pod without its policies.
  */
 function planPolicies(pods: readonly Pod[], source: SliceSource): readonly SliceObject[] {
-  const podsByNamespace = Map.groupBy(pods, ({ metadata }) => metadata.namespace ?? "");
-  const policies = Array.from(podsByNamespace).flatMap(([namespace, group]) =>
+  const policies = listPoliciesOfPods(pods, source);
+  if (policies.length === 0) return [];
+  const names = new Set(pods.map(({ metadata }) => metadata.namespace ?? ""));
+  const namespaces = Array.from(names).flatMap((name) => source.namespace(name) ?? []);
+  return [...policies.map(policyForBoard), ...namespaces.map(namespaceForBoard)];
+}
+
+export function listPoliciesOfPods(pods: readonly Pod[], source: SliceSource): readonly NetworkPolicy[] {
+  return Array.from(Map.groupBy(pods, ({ metadata }) => metadata.namespace ?? "")).flatMap(([namespace, group]) =>
     source.policiesIn(namespace).filter((policy) => group.some((pod) => selectsPod(policy, pod))),
   );
-  if (policies.length === 0) return [];
-  const namespaces = Array.from(podsByNamespace.keys()).flatMap((name) => source.namespace(name) ?? []);
-  return [...policies.map(policyForBoard), ...namespaces.map(namespaceForBoard)];
 }
 
 export const nodePrefix = "Node /";

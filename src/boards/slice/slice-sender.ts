@@ -75,7 +75,7 @@ export class SliceSender {
       inParts: undefined,
     };
     this.#sessions.set(board, session);
-    void this.#answerHello(board, session, hello.digest);
+    void this.#answerHello(board, session, hello);
   }
 
   /** Sends the next part of a message, which the board has requested. */
@@ -137,7 +137,7 @@ export class SliceSender {
     return nowMs === undefined ? {} : { timeMs: Math.floor(nowMs) };
   }
 
-  async #answerHello(board: string, session: Session, held: string): Promise<void> {
+  async #answerHello(board: string, session: Session, held: Hello): Promise<void> {
     const { clock, random, log, refresh, source } = this.#options;
     const { signal } = session.ended;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
@@ -155,7 +155,10 @@ export class SliceSender {
     const digest = session.digest.digestOf(slice);
     session.sent = toSentSlice(slice);
     const common = { session: session.id, sequence: session.sequence, digest, ...this.#takeTime(session) };
-    const message = held === digest ? encodeMessage({ type: "current", ...common }) : encodeWhole(common, slice);
+    const message =
+      held.digest === digest
+        ? encodeMessage({ type: "current", ...common })
+        : encodeWhole(common, slice, held.nodeArcs);
     this.#send(board, session, message);
   }
 

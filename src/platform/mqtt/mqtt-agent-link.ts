@@ -9,6 +9,7 @@ import { identityOf } from "../pki/peer-identity.ts";
 import { boardClientId, boardWill } from "./access.ts";
 import { homeOrder } from "./home-order.ts";
 import { boardBackoff } from "./link-limits.ts";
+import { BoardPacking } from "./packed-payload.ts";
 import { type LinkContext, ReconnectingLink } from "./reconnecting-link.ts";
 import { downFilter, nodeTopic, parseTopic, streamKind, telemetryKind } from "./topics.ts";
 
@@ -27,6 +28,7 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
   readonly #messageHandlers: ((kind: DownKind, payload: Uint8Array) => void)[] = [];
   readonly #streamHandlers: ((message: Uint8Array) => void)[] = [];
   readonly #connectionHandlers: ((connected: boolean) => void)[] = [];
+  readonly #packing = new BoardPacking();
   #refused: readonly string[] = [];
 
   /** Creates the link. It connects only after `setVoters` is called. */
@@ -46,9 +48,15 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
       ...(options.keepAliveSeconds !== undefined && { keepAliveSeconds: options.keepAliveSeconds }),
       onMessage: (topic, payload) => this.#dispatchMessage(topic, payload),
       onConnection: (connected) => {
+        this.#packing.reset();
         for (const handler of this.#connectionHandlers) handler(connected);
       },
     });
+  }
+
+  /** A voter talks to itself, where bytes cost nothing. */
+  get takesPacked(): boolean {
+    return this.#options.ownVoter === undefined;
   }
 
   get home(): HomeVoter | undefined {
@@ -60,7 +68,7 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
 
   send(kind: UpKind, payload: Uint8Array): Promise<void> {
     const { fleet, node } = this.#options;
-    return this.#link.publishAcknowledged(nodeTopic(fleet, node, "up", kind), payload);
+    return this.#link.publishAcknowledged(nodeTopic(fleet, node, "up", kind), this.#packing.pack(kind, payload));
   }
 
   sendStream(message: Uint8Array): void {
@@ -113,6 +121,7 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
     const kind = downKinds.find((known) => known === topic.kind);
     // A newer voter may send kinds of messages that this board does not have.
     if (kind === undefined) return;
-    for (const handler of this.#messageHandlers) handler(kind, payload);
+    const message = this.#packing.unpack(kind, payload);
+    for (const handler of this.#messageHandlers) handler(kind, message);
   }
 }

@@ -2,11 +2,14 @@ import { type BoardLinks, type DownKind, type UpKind, upKinds } from "../../prot
 import type { BoardStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
 import type { ControlBroker } from "./control-broker.ts";
+import { packPayload, unpackPayload } from "./packed-payload.ts";
 import { streamKind, telemetryKind } from "./topics.ts";
 
 /** Sends messages to a voter's boards and receives theirs, on the voter's own broker. */
 export class MqttBoardLinks implements BoardLinks, BoardStreamCarrier, BoardTelemetryCarrier {
   readonly #broker: ControlBroker;
+  /** The boards that get compressed messages. */
+  readonly #packed = new Set<string>();
 
   constructor(broker: ControlBroker) {
     this.#broker = broker;
@@ -21,7 +24,12 @@ export class MqttBoardLinks implements BoardLinks, BoardStreamCarrier, BoardTele
   }
 
   send(node: string, kind: DownKind, payload: Uint8Array): void {
-    this.#broker.boards.send(node, kind, payload);
+    this.#broker.boards.send(node, kind, this.#packed.has(node) ? packPayload(kind, payload) : payload);
+  }
+
+  setPacking(node: string, isPacking: boolean): void {
+    if (isPacking) this.#packed.add(node);
+    else this.#packed.delete(node);
   }
 
   sendStream(node: string, message: Uint8Array): void {
@@ -52,7 +60,7 @@ export class MqttBoardLinks implements BoardLinks, BoardStreamCarrier, BoardTele
     this.#broker.onBoardMessage((node, text, payload) => {
       const kind = upKinds.find((known) => known === text);
       // A newer board may send kinds of messages that this voter does not have.
-      if (kind !== undefined) handler(node, kind, payload);
+      if (kind !== undefined) handler(node, kind, unpackPayload(kind, payload));
     });
   }
 

@@ -1,14 +1,29 @@
 /** Voters with fleet parts and boards that follow them, in virtual time. Any message between them may be lost. */
 import { FleetHolder } from "../../../src/agent/link/fleet-holder.ts";
 import { FleetSession } from "../../../src/agent/link/fleet-session.ts";
+import { type Audience, type BoardView, WantedTopics } from "../../../src/boards/fleet-part/board-view.ts";
 import { FleetSender } from "../../../src/boards/fleet-part/fleet-sender.ts";
 import { FleetStream } from "../../../src/boards/fleet-part/fleet-stream.ts";
 import { silentLogger } from "../../../src/lib/logger.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
-import { type SliceObject, sliceKey } from "../../../src/protocol/board-link.ts";
+import { type FleetHeld, type SliceObject, sliceKey } from "../../../src/protocol/board-link.ts";
 import type { FleetChange, FleetMessage, FleetQuestion } from "../../../src/protocol/fleet-part.ts";
 import { TestSliceStore } from "../agent/test-board.ts";
 import { VirtualClock } from "../lib/virtual-clock.ts";
+
+interface WiredBoardOptions {
+  readonly store?: TestSliceStore;
+  readonly isMetered?: boolean;
+  /** Whether its `hello` is that of 0.8.0. */
+  readonly isReleased?: boolean;
+}
+
+/** What a board gets that wants these topics. */
+export function viewWith(...topics: readonly string[]): BoardView {
+  const wanted = new WantedTopics();
+  wanted.set(new Set(topics), 0);
+  return wanted.viewAt(0);
+}
 
 export class FleetWires {
   readonly clock = new VirtualClock();
@@ -16,14 +31,16 @@ export class FleetWires {
   readonly sent: FleetMessage[] = [];
   readonly sizes: number[] = [];
   loses: (message: FleetMessage | FleetQuestion) => boolean = () => false;
+  /** Returns the text that a board receives in place of the voter's. */
+  damages: (text: string) => string = (text) => text;
   readonly #underWay: (() => void)[] = [];
 
   voter(epoch: string): WiredVoter {
     return new WiredVoter(this, epoch);
   }
 
-  board(name: string, options: { readonly store?: TestSliceStore; readonly isMetered?: boolean } = {}): WiredBoard {
-    return new WiredBoard(this, name, options.store ?? new TestSliceStore(), options.isMetered === true);
+  board(name: string, options: WiredBoardOptions = {}): WiredBoard {
+    return new WiredBoard(this, name, options);
   }
 
   carry(message: FleetMessage | FleetQuestion, deliver: () => void): void {
@@ -53,6 +70,8 @@ export class WiredVoter {
   caughtUp: Promise<void> = Promise.resolve();
   /** The namespaces of its boards' pods. */
   readonly namespaces = new Set(["default"]);
+  /** The topics that each board wants. */
+  readonly topics = new Map<string, readonly string[]>();
 
   constructor(wires: FleetWires, epoch: string) {
     this.stream = new FleetStream(epoch);
@@ -60,18 +79,30 @@ export class WiredVoter {
       const message: FleetMessage = JSON.parse(new TextDecoder().decode(payload));
       wires.sent.push(message);
       wires.sizes.push(payload.length);
+      const received = new TextEncoder().encode(wires.damages(new TextDecoder().decode(payload)));
       const receive = this.boards.get(board);
       wires.carry(message, () => {
-        if (this.boards.get(board) === receive) receive?.(payload);
+        if (this.boards.get(board) === receive) receive?.(received);
       });
     };
     const caughtUp = () => this.caughtUp;
     const namespacesOn = () => this.namespaces;
-    this.sender = new FleetSender({ links: { send }, stream: this.stream, caughtUp, namespacesOn, clock: wires.clock });
+    const topicsOf = (board: string) => new Set(this.topics.get(board));
+    const { stream } = this;
+    this.sender = new FleetSender({ links: { send }, stream, caughtUp, namespacesOn, topicsOf, clock: wires.clock });
   }
 
   put(...objects: readonly SliceObject[]): void {
-    for (const object of objects) if (this.stream.set(sliceKey(object), object)) this.sender.scheduleFlush();
+    for (const object of objects) this.putFor(undefined, object);
+  }
+
+  putFor(audience: Audience, object: SliceObject): void {
+    if (this.stream.set(sliceKey(object), object, audience)) this.sender.scheduleFlush();
+  }
+
+  setTopics(board: string, topics: readonly string[]): void {
+    this.topics.set(board, topics);
+    this.sender.podsChanged(board);
   }
 
   remove(key: string): void {
@@ -83,23 +114,28 @@ export class WiredBoard {
   readonly store: TestSliceStore;
   /** Versions by `sliceKey`, as they reach the rest of the agent. */
   readonly held = new Map<string, string>();
+  readonly objects = new Map<string, SliceObject>();
   readonly #name: string;
+  readonly #isReleased: boolean;
   readonly #holder: FleetHolder;
   readonly #session: FleetSession;
   #voter: WiredVoter | undefined;
   #receive: (payload: Uint8Array) => void = () => {};
   #tellConnection: (connected: boolean) => void = () => {};
 
-  constructor(wires: FleetWires, name: string, store: TestSliceStore, isMetered: boolean) {
+  constructor(wires: FleetWires, name: string, options: WiredBoardOptions) {
+    const { store = new TestSliceStore(), isMetered = false } = options;
+    this.#isReleased = options.isReleased === true;
     this.#name = name;
     this.store = store;
     this.#holder = new FleetHolder(store, isMetered);
     const link = {
       send: async (_kind: string, payload: Uint8Array) => {
         const question: FleetQuestion = JSON.parse(new TextDecoder().decode(payload));
+        const asked = question.type === "compare" ? { ...question, held: this.#asSent(question.held) } : question;
         const voter = this.#voter;
         wires.carry(question, () => {
-          if (this.#voter === voter) voter?.sender.answer(name, question);
+          if (this.#voter === voter) voter?.sender.answer(name, asked);
         });
       },
       onMessage: (handler: (kind: "fleet", payload: Uint8Array) => void) => {
@@ -120,8 +156,14 @@ export class WiredBoard {
   }
 
   #change({ upserts, removes }: FleetChange): void {
-    for (const key of removes) this.held.delete(key);
-    for (const object of upserts) this.held.set(sliceKey(object), object.metadata.resourceVersion);
+    for (const key of removes) {
+      this.held.delete(key);
+      this.objects.delete(key);
+    }
+    for (const object of upserts) {
+      this.held.set(sliceKey(object), object.metadata.resourceVersion);
+      this.objects.set(sliceKey(object), object);
+    }
   }
 
   async load(): Promise<void> {
@@ -133,7 +175,11 @@ export class WiredBoard {
     this.#voter = voter;
     voter.boards.set(this.#name, (payload) => this.#receive(payload));
     this.#tellConnection(true);
-    voter.sender.startSession(this.#name, this.#session.stateForHello());
+    voter.sender.startSession(this.#name, this.#asSent(this.#session.stateForHello()));
+  }
+
+  #asSent(held: FleetHeld): FleetHeld {
+    return this.#isReleased ? { ...held, takesPatches: undefined } : held;
   }
 
   disconnect(): void {

@@ -24,6 +24,7 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
   const secrets = informers.for(secretResource);
   const nodes = informers.for(nodeResource);
   const ingressesBySecret = ingresses.cache.indexBy(secretsOfIngress);
+  const ingressesByBackend = ingresses.cache.indexBy(listBackendServices);
   secrets.onChange(({ key }) => {
     if (ingressesBySecret.get(key).length > 0) touchAll();
   });
@@ -43,9 +44,19 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
       share(ingressClassResource, toSliceIngressClass);
     },
     serviceAnnotations: ({ metadata }) => serviceRestrictionKeys(metadata.annotations),
+    usesEndpointsOf: ({ metadata }) => ingressesByBackend.get(`${metadata.namespace}/${metadata.name}`).length > 0,
     reportedAnnotations: [takenNamesAnnotation],
     hasProxy: ({ metadata }) => Boolean(metadata.annotations?.[ingressPortsAnnotation]),
   };
+}
+
+/** `<namespace>/<name>` of the Services to which the Ingress leads. */
+function listBackendServices({ metadata, spec }: Ingress): readonly string[] {
+  const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []);
+  const names = [spec.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap(
+    (each) => each?.service?.name ?? [],
+  );
+  return Array.from(new Set(names), (name) => `${metadata.namespace}/${name}`);
 }
 
 /** The annotations that set an Ingress's class and its request handling. */

@@ -5,6 +5,7 @@ import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-c
 import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 import { homeOrder } from "../home-order.ts";
 import { boardBackoff, homeAnswerMsMax, homeGatherMs } from "../link-limits.ts";
+import { BoardPacking } from "../packed-payload.ts";
 import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
 import { encodeAnnouncement, type PresentVoter } from "./announcement.ts";
@@ -32,6 +33,8 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   readonly #hereTopic: string;
   readonly #link: ReconnectingLink;
   readonly #voters: PresentVoters;
+  readonly takesPacked = true;
+  readonly #packing = new BoardPacking();
   readonly #messageHandlers: ((kind: DownKind, payload: Uint8Array) => void)[] = [];
   readonly #streamHandlers: ((message: Uint8Array) => void)[] = [];
   readonly #connectionHandlers: ((connected: boolean) => void)[] = [];
@@ -71,7 +74,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     const { fleet, node } = this.#options;
     if (this.#home === undefined) return Promise.reject(new Error("no voter is connected"));
     const topic = sharedNodeTopic(fleet, { to: this.#home.node, from: node }, "up", kind);
-    return this.#link.publishAcknowledged(topic, payload);
+    return this.#link.publishAcknowledged(topic, this.#packing.pack(kind, payload));
   }
 
   sendStream(message: Uint8Array): void {
@@ -129,7 +132,8 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     // A newer voter may send kinds of messages that this board does not have.
     if (kind === undefined) return;
     this.#cancelWait();
-    for (const handler of this.#messageHandlers) handler(kind, payload);
+    const message = this.#packing.unpack(kind, payload);
+    for (const handler of this.#messageHandlers) handler(kind, message);
   }
 
   /** Leaves the home voter if it is gone or has restarted, and looks for another one if there is none. */
@@ -181,6 +185,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   }
 
   #notifyConnection(connected: boolean): void {
+    this.#packing.reset();
     for (const handler of this.#connectionHandlers) handler(connected);
   }
 }

@@ -3,6 +3,7 @@ import type { Clock } from "../../../lib/clock.ts";
 import { type BoardLinks, type DownKind, type UpKind, upKinds } from "../../../protocol/board-link.ts";
 import type { BoardStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
 import type { BoardTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
+import { packPayload, unpackPayload } from "../packed-payload.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
 
 /** Sends a message to a board, or drops it if it cannot be sent now. */
@@ -11,6 +12,8 @@ export type SendDown = (node: string, kind: DownKind | typeof streamKind, payloa
 export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTelemetryCarrier {
   readonly connected = new Set<string>();
   readonly #sendDown: SendDown;
+  /** The boards that get compressed messages. */
+  readonly #packed = new Set<string>();
   /** Boards that were connected when this voter's connection was lost, and have sent nothing since it returned. */
   #unseen = new Set<string>();
   #cancelRecount = () => {};
@@ -25,7 +28,13 @@ export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTeleme
   }
 
   send(node: string, kind: DownKind, payload: Uint8Array): void {
-    if (this.connected.has(node)) this.#sendDown(node, kind, payload);
+    if (!this.connected.has(node)) return;
+    this.#sendDown(node, kind, this.#packed.has(node) ? packPayload(kind, payload) : payload);
+  }
+
+  setPacking(node: string, isPacking: boolean): void {
+    if (isPacking) this.#packed.add(node);
+    else this.#packed.delete(node);
   }
 
   sendStream(node: string, message: Uint8Array): void {
@@ -84,7 +93,8 @@ export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTeleme
       if (!this.connected.has(node)) this.notePresence(node, true);
     }
     if (!this.connected.has(node)) return;
-    for (const handler of this.#messageHandlers) handler(node, kind, payload);
+    const message = unpackPayload(kind, payload);
+    for (const handler of this.#messageHandlers) handler(node, kind, message);
   }
 
   /**

@@ -105,6 +105,21 @@ export function describeLinks(broker: string, openRig: () => Promise<LinksRig>):
       expect([...home.boards.connected]).toEqual(["b3"]);
     });
 
+    it("compressed messages arrive as they were sent, in both directions", async () => {
+      const rig = await open();
+      const home = await rig.voter("b1");
+      const heard = listenToBoards(home);
+      const board = await openBoard(rig, "b2", [home]);
+      expect(board.link.takesPacked).toBe(true);
+      await board.link.send("hello", bytes("hi"));
+      await eventually("it is here", () => home.boards.connected.has("b2"));
+      home.boards.setPacking?.("b2", true);
+      home.boards.send("b2", "slice", bytes('{"type":"change"}'));
+      await eventually("the slice came", () => board.heard.includes('slice {"type":"change"}'));
+      await board.link.send("report", bytes('{"items":[]}'));
+      await eventually("the report came", () => heard.includes('b2 report {"items":[]}'));
+    });
+
     it("boards move to another voter within seconds when their home dies", async () => {
       const rig = await open();
       const voters = [await rig.voter("b1"), await rig.voter("b2")];
