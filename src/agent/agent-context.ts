@@ -58,8 +58,8 @@ export interface AgentContext {
   readonly services: () => Iterable<BoardService>;
   /** Resolves once other boards send no new connections to this local pod. Undefined if the pod is not an endpoint. */
   readonly leavesServices: (uid: string) => Promise<void> | undefined;
-  /** Whether the pod must wait: a pod with the same name or data is still terminating, or an extension blocks it. */
-  readonly waitsForOther: (uid: string) => boolean;
+  /** Names the pod that must end first: a terminating one with the same name or data, or one that an extension names. */
+  readonly findAwaitedPod: (uid: string) => string | undefined;
   /** Returns the stored image to run instead of `reference`. Set only for pods that an extension has added. */
   readonly savedImage?: (reference: string) => { readonly id: string; readonly digest?: string } | undefined;
   /** Whether another board may already run a replacement of the pod, because no voter has been reached yet. */

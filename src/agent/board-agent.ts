@@ -50,7 +50,7 @@ type SharedContext = Omit<
   | "board"
   | "services"
   | "leavesServices"
-  | "waitsForOther"
+  | "findAwaitedPod"
   | "hooks"
   | "mayBeReplaced"
   | "isEngineStopping"
@@ -102,7 +102,7 @@ export class BoardAgent {
       }),
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
-      waitsForOther: (uid) => this.#waitsForOtherPod(uid),
+      findAwaitedPod: (uid) => this.#findAwaitedWorker(uid)?.name,
       hooks: this.#extensions,
       mayBeReplaced: (pod) => !this.#mayStart(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
@@ -308,9 +308,9 @@ export class BoardAgent {
     );
   }
 
-  #waitsForOtherPod(uid: string): boolean {
+  #findAwaitedWorker(uid: string): PodWorker | undefined {
     const own = this.#workers.get(uid);
-    return this.#workers.values().some((other) => {
+    return this.#workers.values().find((other) => {
       if (own === undefined || other === own || other.isGone || other.namespace !== own.namespace) return false;
       if (other.isEnding && other.name === own.name) return true;
       // No controller can wait for the end of a pod that the fleet has forgotten.

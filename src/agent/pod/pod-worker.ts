@@ -36,7 +36,7 @@ export class PodWorker implements ObservedWorker {
   #lastPod: Pod | undefined;
   #observedName: PodName = { namespace: "", name: "" };
   #mayRun = true;
-  #isWaitingForName = false;
+  #awaitedPod: string | undefined;
   #isWaitingForFleet = false;
   #resizeRefusal: Refusal | undefined;
   #fingerprint: string | undefined;
@@ -107,7 +107,7 @@ export class PodWorker implements ObservedWorker {
 
   /** Whether the pod is waiting for another pod to end, such as an older one with the same name. */
   get isWaitingForName(): boolean {
-    return this.#isWaitingForName;
+    return this.#awaitedPod !== undefined;
   }
 
   /** Whether the pod was not started because another board may run a pod with the same name. */
@@ -298,13 +298,14 @@ export class PodWorker implements ObservedWorker {
   }
 
   #reportStatus(pod: Pod, plan: PodPlan | undefined, observed: ObservedPod, resizes: readonly Resize[]): void {
-    this.#status.report(pod, { plan, observed, resizes, refusal: this.#resizeRefusal, eviction: this.#eviction });
+    const waits = { refusal: this.#resizeRefusal, awaitedPod: this.#awaitedPod };
+    this.#status.report(pod, { plan, observed, resizes, ...waits, eviction: this.#eviction });
   }
 
   #buildPodView(pod: Pod | undefined, observed: ObservedPod, resizes: readonly Resize[]): PodView {
-    const { clock, waitsForOther, mayBeReplaced } = this.#context;
+    const { clock, findAwaitedPod, mayBeReplaced } = this.#context;
     this.#mayRun = pod !== undefined || observed.containers.some(({ state }) => state === "running");
-    this.#isWaitingForName = pod !== undefined && waitsForOther(this.uid);
+    this.#awaitedPod = pod && findAwaitedPod(this.uid);
     this.#isWaitingForFleet = pod !== undefined && mayBeReplaced(pod);
     const nowMs = epochMs(clock.now());
     const toDateMs = (monotonicMs: number): number => nowMs + (monotonicMs - clock.monotonicMs());
@@ -321,7 +322,7 @@ export class PodWorker implements ObservedWorker {
         starting: this.#observer.probes.starting,
         resizes: new Map(this.isWaitingForResources ? [] : resizes.map(({ target, way }) => [target.id, way])),
         retryAtMs: new Map(Array.from(this.#steps.retries.retryAtMs, ([name, atMs]) => [name, toDateMs(atMs)])),
-        nameTaken: this.#isWaitingForName,
+        nameTaken: this.isWaitingForName,
         mayBeReplaced: this.#isWaitingForFleet,
         verdicts: this.#observer.verdicts,
       },

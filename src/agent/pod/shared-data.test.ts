@@ -6,7 +6,9 @@ import { podResource } from "../../api/kinds/pod.ts";
 import { label } from "./observed-pod.ts";
 import { mayShareData } from "./shared-data.ts";
 
-const withVolume = (name: string, source: object) => podObject(name, { volumes: [{ name: "data", ...source }] });
+const containers = [{ name: "main", image: "busybox:test", volumeMounts: [{ name: "data", mountPath: "/data" }] }];
+const withVolume = (name: string, source: object) =>
+  podObject(name, { containers, volumes: [{ name: "data", ...source }] });
 const claim = (claimName: string, readOnly = false) => ({ persistentVolumeClaim: { claimName, readOnly } });
 const nfs = { nfs: { server: "nas", path: "/data" } };
 

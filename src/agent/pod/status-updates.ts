@@ -21,6 +21,8 @@ export interface StatusMoment {
   readonly resizes: readonly Resize[];
   readonly refusal: Refusal | undefined;
   readonly eviction: Eviction | undefined;
+  /** The name of the pod that must end before this one starts. */
+  readonly awaitedPod: string | undefined;
 }
 
 export class StatusUpdates {
@@ -40,13 +42,13 @@ export class StatusUpdates {
     this.terminationMessages = new TerminationMessages(context);
   }
 
-  report(pod: Pod, { plan, observed, resizes, refusal, eviction }: StatusMoment): void {
+  report(pod: Pod, { plan, observed, resizes, refusal, eviction, awaitedPod }: StatusMoment): void {
     const { probes, verdicts } = this.#observer;
     const { starting, unready, undecided } = probes;
     if (undecided.size > 0) return;
     if (plan === undefined || isWorthReporting(plan, observed)) {
       const { byContainer: terminationMessages } = this.terminationMessages;
-      const problems = this.#listProblems(pod);
+      const problems = this.#listProblems(pod, awaitedPod);
       const resize = { waiting: new Set(resizes.map(({ container }) => container.name)), refusal };
       const ended = new Map([...verdicts].flatMap(([name, each]) => (each.type === "ended" ? [[name, each]] : [])));
       const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction, ended };
@@ -57,10 +59,12 @@ export class StatusUpdates {
   }
 
   /** The reason why each container waits, by container name. */
-  #listProblems(pod: Pod): ReadonlyMap<string, Problem> {
+  #listProblems(pod: Pod, awaitedPod: string | undefined): ReadonlyMap<string, Problem> {
     const ofAll = firstHookResult(this.#context.hooks, (hooks) => hooks.waitReason?.(this.#uid));
     if (ofAll !== undefined) return new Map(containersOf(pod).map(({ name }) => [name, ofAll]));
     const problems = new Map(this.#steps.retries.problems);
+    if (awaitedPod !== undefined)
+      problems.set("", { reason: "ContainerCreating", message: `waiting for the end of pod ${awaitedPod}` });
     for (const [name, verdict] of this.#observer.verdicts)
       if (verdict.type === "wait") problems.set(name, verdict.problem);
     return problems;

@@ -105,6 +105,18 @@ it.each([
   expect(starts).toEqual(["db", "postgres"]);
 });
 
+it("does not wait for the writer of a folder on a board that is offline", async () => {
+  const placed = (constraint: string) => `deploy: {placement: {constraints: ["node.hostname ${constraint}"]}}`;
+  await apply([service("db", "/srv/db:/data", placed("== b1"))]);
+  await waitUntilRunning("db");
+  fleet.addBoard("b2");
+  fleet.boards.get("b1")?.cable.unplug();
+  await apply([service("postgres", "/srv/db:/data", placed("!= b1"))]);
+  await fleet.until("it runs on the other board", async () =>
+    (await listPods()).some((pod) => serviceOf(pod) === "postgres" && pod.spec.nodeName === "b2"),
+  );
+});
+
 it("waits for a service of release 0.8.0, and lets only one of the two start again", async () => {
   await apply([service("db")], " --field-manager other");
   await forgetWriters("db");

@@ -2,6 +2,7 @@
  * Keeps the pod of a renamed service off its data until the pod with the old name is gone. An apply creates before it
  * prunes, and may be interrupted or not prune at all. Two servers on the same files destroy a database.
  */
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
@@ -13,14 +14,16 @@ import { boardOfPod } from "../../../controllers/daemon-set/pod-for-board.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { isPending } from "../../../scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
+import { describeVolume } from "../../volumes/contract/written-data.ts";
 import { appNameLabel } from "../contract/annotations.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
-import { describeVolume, listCommonVolumes, listWrittenVolumes } from "../contract/written-data.ts";
+import { listCommonVolumes, listWrittenVolumes } from "../contract/written-data.ts";
 import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import type { Workload } from "./image-volumes/plan.ts";
 
 export function formerWritersPlugin({ informers }: ControllerContext, services: ComposeServices): SchedulerPlugin {
   const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
   const writers = pods.cache.indexBy((pod) => (isWriter(pod) ? [pod.metadata.namespace ?? ""] : []));
   const waiting = pods.cache.indexBy((pod) => (isPending(pod) && mayWait(pod) ? [pod.metadata.namespace ?? ""] : []));
   const listWaitingKeys = (namespace = "") => waiting.get(namespace).map(objectKey);
@@ -36,7 +39,12 @@ export function formerWritersPlugin({ informers }: ControllerContext, services: 
     whyWaits(pod) {
       if (!mayWait(pod)) return undefined;
       for (const other of writers.get(pod.metadata.namespace ?? "")) {
-        const volume = other.spec.nodeName === undefined ? undefined : findContestedVolume(pod, other, services);
+        if (other.spec.nodeName === undefined) continue;
+        const node = nodes.cache.get(other.spec.nodeName);
+        const board = boardOfPod(pod) ?? pod.spec.nodeSelector?.["kubernetes.io/hostname"] ?? other.spec.nodeName;
+        // A host path is other data on each board, and the filter keeps the pod off the board of `other`.
+        const isElsewhere = board !== other.spec.nodeName || node === undefined || !isNodeReady(node);
+        const volume = findContestedVolume(pod, other, services, isElsewhere);
         if (volume !== undefined) return describeWait(other, volume);
       }
       return undefined;
@@ -47,11 +55,12 @@ export function formerWritersPlugin({ informers }: ControllerContext, services: 
       const isRival = (other: Pod) =>
         other.metadata.namespace === pod.metadata.namespace &&
         isWriter(other) &&
-        findContestedVolume(pod, other, services) !== undefined;
+        findContestedVolume(pod, other, services, false) !== undefined;
       return {
         name: "FormerWriter",
         check: (_, candidate) => !candidate.pods.some(isRival),
-        explain: () => ["node(s) had another service that writes to the same data"],
+        explain: (_, { pods }) =>
+          pods.some(isRival) ? ["node(s) had another service that writes to the same data"] : [],
       };
     },
   };
@@ -66,13 +75,14 @@ function mayWait(pod: Pod): boolean {
 }
 
 /** Returns a volume that `pod` must not write while `other` exists. */
-function findContestedVolume(pod: Pod, other: Pod, services: ComposeServices): Volume | undefined {
-  const board = boardOfPod(pod) ?? pod.spec.nodeSelector?.["kubernetes.io/hostname"];
-  const isElsewhere = board !== undefined && other.spec.nodeName !== undefined && other.spec.nodeName !== board;
+function findContestedVolume(
+  pod: Pod,
+  other: Pod,
+  services: ComposeServices,
+  isElsewhere: boolean,
+): Volume | undefined {
   const volume = listCommonVolumes(pod, other).find(({ hostPath }) => hostPath === undefined || !isElsewhere);
   if (volume === undefined || nameWorkload(pod) === nameWorkload(other)) return undefined;
-  // The pods of a deleted workload are marked for deletion only a moment later.
-  if (services.hasLostWorkload(other)) return volume;
   const own = services.find(pod);
   const others = services.find(other);
   if (own === undefined) return services.hasLostWorkload(pod) ? volume : undefined;

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { BoardContext } from "../../../agent/board-context.ts";
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
+import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
 import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
@@ -30,7 +30,7 @@ import type { LocalCopier } from "./kept/ports.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 import { requireBoundVolume, toClaimVolume } from "./persistent-volume.ts";
 import { StartGate } from "./positions/start-gate.ts";
-import { listPredecessors, type VolumeUser, waitingError } from "./predecessors.ts";
+import { isWritingContainer, listPredecessors, type VolumeUser, waitingError } from "./predecessors.ts";
 import { VolumeReclaimer } from "./reclaim.ts";
 import { VolumeDirectories } from "./volume-directories.ts";
 
@@ -123,7 +123,8 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       await (await this.kept.get()).beforeUse(pod, volume, () => claimsOfPod(pod).map(findVolume), signal);
       return claimed.prepare(place, signal);
     };
-    return { ...claimed, prepare };
+    const findDevice = () => this.#requirePredecessorsEnded(pod, claim, volume).then(claimed.findDevice);
+    return { ...claimed, prepare, findDevice };
   }
 
   podSeen(pod: Pod, isReady: boolean): void {
@@ -203,7 +204,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   /** Without the pod's sandbox. */
-  async #listContainers(uid: string): Promise<readonly RuntimeContainer[]> {
+  async #listContainers(uid: string): Promise<readonly PodContainer[]> {
     return observePod(uid, await this.#pods.runtime.list(`${label.uid}=${uid}`)).containers;
   }
 
@@ -214,7 +215,9 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   /** Asks the engine, because a board without a link keeps an ended pod in its slice. */
   async #requirePredecessorsEnded(pod: Pod, claim: PodClaim, volume: PersistentVolume): Promise<void> {
     const predecessors = listPredecessors(pod, claim.name, this.#listUsers(volume.metadata.name));
-    if (predecessors.length === 0 || (await this.#listContainers(pod.metadata.uid ?? "")).length > 0) return;
+    if (predecessors.length === 0) return;
+    const own = await this.#listContainers(pod.metadata.uid ?? "");
+    if (own.some(({ name, state }) => state === "running" && isWritingContainer(pod, name, claim.name))) return;
     for (const predecessor of predecessors)
       if (await this.#hasLiveContainers(predecessor.metadata.uid ?? "")) throw waitingError(predecessor);
   }
@@ -253,19 +256,20 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       events: reporter.events,
       openCopier: this.#ports.openCopier,
       runWhilePaused: (data, lastPass) => this.runWhilePaused(data, lastPass),
-      listUsers: (volume) => this.#listUsers(volume),
+      listUsers: (volume) => this.#listUsers(volume).filter(({ pod }) => !isPodFinished(pod)),
       hasStarted: (pod) => this.#hasStarted(pod),
       findVolume: ({ metadata }, claim) => this.#pods.slice().claim(metadata.namespace ?? "", claim)?.spec.volumeName,
       onError: this.#warnOfKeptData,
     });
   }
 
+  /** Includes finished pods, because the fleet may mark a pod as failed while its containers run. */
   #listUsers(volume: string): readonly VolumeUser[] {
     const { pods } = this.#pods.slice();
     return this.#pods
       .knownPods()
-      .filter((pod) => !isPodFinished(pod) && this.#volumesOfPod.get(pod.metadata.uid ?? "")?.includes(volume))
-      .map((pod) => ({ pod, isEnding: isTerminating(pod) || !pods.has(pod.metadata.uid ?? "") }));
+      .filter((pod) => this.#volumesOfPod.get(pod.metadata.uid ?? "")?.includes(volume))
+      .map((pod) => ({ pod, isEnding: isTerminating(pod) || isPodFinished(pod) || !pods.has(pod.metadata.uid ?? "") }));
   }
 
   #listVolumes(pod: Pod): readonly PersistentVolume[] {

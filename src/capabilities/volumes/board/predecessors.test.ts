@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
 import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
 import { eventually } from "../../../../test/support/lib/eventually.ts";
+import { label } from "../../../agent/pod/observed-pod.ts";
 
 const claimName = { namespace: "default", name: "data" };
 let bench: AgentBench;
@@ -25,6 +26,9 @@ function replaceOldPod(options: Parameters<typeof buildPod>[1] = {}): void {
   bench.board.voter.put(ending, buildPod("new", options));
 }
 
+const isNewPodWaiting = () => JSON.stringify(bench.statusOf("new") ?? "").includes("waiting for the end of pod old");
+const waitUntilNewPodWaits = () => eventually("the new pod waits", isNewPodWaiting);
+
 beforeEach(async () => {
   bench = await agentBench();
   const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claimName, spec: { volumeName: "pv" } };
@@ -43,9 +47,7 @@ afterEach(async () => {
 
 it.each(["db", "renamed"])("a writer of the workload %s starts after the end of the old one", async (workload) => {
   replaceOldPod({ workload });
-  await eventually("the new pod waits", () =>
-    JSON.stringify(bench.statusOf("new") ?? "").includes("waiting for the end of pod old"),
-  );
+  await waitUntilNewPodWaits();
   bench.commands.slow.resolve({ exitCode: 0, output: "" });
   await bench.advanceUntil("the new pod runs", () => bench.statusOf("new")?.phase === "Running");
 });
@@ -78,4 +80,32 @@ it("replicas that share the claim do not wait for one another", async () => {
   replaceOldPod();
   await bench.settled("new", "Running");
   expect(bench.statusOf("old")?.phase).toBe("Running");
+});
+
+it("a writer waits for a pod that the fleet counts as failed, but whose containers still run", async () => {
+  bench.board.voter.put({ ...buildPod("old"), status: { phase: "Failed" } }, buildPod("new", { workload: "renamed" }));
+  await waitUntilNewPodWaits();
+});
+
+it("a writer says that it waits for a pod that was deleted by force", async () => {
+  bench.board.voter.remove("Pod default/old");
+  bench.board.voter.put(buildPod("new", { workload: "renamed" }));
+  await waitUntilNewPodWaits();
+  bench.commands.slow.resolve({ exitCode: 0, output: "" });
+  await bench.advanceUntil("the new pod runs", () => bench.statusOf("new")?.phase === "Running");
+});
+
+it("a pod that only reads does not wait for one that was deleted by force", async () => {
+  bench.board.voter.remove("Pod default/old");
+  bench.board.voter.put(buildPod("new", { readOnly: true }));
+  await bench.settled("new", "Running");
+});
+
+it("a writer that has crashed beside the old one does not start again while that ends", async () => {
+  bench.board.voter.put(buildPod("new", { workload: "renamed" }));
+  await bench.settled("new", "Running");
+  replaceOldPod({ workload: "renamed" });
+  const own = bench.running().find(({ labels }) => labels[label.pod] === "new" && labels[label.role] === "app");
+  bench.engine.exit(own?.id ?? "", 1);
+  await bench.advanceUntil("the new pod waits", isNewPodWaiting);
 });

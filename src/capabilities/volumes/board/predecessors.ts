@@ -5,9 +5,10 @@
 import { workloadOf } from "../../../agent/pod/observed-pod.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { containersOf } from "../../../api/kinds/pod-state.ts";
 import { listWrittenData } from "../../../api/rules/one-writer.ts";
 
-/** An unfinished pod that has a volume, or waits for it. */
+/** A pod that has a volume, or waits for it. */
 export interface VolumeUser {
   readonly pod: Pod;
   readonly isEnding: boolean;
@@ -24,12 +25,18 @@ export function listPredecessors(pod: Pod, claim: string, users: readonly Volume
   const isReplica = (user: VolumeUser) => workload !== undefined && workloadOf(user.pod) === workload;
   const hasStayingReplica = others.some((user) => isReplica(user) && !user.isEnding);
   return others
-    .filter((user) => user.isEnding && (isReplica(user) ? !hasStayingReplica : writesTo(user.pod, claim)))
+    .filter((user) => user.isEnding && writesTo(user.pod, claim) && !(isReplica(user) && hasStayingReplica))
     .map((user) => user.pod);
 }
 
 export function waitingError({ metadata }: Pod): StepError {
   return new StepError("FailedMount", `waiting for the end of pod ${metadata.name}`, { isPassing: true });
+}
+
+/** Whether this container of the pod may write to the claim. */
+export function isWritingContainer(pod: Pod, name: string, claim: string): boolean {
+  const containers = containersOf(pod).filter((container) => container.name === name);
+  return writesTo({ ...pod, spec: { ...pod.spec, containers, initContainers: [] } }, claim);
 }
 
 function writesTo(pod: Pod, claim: string): boolean {
