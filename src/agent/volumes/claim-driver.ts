@@ -42,6 +42,8 @@ export interface BoardPods {
   readonly paused: PausedContainers;
   /** The slice, including static pods. */
   readonly slice: () => SliceView;
+  /** Whether another board may run the pod, so that it does not start here. */
+  readonly mayBeReplaced: (pod: Pod) => boolean;
   /** All pods that may have containers, also those that have left the slice. */
   readonly knownPods: () => readonly Pod[];
 }

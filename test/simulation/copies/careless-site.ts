@@ -127,7 +127,8 @@ export class CarelessSite {
   #runsPod(name: string): boolean {
     const order = this.#orders.get(name);
     const hasTakenOver = order?.standby === name && this.#takeovers.get(order)?.has(name) === true;
-    return (order?.holder === name || hasTakenOver) && this.volumes.areClaimsOn(name);
+    const mayStart = order?.holder === name && !this.volumes.waitsForStandby(name, order.uid);
+    return (mayStart || hasTakenOver) && this.volumes.areClaimsOn(name);
   }
 
   /** Adopts a takeover, replaces a deleted pod, and names a standby. */

@@ -118,6 +118,14 @@ export class SiteVolumes {
     return this.board(name).copies !== undefined && this.#services.get(name)?.areClaimsHere(this.#pod) === true;
   }
 
+  /** Whether the board keeps the pod with this uid from starting, because the claims' standby has not answered. */
+  waitsForStandby(name: string, podUid: string): boolean {
+    const { objects } = this.#slices.get(name) ?? this.#slice;
+    return this.claims
+      .flatMap((claim) => objects.persistentVolume(claim.name) ?? [])
+      .some((volume) => this.#services.get(name)?.explainWaitForStandby(volume, (uid) => uid === podUid));
+  }
+
   /** Plans one of the claims. Returns true if the leader deletes the pod, because its volume is elsewhere. */
   lead(view: LeaderView): boolean {
     const claim = this.claims[this.#options.random.below(this.claims.length)];
@@ -200,6 +208,7 @@ export class SiteVolumes {
       // The last board would be chosen as the keeper, so the standby is one only because of its role.
       suited: boards.filter((board) => board !== source && awayMs(board) === undefined).toReversed(),
       usedOn: pod === undefined ? [] : [pod.board],
+      pods: pod === undefined ? [] : [pod.uid],
       standbys: pod && roles ? [{ pod: pod.uid, ...roles }] : [],
       siblings: [],
       roundMs: nowMs - claim.round.sinceMs,

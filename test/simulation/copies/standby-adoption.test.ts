@@ -2,11 +2,17 @@
 import { expect, it, onTestFinished } from "vitest";
 import { nodeResource } from "../../../src/api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../src/api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../src/api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../../src/api/kinds/pod.ts";
+import { findCondition } from "../../../src/api/meta/condition.ts";
 import { nodeAffinityForBoard } from "../../../src/api/rules/volumes/volume-board.ts";
 import { getCopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../../src/capabilities/volumes/contract/copy-report.ts";
+import { copiedCondition } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
 import { copyReportsAnnotation } from "../../../src/capabilities/volumes/contract/volume-names.ts";
+import { administrator } from "../../support/apiserver/test-api.ts";
 import { StandbyFleet } from "../../support/capabilities/sites/leader/standbys/standby-fleet.ts";
+import { brambleCommand, connectionTo } from "../../support/cli/bramble-command.ts";
 
 async function startProtectedPod() {
   const fleet = await StandbyFleet.start(["b1", "b2"]);
@@ -100,4 +106,57 @@ it("the former holder does not stand by with its older data while the volume has
 
   await report({ promoted: { epoch: 2, pod: podUid } });
   await fleet.until("the former holder stands by", async () => (await readOrder())?.spec.standby === holder);
+});
+
+/** The site is away, its standby takes over, and the pod is deleted by force. Then the holder returns alone. */
+async function loseTrackOfStandby() {
+  const started = await startProtectedPod();
+  const { fleet, holder, standby, podUid, report } = started;
+  await report({ isKept: true, copy: { epoch: 1 } });
+  fleet.unplug([holder, standby]);
+  await fleet.pass(20_000);
+  for (const pod of await fleet.pods()) await fleet.small.client.remove(podResource, pod, { gracePeriodSeconds: 0 });
+  await fleet.pass(5_000);
+  fleet.plug([holder]);
+  await fleet.pass(40_000);
+  const readPod = async () => (await fleet.pods()).find(({ metadata }) => metadata.uid !== podUid);
+  const wait = findCondition((await readPod())?.status.conditions, "PodScheduled")?.message ?? "";
+  expect(wait).toContain(`its standby ${standby}`);
+  const reachesBoard = (board: string) =>
+    fleet.until(`the pod is on ${board}`, async () => (await readPod())?.spec.nodeName === board);
+  return { ...started, wait, readPod, reachesBoard };
+}
+
+it("a new pod waits for the standby's report, and then starts on the standby's data", async () => {
+  const { fleet, standby, podUid, report, readPod, reachesBoard } = await loseTrackOfStandby();
+  fleet.plug([standby]);
+  await fleet.pass(60_000);
+  expect((await readPod())?.spec.nodeName).toBeUndefined();
+  await report({ promoted: { epoch: 2, pod: podUid } });
+  await reachesBoard(standby);
+});
+
+it("a new pod starts on the source once the standby has answered that it took nothing over", async () => {
+  const { fleet, holder, standby, podUid, report, readPod, reachesBoard } = await loseTrackOfStandby();
+  fleet.plug([standby]);
+  await report({ isKept: true, copy: { epoch: 1 }, stoodDown: "an earlier pod" });
+  await fleet.pass(20_000);
+  expect((await readPod())?.spec.nodeName).toBeUndefined();
+  await report({ isKept: true, copy: { epoch: 1 }, stoodDown: podUid });
+  await reachesBoard(holder);
+});
+
+it("the command that the waiting pod and its claim name lets the pod start without the standby", async () => {
+  const { fleet, holder, wait, reachesBoard } = await loseTrackOfStandby();
+  const { client, test } = fleet.small;
+  const command = /`bramble (.*?)`/.exec(wait)?.[1] ?? "no command";
+  const claim = await client.get(persistentVolumeClaimResource, { namespace: "default", name: "data" });
+  expect(findCondition(claim?.status.conditions, copiedCondition)?.message).toContain(command);
+  const connect = async () => connectionTo(test.api.asTransport(administrator));
+  const options = { actions: { connect }, meanwhile: () => fleet.pass(250) };
+  const unforced = await brambleCommand(`${command.replace(" --force", "")} --yes`, options);
+  expect(unforced.err).toContain("may be running the pod with newer data");
+  const { code, err } = await brambleCommand(`${command} --yes`, options);
+  expect(code, err).toBe(0);
+  await reachesBoard(holder);
 });

@@ -217,6 +217,27 @@ it.each([1, 2, 3, 4])(
   },
 );
 
+it.each([1, 2, 3, 4])("no new pod starts on the holder that returns before its standby (seed %i)", async (seed) => {
+  const site = await startSite(seededRandom(seed));
+  cutOffAndKillHolder(site);
+  await run(site, 60);
+  site.order = undefined;
+  await run(site, 10);
+  site.connect(0, "a");
+  await site.volumes.start("a");
+  await run(site, 60);
+  expect(site.runners).toEqual(["b"]);
+  await recover(site);
+  expect([site.runners, listAsideBoards(site)]).toEqual([["b"], ["a", "a"]]);
+});
+
+it("a pod that is replaced while all is well starts on the same board", async () => {
+  const site = await startSite();
+  site.order = undefined;
+  await run(site, 25);
+  expect([site.order, site.runners]).toMatchObject([{ uid: "pod-1" }, ["a"]]);
+});
+
 it("the leader promotes a copy when the pod is deleted, its board is dead, and the standby has not acted", async () => {
   const site = await startSite();
   site.volumes.board("a").losePower();

@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import type { BoardContext } from "../../../agent/board-context.ts";
 import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
@@ -120,6 +121,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     const claimed = this.#gate.guard(toClaimVolume(volume, pod, slice, context), volume, pod, claim);
     const prepare: ClaimVolume["prepare"] = async (place, signal = new AbortController().signal) => {
       await this.#requirePredecessorsEnded(pod, claim, volume);
+      await this.#requireStandbyIdle(pod, volume);
       await (await this.kept.get()).beforeUse(pod, volume, () => claimsOfPod(pod).map(findVolume), signal);
       return claimed.prepare(place, signal);
     };
@@ -220,6 +222,16 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     if (own.some(({ name, state }) => state === "running" && isWritingContainer(pod, name, claim.name))) return;
     for (const predecessor of predecessors)
       if (await this.#hasLiveContainers(predecessor.metadata.uid ?? "")) throw waitingError(predecessor);
+  }
+
+  /** A pod that runs goes on. */
+  async #requireStandbyIdle({ metadata: { uid = "" } }: Pod, volume: PersistentVolume): Promise<void> {
+    const wait = this.standbys.explainWaitForStandby(volume, (held) => {
+      const pod = this.#pods.slice().pods.get(held);
+      return held === uid || (pod !== undefined && !isTerminating(pod) && !this.#pods.mayBeReplaced(pod));
+    });
+    if (wait !== undefined && !(await this.#hasLiveContainers(uid)))
+      throw new StepError("FailedMount", wait, { isPassing: true });
   }
 
   /** The uids of the pods that use the volume or wait for it. */

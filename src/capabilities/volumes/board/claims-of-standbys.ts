@@ -3,7 +3,13 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { Feed, Latest } from "../../../lib/feed.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { explainUnusableVolume, getCopyPlan, isPromotionOfPlan, type SitePromotion } from "../contract/copy-plan.ts";
+import {
+  describeWaitForStandby,
+  explainUnusableVolume,
+  getCopyPlan,
+  isPromotionOfPlan,
+  type SitePromotion,
+} from "../contract/copy-plan.ts";
 import {
   type BoardClaim,
   type ClaimLookup,
@@ -52,6 +58,17 @@ export class ClaimsOfStandbys implements StandbyClaims {
     if (plan?.standby === undefined) return undefined;
     if (plan.standby.board !== node) return findSiteSource(plan, this.sitePods.value);
     return isPromotionOfPlan(this.#findState(volume)?.promoted, plan) ? node : undefined;
+  }
+
+  /**
+   * Returns why a pod must not start on this board's volume, whose standby may have taken over unseen. `holdsPod` tells
+   * whether this board may run the pod with that uid, which rules that out.
+   */
+  explainWaitForStandby(volume: PersistentVolume, holdsPod: (uid: string) => boolean): string | undefined {
+    const { source, standby } = getCopyPlan(volume) ?? {};
+    if (source !== this.#node || standby === undefined || (!standby.isAsked && holdsPod(standby.pod))) return undefined;
+    const { namespace = "", name = "" } = volume.spec.claimRef ?? {};
+    return describeWaitForStandby(source, standby.board, { namespace, name });
   }
 
   areClaimsHere(pod: Pod): boolean {

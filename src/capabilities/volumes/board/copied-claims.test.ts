@@ -111,3 +111,17 @@ it("after a power loss only when a voter has confirmed it, or none was heard for
   await passTimeUntil(clock, 10_000, "it runs", () => bench.running().length === 4);
   expect(clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(300_000);
 });
+
+it("not while the standby of a pod that is gone has not answered", async () => {
+  await mkdir(`${bench.board.dataDir}/volumes/pv`, { recursive: true });
+  await start({ standby: { board: "b2", pod: "deleted by force" } });
+  await waitsFor("bramble volume promote data -n default --to b1 --force");
+  bench.board.voter.put(volumeWith({}));
+  await bench.settled("db", "Running");
+});
+
+it("beside the pod that the standby stands by for", async () => {
+  await mkdir(`${bench.board.dataDir}/volumes/pv`, { recursive: true });
+  await start({ standby: { board: "b2", pod: "uid-web" } });
+  await bench.settled("db", "Running");
+});

@@ -18,7 +18,8 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
       : "is deleted, and has no controller that would start it again";
     io.err(`Warning: pod ${pod.name} ${problem}\n`);
   }
-  const question = promotion.claims.length === 1 ? "Promote the copy?" : "Promote the copies?";
+  const copies = promotion.claims.length === 1 ? "copy" : "copies";
+  const question = promotion.keepsVolumes ? `Go on with the data on ${promotion.to}?` : `Promote the ${copies}?`;
   if (!flags.yes && (await io.ask?.(question)) !== true)
     throw new UsageError("nothing was changed: confirm with --yes");
   io.out(`${await promotion.run()}\n`);

@@ -9,6 +9,7 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { memoize } from "../../../lib/memoize.ts";
+import type { ClaimName } from "./claim-groups.ts";
 
 /** On PersistentVolumes, by the leader: the boards that hold the volume and its copies, as JSON. */
 export const copyPlanAnnotation = "bramble.io/copy-plan";
@@ -63,8 +64,11 @@ const copyPlanSchema = z.object({
   behind: names,
   /** Boards that are asked to verify their copies, so that an older copy can be dropped. */
   verifying: names.optional(),
-  /** The keeper that promotes its copy without the leader when its site gives it the pod with this uid. */
-  standby: z.object({ board: z.string(), pod: z.string() }).optional(),
+  /**
+   * The keeper that promotes its copy without the leader when its site gives it the pod with this uid. `isAsked`: that
+   * pod is gone, so the standby begins no promotion, and reports whether it has made one.
+   */
+  standby: z.object({ board: z.string(), pod: z.string(), isAsked: z.boolean().optional() }).optional(),
 });
 export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
 
@@ -75,6 +79,12 @@ export type SitePromotion = z.infer<typeof sitePromotionSchema>;
 /** Whether the promotion is the one that the plan allows its standby. */
 export function isPromotionOfPlan(promoted: SitePromotion | undefined, { epoch, standby }: CopyPlan): boolean {
   return promoted?.epoch === epoch + 1 && promoted.pod === standby?.pod;
+}
+
+/** Says why no pod starts on the source while the standby may have newer data, and how a person decides. */
+export function describeWaitForStandby(source: string, standby: string, claim: ClaimName): string {
+  const command = `bramble volume promote ${claim.name} -n ${claim.namespace} --to ${source} --force`;
+  return `no pod starts on the claim ${claim.name} until its standby ${standby} has answered, because that may have taken over and have newer data. If ${standby} is lost, go on with the data on ${source}: \`${command}\``;
 }
 
 export const copyPlanOrder = defineJsonAnnotation(copyPlanAnnotation, copyPlanSchema);

@@ -56,6 +56,8 @@ const copyReportSchema = z.object({
   took: z.int().optional(),
   /** Set once the board has turned its copy into the volume as a standby, until the leader has decided on that. */
   promoted: sitePromotionSchema.optional(),
+  /** The uid of the pod about which the plan asks this standby: it has not promoted its copy for that pod, and never will. */
+  stoodDown: z.string().optional(),
   /** The last epoch (period on one board) whose old data this board has removed from the volume's directory. */
   cleared: z.int().optional(),
   /** The epochs for which the board has put old data aside, under another name. */

@@ -38,6 +38,8 @@ export interface PreparedPromotion {
   /** False if the volume's board is online and has the newest data, which only `force` allows. */
   readonly isLost: boolean;
   readonly stuckPods: readonly StuckPod[];
+  /** Set if no copy is promoted, because the claims go on with their present volumes. */
+  readonly keepsVolumes?: boolean;
   /** Asks the leader for the promotion, waits, and returns a sentence about the result. Throws `UsageError`. */
   run(): Promise<string>;
 }
@@ -76,6 +78,8 @@ export async function preparePromotion(
   const { name, namespace } = claim.metadata;
   const { volume, board } = await readVolumeAndBoard(session, claim);
   requireUnblocked({ claim, volume });
+  if (flags.to === board && (await isStandbyUnknown(session, volume)))
+    return prepareOverruling(session, { claim, volume, board }, flags);
   const overview = (await readOverview(session)).claims ?? [];
   const own = await readGroupMember(session, { claim, volume, board }, overview);
   const placed = (await findSiblingClaims(session, claim)).filter((sibling) => sibling.board === board);
@@ -120,6 +124,54 @@ export async function preparePromotion(
       await io.interruptible((signal) => promoteGroup(session, members, to, signal));
       return describeResult(members, left, to);
     },
+  };
+}
+
+async function isStandbyUnknown(session: RequestSession, volume: PersistentVolume): Promise<boolean> {
+  const { standby } = getCopyPlan(volume) ?? {};
+  return standby !== undefined && (standby.isAsked || !isNodeReady(await read(session, nodeResource, standby.board)));
+}
+
+/** Lets the pods of a group start on its present volumes, although the standby has not said whether it has taken over. */
+async function prepareOverruling(
+  session: RequestSession,
+  own: PlacedClaim,
+  { force }: PromotionOptions,
+): Promise<PreparedPromotion> {
+  const { board } = own;
+  const standby = getCopyPlan(own.volume)?.standby?.board;
+  const risk = `the standby ${standby} has not answered, and may be running the pod with newer data`;
+  if (!force) throw new OptionNeededError("force", risk, "wait until it is back; if it is lost, use --force");
+  session.io.err(`Warning: ${risk}. When it returns, it puts that data aside in a claim of its own.\n`);
+  const members = [own, ...(await findSiblingClaims(session, own.claim))].filter(
+    (member) => member.board === board && getCopyPlan(member.volume)?.standby !== undefined,
+  );
+  const claims = members.map(({ claim }) => claim.metadata.name);
+  const see = `see \`bramble describe pvc ${claims[0]} -n ${own.claim.metadata.namespace}\``;
+  const timeoutError = () => new UsageError(`the leader has not taken the request: ${see}`);
+  const isDecided = async ({ volume: { metadata } }: PlacedClaim) => {
+    const volume = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, metadata.name));
+    if (getCopyPlan(volume)?.source !== board)
+      throw new UsageError(`${standby} has answered meanwhile, and the claim goes on with its newer data: ${see}`);
+    return volume.metadata.annotations?.[promoteToAnnotation] === undefined;
+  };
+  const overrule = async (signal: AbortSignal) => {
+    const limits = { everyMs: askEveryMs, timeoutMs: promotionMsMax, timeoutError, signal };
+    try {
+      for (const { volume } of members) await annotateVolume(session, volume, { [promoteToAnnotation]: board });
+      for (const member of members) await poll(session.io, limits, () => isDecided(member));
+    } finally {
+      for (const { volume } of members) await annotateVolume(session, volume, { [promoteToAnnotation]: null });
+    }
+    return `The pods of ${claims.join(", ")} go on with the data on ${board}.`;
+  };
+  return {
+    to: board,
+    claims,
+    isLost: false,
+    stuckPods: [],
+    keepsVolumes: true,
+    run: () => session.io.interruptible(overrule),
   };
 }
 

@@ -1,6 +1,7 @@
 /**
  * Keeps a pod from the data of a writer that it may replace, while the board cannot tell yet. The pods of a deleted
  * workload are marked for deletion only later, and `apply --prune`, sources and Helm create before they delete.
+ * The writer may also be the standby of a pod that is gone.
  */
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
@@ -8,12 +9,16 @@ import { replicaSetResource } from "../../../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../../api/kinds/batch/job.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { parseTime } from "../../../api/meta/time.ts";
+import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { listWrittenData } from "../../../api/rules/one-writer.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { type Wake, watch } from "../../../client/define-controller.ts";
 import type { Informer } from "../../../client/informer.ts";
@@ -23,6 +28,7 @@ import { epochMs } from "../../../lib/dates.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { isPending } from "../../../scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
+import { describeWaitForStandby, getCopyPlan } from "../contract/copy-plan.ts";
 import { describeVolume, listCommonData } from "../contract/written-data.ts";
 import { mayWrite } from "./copies/gather-facts.ts";
 
@@ -34,6 +40,8 @@ const oneApplyMs = 2_000;
 export function earlierWritersPlugin({ informers, clock }: ControllerContext): SchedulerPlugin {
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
+  const claims = informers.for(persistentVolumeClaimResource);
+  const volumes = informers.for(persistentVolumeResource);
   const owners = new Map<string, Informer<ApiObject>>([
     ["Deployment", informers.for(deploymentResource)],
     ["ReplicaSet", informers.for(replicaSetResource)],
@@ -83,6 +91,15 @@ export function earlierWritersPlugin({ informers, clock }: ControllerContext): S
     return `waiting up to ${pruneMsMax / 1_000} s in case this pod replaces ${writer}. If that pod stays, both write there.`;
   }
 
+  /** The source's board waits too. But a pod without a controller that is bound there could not follow the data. */
+  function whyWaitsForStandby({ metadata: { namespace = "" } }: Pod, name: string): string | undefined {
+    const volume = volumeOfClaim(claims.cache.get(`${namespace}/${name}`), (named) => volumes.cache.get(named));
+    const { source = "", standby } = (volume && getCopyPlan(volume)) ?? {};
+    if (standby === undefined) return undefined;
+    const exists = pods.cache.list().some((other) => other.metadata.uid === standby.pod && mayWrite(other));
+    return exists ? undefined : describeWaitForStandby(source, standby.board, { namespace, name });
+  }
+
   return {
     watches: [
       (wakePod) => {
@@ -98,9 +115,11 @@ export function earlierWritersPlugin({ informers, clock }: ControllerContext): S
       ),
     ],
     whyWaits(pod) {
-      if (!isWriter(pod)) return undefined;
-      const others = writers.get(pod.metadata.namespace ?? "");
-      return others.map((other) => whyWaitsFor(pod, other)).find((why) => why !== undefined);
+      const others = isWriter(pod) ? writers.get(pod.metadata.namespace ?? "") : [];
+      return [
+        ...claimsOfPod(pod).map(({ name }) => whyWaitsForStandby(pod, name)),
+        ...others.map((other) => whyWaitsFor(pod, other)),
+      ].find((why) => why !== undefined);
     },
     filterFor(pod) {
       if (!isWriter(pod)) return undefined;

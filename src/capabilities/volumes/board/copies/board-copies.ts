@@ -31,6 +31,8 @@ export class BoardCopies {
   readonly #moments: Moments;
   readonly #sitePlans: SitePlans;
   #isKeeper = false;
+  /** The volumes whose plans ask this board as their standby, and for which it has begun no promotion. */
+  #declined: readonly PlannedVolume[] = [];
   #damaged: readonly string[] = [];
   #unreadable: readonly string[] = [];
 
@@ -77,6 +79,10 @@ export class BoardCopies {
   ): void {
     const volumes = this.#sitePlans.apply(planned, sitePods);
     this.#isKeeper = volumes.some(({ plan }) => plan.keepers.includes(this.#options.node));
+    this.#declined = volumes.filter(
+      ({ plan: { standby }, sitePromotion }) =>
+        standby?.board === this.#options.node && standby.isAsked && sitePromotion === undefined,
+    );
     const byName = new Map(volumes.map((volume) => [volume.name, volume]));
     this.#unreadable = unreadable;
     this.#senders.updateSenders(volumes);
@@ -112,6 +118,8 @@ export class BoardCopies {
       const sameMoment = this.#moments.volumesOfSameMoment(name);
       if (report !== undefined) add(name, { ...report, ...(sameMoment.length > 0 && { sameMoment }) });
     }
+    for (const { name, plan } of this.#declined)
+      if (this.#duties.has(name)) add(name, { stoodDown: plan.standby?.pod });
     for (const name of this.#unreadable) add(name, { problem: unreadablePlanText(name) });
     for (const name of this.#damaged)
       add(name, { problem: `its record copies/${name}.json is damaged: delete that file in its data directory` });

@@ -1,7 +1,7 @@
 /** Decides for how long a pod stays on the standby that has taken it over, while its volume has not followed. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
-import { type CopyFacts, isReady } from "./facts.ts";
-import { answerMsMax, findPromotionCandidates } from "./promotion.ts";
+import { answerMsMax, type CopyFacts, isReady } from "./facts.ts";
+import { findPromotionCandidates } from "./promotion.ts";
 import { findStandbyWithPod, listRoles } from "./standby.ts";
 
 /**

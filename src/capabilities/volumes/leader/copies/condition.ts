@@ -3,7 +3,7 @@
 import { formatTime } from "../../../../api/meta/time.ts";
 import { shortDuration } from "../../../../api/printing.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
-import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
+import { type CopyPlan, describeWaitForStandby, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
 import { unreadableReportText } from "../../contract/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-settings.ts";
 import { describeRejoining, describeUse } from "../../contract/data-instances.ts";
@@ -11,6 +11,7 @@ import { describeRemedyWithoutCopy } from "../../contract/lost-data.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
 import { describeSourceDamage, getCopyDamage } from "./damage.ts";
 import {
+  answerMsMax,
   type CopyFacts,
   findBoardWithUnreadableReport,
   findSendFailure,
@@ -57,8 +58,19 @@ export function computeCopiedCondition(facts: CopyFacts, plan: CopyPlan, claim: 
   return (
     unreadableReportCondition(facts) ??
     findSourceProblemCondition(facts, plan, claim) ??
+    findStandbyCondition(facts, plan, claim) ??
     adjustForGroup(facts, plan, computeKeepersCondition(facts, plan))
   );
+}
+
+/** Each replacement of a pod asks its standby, so a prompt answer shows nothing. */
+function findStandbyCondition(
+  facts: CopyFacts,
+  { source, standby }: CopyPlan,
+  claim: ClaimName,
+): CopyCondition | undefined {
+  if (standby?.isAsked !== true || (isReady(facts, standby.board) && facts.roundMs < answerMsMax)) return undefined;
+  return falseCondition("StandbyUnknown", describeWaitForStandby(source, standby.board, claim));
 }
 
 function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {

@@ -7,6 +7,9 @@ import type { DataInstance } from "../../contract/data-instances.ts";
 import type { AsideClaim } from "../../contract/lost-data.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
 
+/** Maximum wait for a keeper that is Ready but does not answer. */
+export const answerMsMax = 15_000;
+
 export interface CopyBoard {
   /** The time offline, by the leader's monotonic clock; undefined while the board is Ready. */
   readonly awayMs: number | undefined;
@@ -17,6 +20,8 @@ export interface CopyBoard {
   readonly report: CopyReport | undefined;
   /** True if the board's report on this volume is, or may be, unreadable. */
   readonly isUnreadable?: boolean;
+  /** The board has a release whose reports do not name the orders that they answer. */
+  readonly lacksNamedAnswers?: boolean;
 }
 
 export interface CopyFacts {
@@ -51,11 +56,13 @@ export interface CopyFacts {
   readonly suited: readonly string[];
   /** The boards with pods that may use the claim. */
   readonly usedOn: readonly string[];
+  /** The uids of the pods that may use the claim. */
+  readonly pods?: readonly string[];
   /** The roles for those of these pods that have a Standby. */
   readonly standbys?: readonly StandbyRoles[];
   /** The other volumes of the same pods, which must be on the same board. Their own `siblings` are empty. */
   readonly siblings: readonly CopyFacts[];
-  /** The time since this leader first saw the plan's current stage, or the loss of the volume's directory. */
+  /** The time since this leader first saw the plan's current stage, the loss of the volume's directory, or an asked standby as Ready. */
   readonly roundMs: number;
 }
 

@@ -10,6 +10,7 @@ import { formatMoveReason } from "../../contract/volume-names.ts";
 import { mustAskStandby } from "./adoption.ts";
 import { getCopyDamage, moveRefusalReason } from "./damage.ts";
 import {
+  answerMsMax,
   boardOfflineMs,
   type CopyFacts,
   findBoardWithUnreadableReport,
@@ -30,8 +31,8 @@ import {
   siblingsWithCopyOn,
 } from "./group.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
-import { answerMsMax, findBoardWithNewestCopy, findPromotionCandidates, msUntilPromotion } from "./promotion.ts";
-import { findBoardWithOutdatedPromotion, judgeSitePromotion, planStandby } from "./standby.ts";
+import { findBoardWithNewestCopy, findPromotionCandidates, msUntilPromotion } from "./promotion.ts";
+import { findBoardWithOutdatedPromotion, isStandbyOverruled, judgeSitePromotion, planStandby } from "./standby.ts";
 
 /** The timeout for turning a copy into the volume. The volume then returns to its old board, if that is online. */
 const takeoverMsMax = 60_000;
@@ -187,6 +188,10 @@ function planSitePromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefin
 }
 
 function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+  if (isStandbyOverruled(facts, plan)) {
+    const message = `the claim goes on with the volume on ${plan.source}. If the standby ${plan.standby?.board} has newer data, it puts that aside`;
+    return { plan, endsRequests: true, news: { type: "Warning", reason: "StandbyOverruled", message } };
+  }
   // The request for another claim of the group has already promoted this copy.
   if (facts.promoteTo === plan.source) return { plan, endsRequests: true };
   const { boards, obstacle = "it is offline, or has no complete copy" } = findPromotionCandidates(facts, plan);
@@ -239,6 +244,8 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const refusal = moveRefusalReason(facts, plan, moveTo);
   if (refusal !== undefined) return refuseMove(facts, plan, refusal);
   const siblings = facts.siblings.filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
+  // The standby may have newer data. An offline one holds up no move: its pod has ended on the source.
+  if (plan.standby !== undefined && isReady(facts, plan.standby.board)) return { plan };
   if (![own, ...siblings].every((member) => hasPlan(member) && hasReceivedLastPass(member, moveTo))) return { plan };
   return buildMoveStep(
     facts,
@@ -334,7 +341,7 @@ function msUntilRecheck(facts: CopyFacts, plan: CopyPlan): number | undefined {
   const waitsMs = [
     ...until(msUntilPromotion(facts, plan), 0),
     ...until(plan.takeover && takeoverMsMax, facts.roundMs),
-    ...until(plan.stage === "choosing" ? answerMsMax : undefined, facts.roundMs),
+    ...until(plan.stage === "choosing" || plan.standby?.isAsked ? answerMsMax : undefined, facts.roundMs),
     ...plan.keepers.flatMap((keeper) =>
       [keeperLostAfterMs, staleAfterMs(plan)].flatMap((limitMs) => until(limitMs, boardOfflineMs(facts, keeper))),
     ),

@@ -5,6 +5,7 @@ import { isAhead } from "../../contract/position.ts";
 import { sortByPenalties } from "../../contract/suited-boards.ts";
 import { getCopyDamage } from "./damage.ts";
 import {
+  answerMsMax,
   boardOfflineMs,
   type CopyFacts,
   findBoardWithUnreadableReport,
@@ -21,9 +22,6 @@ import {
   siblingsWithCopyOn,
 } from "./group.ts";
 import { findActingStandby, findStandbyWithPod } from "./standby.ts";
-
-/** Maximum wait for a keeper that is Ready but does not answer. */
-export const answerMsMax = 15_000;
 
 /** The boards whose copies may be promoted now. If there are none, `obstacle` may give the reason. */
 export type Candidates = { readonly boards: readonly string[]; readonly obstacle?: string };

@@ -1,6 +1,6 @@
 /** Updates each volume's copy plan, deletes pods that have lost their volume, and sets the claim's condition. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -167,7 +167,9 @@ export function volumeCopiesController<T extends ApiObject>(
   function trackStageAgeMs(volume: PersistentVolume): number {
     const plan = getCopyPlan(volume);
     const source = nodes.cache.get(plan?.source ?? "");
-    const round = `${plan?.round} ${source && readCopyReports(source).get(volume.metadata.name)?.isMissing}`;
+    const asked = plan?.standby?.isAsked ? nodes.cache.get(plan.standby.board) : undefined;
+    const isMissing = source && readCopyReports(source).get(volume.metadata.name)?.isMissing;
+    const round = `${plan?.round} ${isMissing} ${asked && isNodeReady(asked)}`;
     const nowMs = clock.monotonicMs();
     const known = rounds.get(volume.metadata.name);
     if (known !== undefined && known.round === round) return nowMs - known.sinceMs;

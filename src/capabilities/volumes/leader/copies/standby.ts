@@ -2,7 +2,7 @@
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { isPromotionOfPlan } from "../../contract/copy-plan.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
-import { type CopyFacts, getReport, isReady } from "./facts.ts";
+import { answerMsMax, type CopyFacts, getReport, isReady } from "./facts.ts";
 
 /** Lists the roles for all pods that use a claim of the group. */
 export function listRoles(facts: CopyFacts): readonly StandbyRoles[] {
@@ -17,10 +17,17 @@ function isUsedOnSource(facts: CopyFacts, { source }: CopyPlan): boolean {
   return [facts, ...facts.siblings].some(({ usedOn }) => usedOn.includes(source));
 }
 
+/** Whether the fleet no longer has the pod for which the plan names a standby. */
+function isPodGone(facts: CopyFacts, plan: CopyPlan): boolean {
+  const exists = [facts, ...facts.siblings].some(({ pods = [] }) => pods.includes(plan.standby?.pod ?? ""));
+  return !exists && findRoles(facts, plan) === undefined;
+}
+
 /** Chooses the plan's standby. A group has one at most, also if several of its pods have one. */
 export function planStandby(facts: CopyFacts, plan: CopyPlan): CopyPlan["standby"] {
   if (facts.isDeleted || plan.takeover !== undefined) return undefined;
-  if (mustKeepStandby(facts, plan)) return plan.standby;
+  if (plan.standby !== undefined && mustKeepStandby(facts, plan, plan.standby.board))
+    return isPodGone(facts, plan) ? { ...plan.standby, isAsked: true } : plan.standby;
   const offered = listRoles(facts).flatMap(({ pod, holder, standby: board }) =>
     holder === plan.source && board !== undefined && isReady(facts, board) ? [{ board, pod }] : [],
   );
@@ -28,14 +35,27 @@ export function planStandby(facts: CopyFacts, plan: CopyPlan): CopyPlan["standby
   return ofSibling ?? offered[0];
 }
 
-function mustKeepStandby(facts: CopyFacts, plan: CopyPlan): boolean {
-  const { board } = plan.standby ?? {};
-  if (board === undefined || !facts.boards.has(board)) return false;
+function mustKeepStandby(facts: CopyFacts, plan: CopyPlan, board: string): boolean {
+  if (!facts.boards.has(board) || isStandbyOverruled(facts, plan)) return false;
+  if (isPodGone(facts, plan)) return !hasStoodDown(facts, plan, board);
   const roles = findRoles(facts, plan);
   if (roles !== undefined) return roles.standby === board || roles.holder === board;
-  // The pod was deleted, but the standby may have promoted its copy. It is Ready again before its report arrives.
+  // The Standby was deleted, but its board may have promoted its copy. It is Ready again before its report arrives.
   if (!isReady(facts, plan.source)) return true;
   return !isReady(facts, board) && !isUsedOnSource(facts, plan);
+}
+
+/** Whether a person has chosen the source's data, whatever the standby has done unseen. */
+export function isStandbyOverruled(facts: CopyFacts, plan: CopyPlan): boolean {
+  return plan.standby !== undefined && facts.promoteTo === plan.source && findStandbyWithPod(facts, plan) === undefined;
+}
+
+/** Whether the standby is known not to have promoted its copy for the pod that is gone. */
+function hasStoodDown(facts: CopyFacts, { standby, keepers }: CopyPlan, board: string): boolean {
+  if (!keepers.includes(board) || getReport(facts, board).stoodDown === standby?.pod) return true;
+  // An earlier release reports only a promotion, so its silence has to count.
+  const isSilent = standby?.isAsked === true && isReady(facts, board) && facts.roundMs >= answerMsMax;
+  return isSilent && facts.boards.get(board)?.lacksNamedAnswers === true;
 }
 
 /** Finds the standby that promotes the group's copies in place of the leader, or may have done so unseen. */
@@ -43,7 +63,8 @@ export function findActingStandby(facts: CopyFacts, plan: CopyPlan): string | un
   const named = [plan, ...facts.siblings.flatMap((sibling) => sibling.plan ?? [])].find(({ standby }) => standby);
   if (named?.standby === undefined) return undefined;
   const { board } = named.standby;
-  // A standby acts only when the source's board is lost, and only while its pod exists.
+  if (isPodGone(facts, named)) return board;
+  // A standby acts only when the source's board is lost, and only while it has an order.
   const isIdle = isReady(facts, plan.source) || findRoles(facts, named) === undefined;
   return isIdle && isReady(facts, board) ? undefined : board;
 }
@@ -61,6 +82,8 @@ export function findStandbyWithPod(facts: CopyFacts, plan: CopyPlan): string | u
 export function judgeSitePromotion(facts: CopyFacts, plan: CopyPlan): "adopt" | "wait" | undefined {
   const { board } = plan.standby ?? {};
   if (board === undefined || !isPromotionOfPlan(getReport(facts, board).promoted, plan)) return undefined;
+  // The pods that the source has got since then have waited for this answer.
+  if (isPodGone(facts, plan)) return "adopt";
   const roles = findRoles(facts, plan);
   if (roles === undefined ? !isUsedOnSource(facts, plan) : roles.holder === board) return "adopt";
   return isReady(facts, board) ? "wait" : undefined;

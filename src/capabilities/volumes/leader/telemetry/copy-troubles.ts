@@ -12,7 +12,11 @@ import { asideOfAnnotation, dataMissingCondition } from "../../contract/volume-n
 const underWayMsMax = 3_600_000;
 
 /** The wording of the problem's title, by the reason of the claim's condition. */
-const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
+const lacks: Readonly<Record<string, string>> = {
+  Damaged: "has a damaged copy",
+  SourceDamaged: "has damaged files",
+  StandbyUnknown: "waits for its standby",
+};
 
 /** Finds a problem with a claim's copies or preserved old data. It is reported from the time `fromMs` on. */
 export function findCopyTrouble(

@@ -75,6 +75,9 @@ function findCopyProblem({ claim, plan, copy }: StandbyMember, board: string): C
 
 /** Returns a problem while a command or the leader works on one of the volumes. No promotion begins then. */
 export function findBusyClaim(members: readonly StandbyMember[]): ClaimProblem | undefined {
+  const asked = members.find(({ plan }) => plan.standby?.isAsked);
+  if (asked !== undefined)
+    return { reason: "ClaimBusy", message: `the pod of the claim ${asked.claim.name} was deleted` };
   const busy = members.find(({ plan }) => plan.stage !== undefined);
   return busy && { reason: "ClaimBusy", message: `the claim ${busy.claim.name} is being moved, saved or restored` };
 }
