@@ -73,3 +73,8 @@ export function programLacks({ version, features }: ReportedProgram, feature: Fe
 export function lacksFeature(node: Node, feature: FeatureName): boolean {
   return programLacks(programOf(node), feature);
 }
+
+/** Unlike `!lacksFeature`, false for a board that has declared nothing. Ask this before waiting for its answer. */
+export function declaresFeature({ status }: Node, feature: FeatureName): boolean {
+  return status.declaredFeatures?.includes(feature) === true;
+}

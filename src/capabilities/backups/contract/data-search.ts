@@ -12,7 +12,7 @@ import { type RestoreRequest, readRestoreRequest, restoreAnnotations } from "./r
 export const searchHold = "looking for its newest data, because the fleet's state was restored";
 
 /**
- * `WaitingForBoards` ends after a time. `WaitingForKeptBoards` does too, unless a board that a person has named as kept
+ * `WaitingForBoards` ends when the connected boards have answered. `WaitingForKeptBoards` does too, unless a board that a person has named as kept
  * is still away: that is `KeptBoardAway`. `ClaimNotBound` goes on as `WaitingForKeptBoards` does, once the claim is bound.
  * With `NoNewerData` the condition is false, and the backup may be restored.
  */
@@ -24,6 +24,8 @@ export type SearchReason =
   | "ClaimNotBound"
   | "NoNewerData";
 export type FirstSearchReason = Exclude<SearchReason, "KeptBoardAway" | "NewestUnknown" | "ClaimNotBound">;
+
+export const firstWaits = ["WaitingForBoards", "WaitingForKeptBoards"] as const;
 
 const waitingMessage =
   "the fleet's state was restored, so no pod starts for about a minute, while boards report their data";
@@ -39,6 +41,11 @@ export function findSearchCondition({ status }: PersistentVolumeClaim) {
 
 export function hasSearchReason(claim: PersistentVolumeClaim, ...reasons: readonly SearchReason[]): boolean {
   return reasons.some((reason) => reason === findSearchCondition(claim)?.reason);
+}
+
+/** Whether the search has taken longer than it should, and its condition names the boards that it waits for. */
+export function hasLateBoards(claim: PersistentVolumeClaim): boolean {
+  return hasSearchReason(claim, ...firstWaits) && findSearchCondition(claim)?.message !== waitingMessage;
 }
 
 export function buildSearchCondition(reason: SearchReason, message: string) {

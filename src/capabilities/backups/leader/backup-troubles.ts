@@ -6,7 +6,7 @@ import { parseTime } from "../../../api/meta/time.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import { type BackupSchedule, mostImportantCondition, readableCondition } from "../contract/backup-schedule.ts";
-import { findSearchCondition, hasSearchReason } from "../contract/data-search.ts";
+import { findSearchCondition, hasLateBoards, hasSearchReason } from "../contract/data-search.ts";
 import { claimsFailedReason, isFailure } from "./plan.ts";
 
 /** Finds a schedule's problem, if any. `recheckMs` is the time until its last backup becomes too old. */
@@ -67,7 +67,8 @@ export function listAwaitedBoards(schedule: BackupSchedule, volumes: readonly Pe
 }
 
 export function findSearchProblem(claim: PersistentVolumeClaim): Trouble | undefined {
-  if (!hasSearchReason(claim, "KeptBoardAway", "NewestUnknown", "ClaimNotBound")) return undefined;
+  if (!hasSearchReason(claim, "KeptBoardAway", "NewestUnknown", "ClaimNotBound") && !hasLateBoards(claim))
+    return undefined;
   const { namespace = "", name } = claim.metadata;
   return {
     severity: "critical",

@@ -1,14 +1,18 @@
 /** The backlogs of bridges as data on boards: a drain names them, and the trash gives them back. */
 import { ApiError } from "../../../api/api-error.ts";
+import { declaresFeature } from "../../../api/declared-features.ts";
+import type { Node } from "../../../api/kinds/node.ts";
 import type { DataLeft } from "../../../api/kinds/node-drain.ts";
 import { list, type RequestSession } from "../../../api/typed-requests.ts";
 import { describeBacklog } from "../../../protocol/telemetry/data-losses.ts";
 import type { OtherData } from "../../volumes/contract/volume-additions.ts";
-import { isTrashedBacklog } from "./bridge-order.ts";
+import { bridgesReport, isTrashedBacklog, parseBridgeId } from "./bridge-order.ts";
 import { listBoardSummaries, type MqttBridge, mqttBridgeResource } from "./mqtt-bridge.ts";
 
 export const backlogData: OtherData = {
-  listLeft: async (session, board) => listBacklogsLeft(await listBridges(session), board),
+  listLeft: async (session, node, drain) => listBacklogsLeft(await listBridges(session), node, drain),
+  findUnanswered: (node, drain) =>
+    listAskedBridges(node).some((entry) => entry.drain?.id !== drain) ? "the backlogs of its bridges" : undefined,
   ownsTrashEntry: (entry) => isTrashedBacklog(entry),
   restore: async (...given) => (await import("./restore-backlog.ts")).restoreBacklog(...given),
 };
@@ -21,12 +25,26 @@ function listBridges(session: RequestSession): Promise<readonly MqttBridge[]> {
   });
 }
 
-/** Gives no count, because the stored one may be old. */
-function listBacklogsLeft(bridges: readonly MqttBridge[], board: string): readonly DataLeft[] {
-  return bridges.flatMap(listBoardSummaries).flatMap((entry): DataLeft[] => {
-    if (entry.node !== board || describeBacklog(entry) === undefined) return [];
-    const verb = entry.isOffline ? "may have" : "has";
-    const message = `the MqttBridge ${entry.namespace}/${entry.name} ${verb} unsent messages on ${board}: let the board run until \`bramble mqtt status\` shows none`;
-    return [{ type: "Backlog", message }];
-  });
+/** Lists the bridges that the board reports on in its answer to a drain. An earlier release gives none. */
+function listAskedBridges(node: Node) {
+  const entries = declaresFeature(node, "NamedAnswers") ? bridgesReport.read(node).value : undefined;
+  return entries?.filter(({ isIdle }) => !isIdle) ?? [];
+}
+
+/** Gives no count, because the stored one may be old. A status shows a backlog only once that is some seconds old. */
+function listBacklogsLeft(bridges: readonly MqttBridge[], node: Node, drain: string | undefined): readonly DataLeft[] {
+  const board = node.metadata.name;
+  const isCertain = new Map<string, boolean>();
+  for (const entry of drain === undefined ? [] : listAskedBridges(node)) {
+    const { namespace, name } = parseBridgeId(entry.id);
+    const answer = entry.drain?.id === drain ? entry.drain : undefined;
+    if (answer?.hasBacklog !== false) isCertain.set(`${namespace}/${name}`, answer !== undefined);
+  }
+  for (const entry of bridges.flatMap(listBoardSummaries))
+    if (entry.node === board && describeBacklog(entry) !== undefined)
+      isCertain.set(`${entry.namespace}/${entry.name}`, !entry.isOffline);
+  return Array.from(isCertain, ([bridge, isSure]) => ({
+    type: "Backlog",
+    message: `the MqttBridge ${bridge} ${isSure ? "has" : "may have"} unsent messages on ${board}: let the board run until \`bramble mqtt status\` shows none`,
+  }));
 }

@@ -78,5 +78,12 @@ export function readBacklogOrder(node: AnnotatedObject | undefined): BacklogOrde
 /** On a Node, from its board: the MqttBridges that have data there. An idle one has neither pods nor a backlog. */
 export const bridgesReport = defineBoardReport(
   "bramble.io/bridges",
-  z.array(z.object({ id: bridgeIdSchema, isIdle: z.boolean().optional() })),
+  z.array(
+    z.object({
+      id: bridgeIdSchema,
+      isIdle: z.boolean().optional(),
+      /** The answer to the board's drain with this ID, given after its last eviction. */
+      drain: z.object({ id: z.string(), hasBacklog: z.boolean() }).optional(),
+    }),
+  ),
 );

@@ -94,6 +94,11 @@ async function startBoard() {
       });
     },
     readReport: () => bridgesReport.read(node).value,
+    async drain(state: string) {
+      const status = { drain: { id: "first", phase: "Draining", pods: [{ state }] } };
+      Object.assign(node, { spec: { ...node.spec, drain: { id: "first" } }, status });
+      await bridges.reconcileNow();
+    },
     async setPod(isThere: boolean) {
       if (isThere) pods.set("2", sensor);
       else pods.clear();
@@ -142,4 +147,15 @@ it("gives a deleted bridge's backlog to the bridge of a new namespace only at an
   await bridges.reconcileNow();
   await bridges.reconcileNow();
   expect(listBacklogs()).toEqual([2]);
+});
+
+it.each([true, false])("answers a drain once its pods are gone, whether it has a backlog: %s", async (hasBacklog) => {
+  const { readReport, setPod, publish, drain } = await startBoard();
+  await setPod(true);
+  await drain("Evicting");
+  expect(readReport()).toEqual([{ id }]);
+  if (hasBacklog) await publish();
+  await setPod(false);
+  await drain("Evicted");
+  expect(readReport()).toEqual([{ id, drain: { id: "first", hasBacklog } }]);
 });

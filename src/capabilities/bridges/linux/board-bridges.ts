@@ -9,6 +9,7 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
 import type { DirectoryAccess } from "../../volumes/contract/volume-access.ts";
+import { DrainAnswers } from "../board/drain-answers.ts";
 import type { RunningBridge } from "../board/running-bridge.ts";
 import {
   type BacklogOrder,
@@ -29,6 +30,7 @@ import { type BridgeContext, listPods, ServedBridge } from "./served-bridge.ts";
 const lingerMs = 300_000;
 /** The interval of checks whether a bridge without pods has sent its backlog. */
 const backlogCheckMs = 60_000;
+const drainCheckMs = 1_000;
 const failureRetryMs = 5_000;
 /** The interval of attempts to listen while the board's network is starting. Pods start right after that. */
 const listenRetryMs = 250;
@@ -48,6 +50,7 @@ export class BoardBridges {
   readonly #running = new Map<string, ServedBridge>();
   /** When each running bridge was first seen without pods, by the monotonic clock. */
   readonly #withoutPodsMs = new Map<string, number>();
+  readonly #drain = new DrainAnswers();
   readonly #loop: PartLoop;
   #isLoaded = false;
   #reported: string | undefined;
@@ -99,7 +102,7 @@ export class BoardBridges {
       );
       this.#publishEndpoints();
     }
-    this.#reportBridges();
+    outcomes.push(this.#reportBridges());
     this.monitor.update(this.running, this.#directories.records);
     const delaysMs = outcomes.flatMap(({ againMs }) => againMs ?? []);
     return {
@@ -201,11 +204,20 @@ export class BoardBridges {
     this.#options.agent.setBoardEndpoints(endpoints);
   }
 
-  #reportBridges(): void {
-    const entries = Array.from(this.#directories.records, ([id, { isIdle }]) => ({ id, isIdle }));
+  #reportBridges(): Outcome {
+    const { node, desired, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    this.#drain.follow(desired.slice.value.view.node(node), nowMs);
+    const entries = Array.from(this.#directories.records, ([id, { isIdle }]) => ({
+      id,
+      isIdle,
+      drain: this.#drain.isAsked ? this.#drain.answer(id, this.#running.get(id)?.readFigures(), nowMs) : undefined,
+    }));
     const text = entries.length === 0 ? "" : bridgesReport.text(entries.sort((a, b) => (a.id < b.id ? -1 : 1)));
     if (text !== this.#reported) this.#options.reporter.node.annotate({ [bridgesReport.key]: text });
     this.#reported = text;
+    const owesAnswer = this.#drain.isAsked && entries.some(({ id, drain }) => this.#running.has(id) && !drain);
+    return owesAnswer ? { againMs: drainCheckMs } : {};
   }
 }
 

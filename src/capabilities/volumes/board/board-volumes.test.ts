@@ -347,3 +347,15 @@ it("a new card finds the retained data on another disk once the user names that"
   const { strays } = await bench.until("the directory is listed", ({ strays }) => strays.length > 0);
   expect(strays).toMatchObject([{ name: volumeName(1), disk: ssd }]);
 });
+
+it("answers a search for data only with a report that has all stray directories", async () => {
+  await bench.create(1, "newer than the restored state");
+  bench.volumes = [];
+  bench.search = "41";
+  expect((await bench.until("it has looked", () => true)).search).toBeUndefined();
+  bench.advance(10_000);
+  const { strays } = await bench.until("it answers", ({ search }) => search === "41");
+  expect(strays).toMatchObject([{ name: volumeName(1) }]);
+  bench.search = undefined;
+  await bench.until("it has nothing to answer", ({ search }) => search === undefined);
+});

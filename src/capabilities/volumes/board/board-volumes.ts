@@ -41,6 +41,8 @@ export interface WantedVolumes {
   readonly disks: readonly string[];
   /** The host paths that the board's unfinished pods use, directly or through a volume made by hand. */
   readonly hostPaths?: readonly string[];
+  /** The ID of the search for data that the board must answer. */
+  readonly search?: string | undefined;
   /** True once a voter has confirmed the desired state. Until then no order runs, and no directory is stray. */
   readonly isInStep: boolean;
 }
@@ -77,6 +79,8 @@ export class BoardVolumes {
   readonly #news: TrashNews;
   /** The directories that belong to no volume, by ID. */
   #strays = new Map<string, SeenStray>();
+  /** When the board first looked for stray directories under the present search. */
+  #searchSeenMs: number | undefined;
   #isCounting = false;
   #isOrderWaiting = false;
 
@@ -110,8 +114,9 @@ export class BoardVolumes {
 
   async #reconcile(): Promise<Outcome> {
     const { directories, wanted, clock, onReport } = this.#options;
-    const { volumes, discarded, isInStep } = wanted();
+    const { volumes, discarded, isInStep, search } = wanted();
     const failures = await this.#readDisks(volumes, isInStep);
+    this.#searchSeenMs = isInStep && search !== undefined ? (this.#searchSeenMs ?? clock.monotonicMs()) : undefined;
     const news = await this.#news.read(volumes);
     this.#collector.wake();
     const findings: Findings = { created: [], missing: [], begun: [], positions: [] };
@@ -124,10 +129,13 @@ export class BoardVolumes {
     }
     const strays = Array.from(this.#strays.values());
     const lasting = strays.filter(({ seenMs }) => clock.monotonicMs() - seenMs >= strayAfterMs);
+    // By then the directories that were stray when the search arrived are reported, and the copies have been read.
+    const isAnswered = clock.monotonicMs() - (this.#searchSeenMs ?? Number.POSITIVE_INFINITY) >= strayAfterMs;
     if (isInStep) {
       const trash = directories.trash.entries.filter(({ note }) => note.keepMs > 0);
       onReport({
         ...findings,
+        search: isAnswered && lasting.length === strays.length ? search : undefined,
         kept: await this.#options.followKeepOrders(volumes),
         ...news,
         trash: trash.map((entry) => this.#toTrashReportEntry(entry)),
@@ -139,7 +147,8 @@ export class BoardVolumes {
     }
     this.#measureNextDirectory();
     if (failures.length > 0) throw failures[0];
-    return { againMs: this.#isOrderWaiting || lasting.length < strays.length ? soonMs : checkMs };
+    const isWaiting = this.#isOrderWaiting || (this.#searchSeenMs !== undefined && !isAnswered);
+    return { againMs: isWaiting || lasting.length < strays.length ? soonMs : checkMs };
   }
 
   /** Rereads each disk's trash and stray directories. Returns the errors of unreadable disks. */

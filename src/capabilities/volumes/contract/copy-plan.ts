@@ -58,6 +58,8 @@ const copyPlanSchema = z.object({
   /** A counter that increases with each change of `stage`. Boards repeat it in their reports. */
   round: z.int(),
   moveTo: z.string().optional(),
+  /** The ID of the order that has asked for `moveTo`. That board verifies its copy under it. */
+  moveId: z.string().optional(),
   /** Boards that have failed to keep a copy, and are now chosen last. */
   passedOver: names,
   /** Keepers whose copies were stale while the source still ran. These copies are never promoted automatically. */

@@ -9,10 +9,16 @@ import type { ReportedCopy } from "./copy-report.ts";
 export const forMove = "move";
 export const forReplacement = "replacement";
 
+/** `forMove` stands for any move, and this request for one. */
+export function forMoveWithId(id: string): string {
+  return `${forMove} ${id.slice(0, 64)}`;
+}
+
 /** Lists the IDs of the current requests for this board to compare its copy with the volume. */
 export function verificationRequests(plan: CopyPlan, byPerson: string | undefined, keeper: string): readonly string[] {
   return [
     ...(plan.moveTo === keeper ? [forMove] : []),
+    ...(plan.moveTo === keeper && plan.moveId !== undefined ? [forMoveWithId(plan.moveId)] : []),
     ...(plan.verifying?.includes(keeper) ? [forReplacement] : []),
     ...(byPerson ? [byPerson.slice(0, 64)] : []),
   ];

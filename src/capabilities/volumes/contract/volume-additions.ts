@@ -1,4 +1,5 @@
 /** What other capabilities add to volumes. It comes from `volume-additions.ts` and `other-data.ts` in `daemon/lists`. */
+import type { Node } from "../../../api/kinds/node.ts";
 import type { DataLeft } from "../../../api/kinds/node-drain.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -41,8 +42,10 @@ export interface StandbyRoles {
 
 /** A type of data that lies on boards outside of volumes, and that goes to their trash when it is deleted. */
 export interface OtherData {
-  /** Lists the data that a drain would leave on the board. */
-  listLeft(session: RequestSession, board: string): Promise<readonly DataLeft[]>;
+  /** Lists the data that a drain would leave on the board. `drain` is its ID, if the board sees the order. */
+  listLeft(session: RequestSession, node: Node, drain: string | undefined): Promise<readonly DataLeft[]>;
+  /** Names the data about which the board has yet to answer that drain, as in `its backlogs`. */
+  findUnanswered(node: Node, drain: string): string | undefined;
   ownsTrashEntry(entry: Trashed): boolean;
   /** Carries out `bramble volume trash restore` for an entry that it owns. `choice` has that command's flags. */
   restore(

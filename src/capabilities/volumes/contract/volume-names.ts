@@ -74,3 +74,6 @@ export const drainedCondition = "bramble.io/Drained";
 
 /** The condition of a claim that has directories on several boards. */
 export const splitCondition = "bramble.io/Split";
+
+/** The kind of the object in each slice that asks the board for its directories. Its name is the order's ID. */
+export const searchOrderKind = "DataSearch";

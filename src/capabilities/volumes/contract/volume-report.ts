@@ -99,6 +99,8 @@ const volumeReportSchema = z.object({
   positions: z.array(volumePositionSchema).default([]),
   /** The results of requests to fill a volume from another directory. `problem` is set if that failed. */
   begun: z.array(z.object({ volume: z.string(), id: z.string(), problem: z.string().optional() })).default([]),
+  /** The ID of the search for data that this report answers: it has every directory that the board found then. */
+  search: z.string().optional(),
 });
 export type VolumeReport = Readonly<z.infer<typeof volumeReportSchema>>;
 

@@ -7,7 +7,12 @@ import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardVolumes, type WantedVolumes } from "../board/board-volumes.ts";
 import { isTrashedFile } from "../board/trash/plan.ts";
 import type { DirectoryChange } from "../board/volume-directories.ts";
-import { discardAnnotation, volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
+import {
+  discardAnnotation,
+  searchOrderKind,
+  volumeDisksAnnotation,
+  volumeReportAnnotation,
+} from "../contract/volume-names.ts";
 import { directoryTitle, serializeVolumeReport, trashReasonText, volumeReportOf } from "../contract/volume-report.ts";
 
 export function startVolumeWork(context: BoardPartContext<{ readonly claims: BoardClaims }>): RunningPart {
@@ -20,6 +25,7 @@ export function startVolumeWork(context: BoardPartContext<{ readonly claims: Boa
     discarded: ownNode()?.metadata.annotations?.[discardAnnotation]?.split(",") ?? [],
     disks: ownNode()?.metadata.annotations?.[volumeDisksAnnotation]?.split(/ *, */) ?? [],
     hostPaths: listHostPaths(desired.slice.value.view),
+    search: desired.slice.value.objects.find(({ kind }) => kind === searchOrderKind)?.metadata.name,
     isInStep: desired.isInStep.value,
   });
   const registered = ownNode();

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { Lazy } from "../../../lib/lazy.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
 import { claimsService } from "../board/board-claims.ts";
-import { volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
+import { searchOrderKind, volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
 
 export const volumesPart = definePart({
   name: "volumes",
@@ -15,10 +15,11 @@ export const volumesPart = definePart({
     const hasDirectory = existsSync(directories.volumesDirectory);
     const work = new Lazy(async () => (await import("./volume-work.ts")).startVolumeWork(context));
     directories.changes.subscribe(() => work.start(onError));
-    desired.followSlice(({ view }) => {
+    desired.followSlice(({ view, objects }) => {
       const { annotations = {} } = view.node(node)?.metadata ?? {};
       const isAsked = Boolean(annotations[volumeReportAnnotation] || annotations[volumeDisksAnnotation]);
-      if (hasDirectory || isAsked || view.persistentVolumes.length > 0) work.start(onError);
+      const isSearched = objects.some(({ kind }) => kind === searchOrderKind);
+      if (hasDirectory || isAsked || isSearched || view.persistentVolumes.length > 0) work.start(onError);
     });
     return work;
   },

@@ -12,6 +12,7 @@ import { isAhead, mayReplace, parsePosition, supersedes } from "../../../volumes
 import { hadDirectory } from "../../../volumes/contract/volume-creation.ts";
 import { beginWithAnnotation } from "../../../volumes/contract/volume-names.ts";
 import {
+  firstWaits,
   hasSearchReason,
   isSearching,
   noNewerDataMessage,
@@ -28,6 +29,8 @@ export interface SearchFacts {
   readonly nodes: readonly Node[];
   /** False while boards may still be connecting, or a connected one may not have reported all its directories. */
   readonly haveBoardsReported: boolean;
+  /** The connected boards whose answer is overdue. */
+  readonly lateBoards?: readonly string[];
   /** How long the claim has had this volume and this phase. */
   readonly unchangedMs: number;
 }
@@ -90,7 +93,7 @@ function explainUnbound(facts: SearchFacts, volume: PersistentVolume): string {
 function findWait(facts: SearchFacts, request: RestoreRequest | undefined): SearchStep | undefined {
   const { claim, volume, nodes } = facts;
   if (!isSearching(claim)) return undefined;
-  if (!facts.haveBoardsReported) return { step: "wait" };
+  if (!facts.haveBoardsReported) return awaitReports(facts, request);
   if (!hasSearchReason(claim, "WaitingForKeptBoards", "KeptBoardAway", "ClaimNotBound")) return undefined;
   // Any board may have a lost board's claim. Another claim can have left its directory behind only for a copy.
   const keepers = (volume && getCopyPlan(volume)?.keepers) ?? [];
@@ -102,6 +105,15 @@ function findWait(facts: SearchFacts, request: RestoreRequest | undefined): Sear
   const boards = away.sort().join(", ");
   const message = `the fleet was restored, and ${boards} may have newer data of the claim, but has not returned: start it. ${describeGoingOn(facts, request)}`;
   return { step: "setCondition", reason: "KeptBoardAway", message };
+}
+
+/** Keeps the reason, which records whether kept boards are awaited, or a person. */
+function awaitReports(facts: SearchFacts, request: RestoreRequest | undefined): SearchStep {
+  const { claim, lateBoards = [] } = facts;
+  const reason = firstWaits.find((each) => hasSearchReason(claim, each));
+  if (reason === undefined || lateBoards.length === 0) return { step: "wait" };
+  const message = `the fleet was restored, and ${lateBoards.join(", ")} is connected, but has not reported its data: see \`bramble doctor\` on it. ${describeGoingOn(facts, request)}`;
+  return { step: "setCondition", reason, message };
 }
 
 function chooseData(facts: SearchFacts, request: RestoreRequest | undefined): SearchStep {

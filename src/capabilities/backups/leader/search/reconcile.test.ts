@@ -6,6 +6,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
 import { SimulatedBoards } from "../../../../../test/support/capabilities/backups/leader/simulated-boards.ts";
+import { ownFeatures } from "../../../../api/declared-features.ts";
 import type { Position } from "../../../../api/kinds/data-position.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
@@ -18,6 +19,7 @@ import { seededRandom } from "../../../../lib/random.ts";
 import type { Mutation } from "../../../../store/types.ts";
 import { copyPlanOrder, createInitialPlan } from "../../../volumes/contract/copy-plan.ts";
 import { beginChosenBranch, beginLineage, formatPosition, stepPosition } from "../../../volumes/contract/position.ts";
+import { findSearchOrder } from "../../../volumes/contract/search-order.ts";
 import { claimsController } from "../../../volumes/leader/claims/claims-reconcile.ts";
 import { buildStateTags, parseBackups } from "../../contract/backup-catalogue.ts";
 import { backupScheduling, findSearchCondition } from "../../contract/data-search.ts";
@@ -172,6 +174,18 @@ describe("a claim whose board counts as lost", () => {
     expect(backupScheduling.isFilledOnBoard(await readClaim())).toBe(false);
     await connect("b3", stray(saved));
     await pass(15_000);
+    expect([await readOutcome(), restoreJobs()]).toEqual([{ board: "b3", directory: "5747a1", isHeld: false }, []]);
+  });
+
+  it("waits for a slow board until that answers this search, and says so", async () => {
+    await restoreBackup([]);
+    await connect("b3", { search: "1" });
+    await send("PATCH", "/api/v1/nodes/b3/status", { status: { declaredFeatures: ownFeatures } });
+    await pass(600_000);
+    expect(await readOutcome()).toMatchObject({ isHeld: true, reason: "WaitingForBoards" });
+    expect(findSearchProblem(await readClaim())?.advice).toContain("b3 is connected, but has not reported its data");
+    await connect("b3", { ...stray(written), search: findSearchOrder([await readClaim()]) });
+    await pass();
     expect([await readOutcome(), restoreJobs()]).toEqual([{ board: "b3", directory: "5747a1", isHeld: false }, []]);
   });
 

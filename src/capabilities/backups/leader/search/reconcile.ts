@@ -1,5 +1,6 @@
 /** Gives each claim of a restored fleet its newest data, and then lets its pods start (`contract/data-search.ts`). */
 
+import { declaresFeature } from "../../../../api/declared-features.ts";
 import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -24,7 +25,9 @@ import { Stopwatch } from "../../../../lib/stopwatch.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "../../../volumes/contract/copy-plan.ts";
 import { type DataInstance, quoteCommandToUse } from "../../../volumes/contract/data-instances.ts";
 import { buildLocalVolume, provisionedVolumeName } from "../../../volumes/contract/local-volume.ts";
+import { findSearchOrder } from "../../../volumes/contract/search-order.ts";
 import { beginWithAnnotation, createdAnnotation, dataSearchCondition } from "../../../volumes/contract/volume-names.ts";
+import { volumeReportOf } from "../../../volumes/contract/volume-report.ts";
 import {
   buildSearchCondition,
   findSearchCondition,
@@ -37,8 +40,8 @@ import { planSearch, type SearchStep } from "./plan.ts";
 /** The time in which boards that are switched on find a restored fleet. */
 const returnMs = 60_000;
 /**
- * A board reports a stray directory 10 s after it has got its slice. This time is also longer than a restored Node stays
- * Ready without its board.
+ * The time for a board of an earlier release, which answers no search. It reports a stray directory 10 s after it has got
+ * its slice. This time is also longer than a restored Node stays Ready without its board.
  */
 const reportMs = 30_000;
 const recheck: Outcome = { kind: "after", delayMs: 2_000 };
@@ -54,12 +57,27 @@ export function dataSearchController(context: ControllerContext): Controller {
   const recorder = new EventRecorder(context, "backup-controller");
   const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
   const stopwatch = new Stopwatch(() => clock.monotonicMs());
-  /** When all boards that are connected now have had the time to report, by the monotonic clock. */
+  /** When boards have had the time to connect, and those of earlier releases to report, by the monotonic clock. */
   let reportedMs = clock.monotonicMs() + returnMs;
+  const readySinceMs = new Map<string, number>();
+  const answered = new Set<string>();
   nodes.onChange((change) => {
     const wasReady = change.type === "updated" && isNodeReady(change.old);
-    if (!wasReady && isNodeReady(change.object)) reportedMs = Math.max(reportedMs, clock.monotonicMs() + reportMs);
+    if (wasReady || !isNodeReady(change.object)) return;
+    readySinceMs.set(change.key, clock.monotonicMs());
+    answered.delete(change.key);
+    if (!declaresFeature(change.object, "NamedAnswers"))
+      reportedMs = Math.max(reportedMs, clock.monotonicMs() + reportMs);
   });
+
+  /** Lists the connected boards that owe their answer. One answer is enough, because the order's ID follows the claims. */
+  function listSilentBoards(): readonly string[] {
+    const order = findSearchOrder(searched.get(""));
+    const asked = nodes.cache.list().filter((node) => isNodeReady(node) && declaresFeature(node, "NamedAnswers"));
+    if (order === undefined) answered.clear();
+    else for (const node of asked) if (volumeReportOf(node)?.search === order) answered.add(node.metadata.name);
+    return asked.map(({ metadata }) => metadata.name).filter((board) => !answered.has(board));
+  }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const claim = claims.cache.get(key);
@@ -68,13 +86,17 @@ export function dataSearchController(context: ControllerContext): Controller {
       claim.spec.volumeName === undefined
         ? volumes.cache.get(provisionedVolumeName(claim))
         : volumeOfClaim(claim, (name) => volumes.cache.get(name));
-    const haveBoardsReported = clock.monotonicMs() >= reportedMs;
+    const nowMs = clock.monotonicMs();
+    const silent = listSilentBoards();
+    const haveBoardsReported = nowMs >= reportedMs && silent.length === 0;
+    const lateBoards = silent.filter((board) => nowMs - (readySinceMs.get(board) ?? 0) >= returnMs).sort();
     const unchangedMs = stopwatch.unchangedMs(key, { volume: volume?.metadata.uid, phase: claim.status.phase });
     const step = planSearch({
       claim,
       volume,
       nodes: Array.from(nodes.cache.values()),
       haveBoardsReported,
+      lateBoards,
       unchangedMs,
     });
     return applyStep(claim, volume, step, signal);

@@ -8,6 +8,7 @@ import type { DataLeft, DrainOrder, DrainStatus, EvictedPod } from "../../../../
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
+import { readCopyReports } from "../copy-report.ts";
 import { chooseDestination, isTakenAlong, listVolumesOn } from "./board-volumes.ts";
 import { describeVolumeLeft, listDataLeft, listPathsLeft, listPendingAsides } from "./data-left.ts";
 import { boardOf, type FleetState, listGroup, usesClaim } from "./fleet-state.ts";
@@ -18,6 +19,8 @@ export interface DrainFacts {
   readonly node: Node;
   /** The data that other capabilities have on the board. */
   readonly otherDataLeft: readonly DataLeft[];
+  /** The data of other capabilities about which the board has yet to answer. */
+  readonly unanswered: readonly string[];
   /** The time since this leader first saw the order. */
   readonly orderedMs: number;
   /** The time since the status last changed. */
@@ -34,6 +37,8 @@ export interface DrainStep {
   readonly moves: readonly MoveChange[];
   readonly evict: readonly Pod[];
   readonly status: DrainStatus | undefined;
+  /** The status says which answer the board owes. */
+  readonly waitsForBoard?: boolean;
   /** The order is carried out, or void, and must be removed. */
   readonly endsOrder?: boolean;
 }
@@ -46,8 +51,8 @@ interface Drain extends DrainFacts {
   readonly pods: ReadonlyMap<string, Pod>;
 }
 
-/** The time that the board gets to put former data aside, so that the drain can take it along. */
-const asideMsMax = 30_000;
+/** After these times without an answer, a drain goes on, and lists the data as possibly left. */
+const silenceMsMax = { aside: 300_000, otherData: 60_000 };
 
 export function planDrainStep(facts: DrainFacts): DrainStep {
   const { fleet, node } = facts;
@@ -67,7 +72,7 @@ export function planDrainStep(facts: DrainFacts): DrainStep {
   const moves = followMoves(fleet, board, order, known.moves);
   const status = { ...known, moves, pods: known.pods.map((entry) => followPod(entry, pods.get(entry.uid))) };
   const drain = { ...facts, order, status, pods };
-  const step = planVolumes(drain) ?? planEvictions(drain);
+  const step = planVolumes(drain) ?? planEvictions(drain) ?? planOtherData(drain);
   if (step === undefined && listFailures(drain).length === 0) return planEnd(drain, []);
   const isLate = order.timeoutSeconds !== undefined && facts.orderedMs > order.timeoutSeconds * 1_000;
   return isLate ? planTimeout(drain) : (step ?? planEnd(drain, listFailures(drain)));
@@ -124,8 +129,8 @@ function planVolumes(drain: Drain): DrainStep | undefined {
     const steps = ordered.map((volume) => planPodsOfMove(drain, volume));
     return { moves: steps.flatMap(({ moves }) => moves), evict: steps.flatMap(({ evict }) => evict), status };
   }
-  if (isNodeReady(node) && listPendingAsides(fleet, board).length > 0 && drain.unchangedMs < asideMsMax)
-    return { moves: [], evict: [], status };
+  const waiting = planAsides(drain);
+  if (waiting !== undefined) return waiting;
   const tried = status.moves.filter(({ id }) => id === moveIdOf(order)).flatMap(({ volumes }) => volumes);
   const settled = [...tried.map(({ name }) => name), ...status.left.map(({ volume }) => volume)];
   for (const member of listVolumesOn(fleet, board).filter(isTakenAlong)) {
@@ -144,6 +149,21 @@ function planVolumes(drain: Drain): DrainStep | undefined {
     return { moves: [{ volume, order: move }], evict: [], status };
   }
   return undefined;
+}
+
+/** Waits for former data to be put aside: it then gets a volume, which the drain takes along. A problem is an answer too. */
+function planAsides(drain: Drain): DrainStep | undefined {
+  const { fleet, node, status } = drain;
+  const board = node.metadata.name;
+  const due = listPendingAsides(fleet, board)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => readCopyReports(node).get(name)?.problem === undefined)
+    .filter((name) => !status.left.some(({ volume }) => volume === name));
+  if (due.length === 0 || !isNodeReady(node)) return undefined;
+  const message = `${board} has not said whether it has put its former data aside`;
+  const unknown = due.map((volume): DataLeft => ({ type: "Directory", volume, message }));
+  const goOn = { moves: [], evict: [], status: { ...status, left: [...status.left, ...unknown] } };
+  return awaitBoard(drain, "put former data aside", silenceMsMax.aside) ?? goOn;
 }
 
 /** Evicts the pods of a paused move once its data is copied, and then lets it go on. */
@@ -165,6 +185,19 @@ function planEvictions(drain: Drain): DrainStep | undefined {
     .filter(({ state }) => state !== "Evicted" && state !== "Failed")
     .filter((entry) => !listFailedMoves(drain).some((move) => isPodOfMove(drain, entry, move)));
   return entries.length === 0 ? undefined : { moves: [], evict: listPodsToEvict(drain, entries), status };
+}
+
+function planOtherData(drain: Drain): DrainStep | undefined {
+  const { node, unanswered } = drain;
+  if (unanswered.length === 0 || !isNodeReady(node) || listFailures(drain).length > 0) return undefined;
+  return awaitBoard(drain, `report ${unanswered.join(" and ")}`, silenceMsMax.otherData);
+}
+
+/** Returns undefined once the board has been silent for `limitMs`. */
+function awaitBoard({ node, status, unchangedMs }: Drain, deed: string, limitMs: number): DrainStep | undefined {
+  const message = `waiting for ${node.metadata.name} to ${deed}`;
+  if (status.message === message && unchangedMs >= limitMs) return undefined;
+  return { moves: [], evict: [], status: { ...status, message }, waitsForBoard: true };
 }
 
 /** Ends only after the moves have released their claims. */

@@ -2,14 +2,14 @@
  * Decides the next step of a move (`docs/design/drains.md`). The copy plan does the copying; this asks for it, stops the
  * pods, and cleans up. Every action may be repeated, so that another leader can continue after any of them. Pure.
  */
-import { lacksFeature } from "../../../../api/declared-features.ts";
+import { declaresFeature, lacksFeature } from "../../../../api/declared-features.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { holdAnnotation } from "../../../../api/volume-names.ts";
 import { getCopyPlan } from "../copy-plan.ts";
-import { forMove, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
+import { forMove, forMoveWithId, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
 import { dataSearchCondition, formatMoveReason } from "../volume-names.ts";
 import { boardOf, type FleetState, findNode, listGroup, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
 import {
@@ -50,12 +50,15 @@ export interface MoveStep {
 interface OrderedMove extends Move {
   readonly order: MoveOrder;
   readonly unchangedMs: number;
+  readonly isStored: boolean;
 }
 
-/** The time that boards and other commands get to react. Boards and leaders of earlier releases never do. */
+/** The time that other commands, and boards and leaders of earlier releases, get to react. */
 const answerMsMax = 20_000;
-/** The time for the last pass to begin, for a repair, or for a late answer where no archive is allowed. */
+/** The time for the last pass to begin, or for a repair. */
 const slowAnswerMsMax = 60_000;
+/** A move fails if a board that is Ready does not answer for this long. The pods run meanwhile. */
+const silenceMsMax = 300_000;
 
 /** Returns undefined if the volume has neither a new order nor a move under way. */
 export function planMove(facts: MoveFacts): MoveStep | undefined {
@@ -74,7 +77,7 @@ export function planMove(facts: MoveFacts): MoveStep | undefined {
   if (obstacle !== undefined) return cancel(move, obstacle.message);
   if (!status.byArchive && move.members.some((member) => isHandedOver(move, member)))
     return wait(move, `${status.to} is taking ${joinNames(status)} over`);
-  return planPhase({ ...move, order, unchangedMs });
+  return planPhase({ ...move, order, unchangedMs, isStored: facts.isStored });
 }
 
 export function isStatusOf(order: MoveOrder, status: MoveStatus | undefined): boolean {
@@ -171,8 +174,10 @@ function describeHold(member: Member): string {
 function planRequest(move: OrderedMove): MoveStep {
   const { status, members } = move;
   if (status.byArchive) return { actions: [withdraw(move)], status: { ...status, phase: "Copied" } };
-  // The verification of an earlier move may be weeks old, so that request must end first.
-  const isVerifiedBefore = members.some((one) => reportOn(move, status.to, one)?.copy?.verified?.includes(forMove));
+  // The verification of an earlier move may be weeks old, so a request without this move's ID must end first.
+  const isVerifiedBefore =
+    findVerification(move) === forMove &&
+    members.some((one) => reportOn(move, status.to, one)?.copy?.verified?.includes(forMove));
   if (isVerifiedBefore && move.unchangedMs < answerMsMax) return { actions: [withdraw(move)], status };
   return {
     actions: [{ type: "request", members }],
@@ -183,21 +188,36 @@ function planRequest(move: OrderedMove): MoveStep {
 function planAnswer(move: OrderedMove): MoveStep {
   const { status, members, order, unchangedMs } = move;
   const { from, to } = status;
-  const isAnswered = (member: Member) =>
-    getCopyPlan(member.volume)?.moveTo === to && [from, to].every((board) => reportOn(move, board, member));
-  if (members.every(isAnswered)) return { actions: [], status: { ...status, phase: "Copying" } };
-  if (order.archive === "Never" && unchangedMs > slowAnswerMsMax)
-    return cancel(move, `${from} and ${to} do not answer the request for a copy: see \`bramble status\``);
-  if (order.archive === "Never" || unchangedMs <= answerMsMax) return wait(move, describeCopying(status));
-  const note = "the boards do not answer, as with an earlier release: the pods stop for the whole copy";
-  return { actions: [], status: { ...status, phase: "Preparing", byArchive: true, note } };
+  const isPlanned = members.every(({ volume }) => getCopyPlan(volume)?.moveTo === to);
+  const boards = [from, to].filter((board) => members.some((member) => !reportOn(move, board, member)));
+  if (isPlanned && boards.length === 0)
+    return { actions: [], status: { ...status, phase: "Copying", message: describeCopying(status) } };
+  // A prompt answer costs no write of the status.
+  if (status.message === describeCopying(status) && unchangedMs <= answerMsMax) return wait(move, status.message);
+  // The boards have the feature, but the leader for which a command stands in may plan no copies.
+  if (!isPlanned && !move.isStored && order.archive !== "Never") {
+    const note = "the leader does not answer, as with an earlier release: the pods stop for the whole copy";
+    return { actions: [], status: { ...status, phase: "Preparing", byArchive: true, note } };
+  }
+  const silent = isPlanned ? boards.join(" and ") : "the leader";
+  return unchangedMs > silenceMsMax
+    ? cancel(move, `${silent} did not answer the request for a copy: see \`bramble status\``)
+    : wait(move, `waiting for ${silent} to answer the request for a copy`);
+}
+
+/** Returns the request under which the new board verifies its copy for this move. */
+function findVerification({ fleet, status, isStored }: OrderedMove): string {
+  const target = findNode(fleet, status.to);
+  return isStored && target && declaresFeature(target, "NamedAnswers") ? forMoveWithId(status.id) : forMove;
 }
 
 function planCopy(move: OrderedMove): MoveStep {
   const { status, members } = move;
   const isCopied = (member: Member) => {
     const copy = reportOn(move, status.to, member)?.copy;
-    return copy?.epoch === getCopyPlan(member.volume)?.epoch && !copy?.isStale && isVerified(copy, forMove);
+    return (
+      copy?.epoch === getCopyPlan(member.volume)?.epoch && !copy?.isStale && isVerified(copy, findVerification(move))
+    );
   };
   if (members.every(isCopied)) return { actions: [], status: { ...status, phase: "Copied" } };
   return planRepair(move) ?? wait(move, describeCopying(status));

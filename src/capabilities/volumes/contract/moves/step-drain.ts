@@ -25,14 +25,19 @@ export async function stepDrain(
   const order = node.spec.drain;
   const orderedMs = stopwatch.unchangedMs(`order ${name}`, order?.id);
   const unchangedMs = stopwatch.unchangedMs(`drain ${name}`, node.status.drain);
+  const seenId = orders.isStored ? order?.id : undefined;
   const othersLeft =
-    order === undefined ? [] : await Promise.all(otherData.map((data) => data.listLeft(session, name)));
-  const step = planDrainStep({ fleet, node, otherDataLeft: othersLeft.flat(), orderedMs, unchangedMs });
+    order === undefined ? [] : await Promise.all(otherData.map((data) => data.listLeft(session, node, seenId)));
+  const unanswered = seenId === undefined ? [] : otherData.flatMap((data) => data.findUnanswered(node, seenId) ?? []);
+  const step = planDrainStep({ fleet, node, otherDataLeft: othersLeft.flat(), unanswered, orderedMs, unchangedMs });
   for (const move of step.moves) await orders.saveMoveOrder(move.volume, move.order);
   const results = await Promise.all(
     step.evict.map(async (pod) => [pod.metadata.uid, await evict(session, pod, order?.gracePeriodSeconds)] as const),
   );
-  const status = step.status?.phase === "Draining" ? withResults(node, step.status, new Map(results)) : step.status;
+  const status =
+    step.status?.phase === "Draining" && !step.waitsForBoard
+      ? withResults(node, step.status, new Map(results))
+      : step.status;
   if (!sameJson(status, node.status.drain)) await orders.saveDrainStatus(node, status);
   else if (step.endsOrder) await orders.removeDrainOrder(node);
 }

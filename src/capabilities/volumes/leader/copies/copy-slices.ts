@@ -1,13 +1,16 @@
-/** Adds to each board's slice the volumes of which the board has a copy. */
+/** Adds to each board's slice the volumes of which the board has a copy, and the order of a search for data. */
 
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { buildReducedObject } from "../../../../boards/fleet-part/reductions.ts";
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { oldAndNewObjects } from "../../../../client/define-controller.ts";
 import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import { readCopyReports } from "../../contract/copy-report.ts";
-import { copyReportsAnnotation, volumeReportAnnotation } from "../../contract/volume-names.ts";
+import { findSearchOrder, isSearched } from "../../contract/search-order.ts";
+import { copyReportsAnnotation, searchOrderKind, volumeReportAnnotation } from "../../contract/volume-names.ts";
 
 const byPlannedBoard = (volume: PersistentVolume) => listOtherBoardsInPlan(getCopyPlan(volume));
 
@@ -20,13 +23,21 @@ export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
     if (oldAndNewObjects(change).some(hasUnreadablePlan)) touchAll();
     else touch(oldAndNewObjects(change).flatMap(byPlannedBoard));
   });
+  const claims = informers.for(persistentVolumeClaimResource);
+  const searched = claims.cache.indexBy((claim) => (isSearched(claim) ? [""] : []));
+  claims.onChange((change) => {
+    if (oldAndNewObjects(change).some(isSearched)) touchAll();
+  });
   return {
     reportedAnnotations: [copyReportsAnnotation, volumeReportAnnotation],
     objectsFor(board) {
       const node = nodes.cache.get(board);
       // If a volume's copy plan is unreadable, send the volume to every board that reports a copy of it.
       const reported = unreadable.get("").filter(({ metadata }) => node && readCopyReports(node).has(metadata.name));
-      return [...planned.get(board), ...reported].map(volumeForBoard);
+      const search = findSearchOrder(searched.get(""));
+      const orders =
+        search === undefined ? [] : [buildReducedObject("bramble.io/v1", searchOrderKind, { name: search }, {}, {})];
+      return [...[...planned.get(board), ...reported].map(volumeForBoard), ...orders];
     },
   };
 };

@@ -45,6 +45,8 @@ export interface CopyFacts {
   readonly hold: string | undefined;
   /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
+  /** The ID of the move that is under way, unless a command runs it. */
+  readonly moveId?: string | undefined;
   /** The claims that must move together with this one. */
   readonly moveWith?: readonly string[] | undefined;
   readonly promoteTo: string | undefined;

@@ -7,6 +7,7 @@ import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-vol
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { isMoveUnderWay } from "../../../../api/kinds/volume-move.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
@@ -107,6 +108,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     isBehind: reported?.behind !== undefined,
     hold: claim === undefined ? findHoldWithoutClaim(volume) : claim.metadata.annotations?.[holdAnnotation],
     moveTo: annotations?.[moveToAnnotation],
+    moveId: findMoveId(name, fleet.volumes),
     moveWith: annotations?.[moveWithAnnotation]?.split(","),
     promoteTo: annotations?.[promoteToAnnotation],
     promotesDamaged: annotations?.[promoteDamagedAnnotation],
@@ -119,6 +121,12 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     standbys: pods.flatMap((pod) => fleet.standby(pod) ?? []),
     siblings: [],
   };
+}
+
+/** Only one volume of a group has the move's status. */
+function findMoveId(volume: string, volumes: readonly PersistentVolume[]): string | undefined {
+  const moves = volumes.flatMap(({ status: { move } }) => (move !== undefined && isMoveUnderWay(move) ? move : []));
+  return moves.find((move) => move.volumes.some(({ name }) => name === volume))?.id;
 }
 
 /** A volume without a claim has no pods to stop, so its move needs no annotation before the last pass. */

@@ -74,7 +74,8 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const isDone = ({ board, epoch }: FormerBoard) => (getReport(facts, board).cleared ?? 0) >= epoch;
   const { former } = step.plan;
   const left = isDeleted && facts.isRetained ? [] : former.filter((entry) => !isDone(entry));
-  const withStandby = { ...step.plan, standby: planStandby(facts, step.plan) };
+  const moveId = step.plan.moveTo === undefined ? undefined : facts.moveId;
+  const withStandby = { ...step.plan, moveId, standby: planStandby(facts, step.plan) };
   const withKeepers = { ...withStandby, ...planKeepers(facts, withStandby), former: left };
   const plan = { ...withKeepers, group: planCopyGroup(facts, withKeepers) };
   const asides = former.filter((entry) => isDone(entry) && getReport(facts, entry.board).aside?.includes(entry.epoch));

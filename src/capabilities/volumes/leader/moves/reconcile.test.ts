@@ -7,8 +7,10 @@ import {
   podsPath,
   volumesPath,
 } from "../../../../../test/support/capabilities/volumes/leader/moving-fleet.ts";
+import { ownFeatures } from "../../../../api/declared-features.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { Interruption } from "../../../../lib/errors.ts";
+import { copyPlanOrder, createInitialPlan } from "../../contract/copy-plan.ts";
 
 const b1 = "/api/v1/nodes/b1";
 const budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
@@ -340,5 +342,84 @@ describe("an order", () => {
   it("for a move by archive needs the right for archives", async () => {
     const move = { id: "1", to: "b2", archive: "Always" };
     expect((await orderAs(rights, `${volumesPath}/pv-db`, { move })).message).toContain("cluster-admin");
+  });
+});
+
+describe("boards that name the orders which they answer", () => {
+  const readMove = async () => (await fleet.read(`${volumesPath}/pv-db`)).status.move;
+  const readDrain = async () => (await fleet.read(b1)).status.drain;
+  const annotate = (path: string, key: string, value: unknown) =>
+    fleet.patch(path, { metadata: { annotations: { [key]: JSON.stringify(value) } } });
+  const orderMove = () =>
+    fleet.patch(`${volumesPath}/pv-db`, { spec: { move: { id: "second", to: "b2", archive: "IfNeeded" } } });
+
+  beforeEach(async () => {
+    for (const board of ["b1", "b2"])
+      await fleet.patch(`/api/v1/nodes/${board}/status`, { status: { declaredFeatures: ownFeatures } });
+  });
+
+  it("are awaited by a move, however slow, which says for whom it waits and sends no archive", async () => {
+    fleet.silent.add("b2");
+    await orderMove();
+    await fleet.pass(90_000);
+    expect(await readMove()).toMatchObject({ byArchive: false, message: expect.stringContaining("waiting for b2") });
+    expect(fleet.ended).toEqual([]);
+    fleet.silent.clear();
+    await fleet.pass(10_000);
+    expect(await readMove()).toMatchObject({ phase: "Moved", byArchive: false });
+  });
+
+  it("do not get a volume on the verification of an earlier move", async () => {
+    fleet.silent.add("b2");
+    const report = { isKept: true, copy: { epoch: 1, verified: ["move", "move first"] } };
+    await annotate("/api/v1/nodes/b2", "bramble.io/volume-copies", [
+      ["pv-db", report],
+      ["pv-files", report],
+    ]);
+    await orderMove();
+    await fleet.pass(40_000);
+    expect([(await readMove()).phase, fleet.ended]).toEqual(["Copying", []]);
+    fleet.silent.clear();
+    await fleet.pass(10_000);
+    expect(await boardsOfClaims()).toEqual(["b2", "b2"]);
+  });
+
+  it.each([
+    ["have put former data aside", true, []],
+    [
+      "have been silent about former data for minutes",
+      false,
+      [{ message: expect.stringContaining("may have former data") }],
+    ],
+  ])("are awaited by a drain until they %s", async (_, answers, left) => {
+    await fleet.bramble("volume move db --to b2");
+    fleet.silent.add("b1");
+    const former = [{ board: "b1", epoch: 9, fate: "aside" } as const];
+    const annotations = copyPlanOrder.entry({ ...createInitialPlan("b2"), epoch: 9, former });
+    await fleet.patch(`${volumesPath}/pv-db`, { metadata: { annotations } });
+    await orderAndKill("drain b1");
+    await fleet.pass(90_000);
+    expect(await readDrain()).toMatchObject({ phase: "Draining", message: expect.stringContaining("waiting for b1") });
+    if (answers) fleet.silent.clear();
+    await fleet.pass(answers ? 10_000 : 230_000);
+    expect(await readDrain()).toMatchObject({ phase: "Drained", left });
+  });
+
+  it.each([
+    ["a young backlog", true, ["has unsent messages"]],
+    ["no backlog", false, []],
+    ["nothing", undefined, ["may have unsent messages"]],
+  ])("are asked by a drain for their bridges, and answer %s", async (_, hasBacklog, left) => {
+    const id = "default.readings.12345678";
+    await annotate(b1, "bramble.io/bridges", [{ id, drain: { id: "an earlier one", hasBacklog: false } }]);
+    await orderAndKill("drain b1");
+    await fleet.pass(20_000);
+    const waiting = await readDrain();
+    expect(waiting).toMatchObject({ phase: "Draining", message: expect.stringContaining("waiting for b1") });
+    if (hasBacklog !== undefined)
+      await annotate(b1, "bramble.io/bridges", [{ id, drain: { id: waiting.id, hasBacklog } }]);
+    await fleet.pass(hasBacklog === undefined ? 70_000 : 2_000);
+    const entries = left.map((text) => ({ type: "Backlog", message: expect.stringContaining(text) }));
+    expect(await readDrain()).toMatchObject({ phase: "Drained", left: entries });
   });
 });

@@ -38,6 +38,7 @@ export class VolumeBench {
   discarded: readonly string[] = [];
   disks: readonly string[] = [];
   hostPaths: readonly string[] = [];
+  search: string | undefined;
   isInStep = true;
   isUsed = false;
   calls: DiskCalls = boardDiskCalls;
@@ -86,6 +87,7 @@ export class VolumeBench {
         discarded: this.discarded,
         disks: this.disks,
         hostPaths: this.hostPaths,
+        search: this.search,
         isInStep: this.isInStep,
       }),
       isUsed: () => this.isUsed,

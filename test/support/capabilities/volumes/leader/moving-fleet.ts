@@ -8,6 +8,7 @@ import { nodeAffinityForBoard } from "../../../../../src/api/rules/volumes/volum
 import { boardLabel, localVolumeFinalizer } from "../../../../../src/api/volume-names.ts";
 import { getCopyPlan } from "../../../../../src/capabilities/volumes/contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../../../../src/capabilities/volumes/contract/copy-report.ts";
+import { verificationRequests } from "../../../../../src/capabilities/volumes/contract/copy-verification.ts";
 import { copyReportsAnnotation } from "../../../../../src/capabilities/volumes/contract/volume-names.ts";
 import { volumeCopiesController } from "../../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
 import { drainsController, movesController } from "../../../../../src/capabilities/volumes/leader/moves/reconcile.ts";
@@ -53,6 +54,8 @@ export class MovingFleet implements Disposable {
   readonly api: TestApi;
   /** While false, no copy gets complete. */
   isCopying = true;
+  /** The boards that are Ready, but send no new reports. */
+  readonly silent = new Set<string>();
   /** The names of the pods that the boards have ended, in that order. */
   readonly ended: string[] = [];
   readonly #client: ApiClient;
@@ -156,7 +159,7 @@ export class MovingFleet implements Disposable {
       await this.#client.remove(podResource, pod, { gracePeriodSeconds: 0 });
     }
     const { items } = await this.#client.list(persistentVolumeResource);
-    for (const name of boards) {
+    for (const name of boards.filter((board) => !this.silent.has(board))) {
       const reports = items.flatMap((volume) => {
         const report = this.#reportOn(volume, name);
         return report === undefined ? [] : [[volume.metadata.name, report] as const];
@@ -172,7 +175,11 @@ export class MovingFleet implements Disposable {
     const { epoch, round, stage, takeover } = plan;
     if (board === plan.source) return { cleared: epoch, ...(takeover && { took: epoch }) };
     if (plan.moveTo !== board) return takeover ? {} : { cleared: epoch };
-    const copy = { epoch, verified: ["move"], ...(stage === "lastPass" && { round }) };
+    const copy = {
+      epoch,
+      verified: [...verificationRequests(plan, undefined, board)],
+      ...(stage === "lastPass" && { round }),
+    };
     return { isKept: true, ...(this.isCopying && { copy }) };
   }
 }
