@@ -124,6 +124,17 @@ it("refuses a pass during which a writer has started", async () => {
   await expect(result).rejects.toThrow("has started during the last pass");
 });
 
+it("holds up no other pause with a last pass that pauses nothing", async () => {
+  await start(hooks);
+  const pass = Promise.withResolvers<string>();
+  const unused = bench.board.agent.claims.runWhilePaused([{ namespace: "default", name: "idle" }], () => pass.promise);
+  const { result, finish } = await startPause();
+  finish("first");
+  expect(await result).toBe("first");
+  pass.resolve("second");
+  expect(await unused).toBe("second");
+});
+
 it("undoes the pause and the hook that a crash has left", async () => {
   await start(hooks);
   await bench.board.stopAgent();

@@ -40,7 +40,12 @@ export class ClaimPauses {
   }
 
   /** Runs `lastPass` while the claims' writers are paused, between the pods' `before` and `after` hooks. */
-  runWhilePaused<T>(claims: readonly DataToPause[], lastPass: () => Promise<T>): Promise<T> {
+  async runWhilePaused<T>(claims: readonly DataToPause[], lastPass: () => Promise<T>): Promise<T> {
+    this.#ending.signal.throwIfAborted();
+    const writers = await this.#listWriters(claims);
+    // Such a pass has no time limit, so it must not take the turn from the others.
+    if (!writers.some(isRunning) && !(await this.#hasHookToRun(claims)))
+      return this.#runWithWritersPaused(claims, writers, lastPass);
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
@@ -49,7 +54,7 @@ export class ClaimPauses {
         undo.defer(() => this.#runAfterHook(pod));
         await this.#runHook(pod, "before");
       }
-      return await this.#runWithWritersPaused(claims, lastPass);
+      return await this.#runWithWritersPaused(claims, await this.#listWriters(claims), lastPass);
     });
   }
 
@@ -67,10 +72,20 @@ export class ClaimPauses {
     await this.#turns.run(async () => {});
   }
 
-  async #runWithWritersPaused<T>(claims: readonly DataToPause[], lastPass: () => Promise<T>): Promise<T> {
+  async #hasHookToRun(claims: readonly DataToPause[]): Promise<boolean> {
+    const pods = this.#findPodsUsing(claims).filter(
+      ({ metadata: { annotations = {} } }) => beforeCopyAnnotation in annotations || afterCopyAnnotation in annotations,
+    );
+    return (await Promise.all(pods.map((pod) => this.#listContainers(pod)))).flat().some(isRunning);
+  }
+
+  async #runWithWritersPaused<T>(
+    claims: readonly DataToPause[],
+    before: readonly PodContainer[],
+    lastPass: () => Promise<T>,
+  ): Promise<T> {
     const { runtime, clock, paused } = this.#context;
-    const before = await this.#listWriters(claims);
-    const running = before.filter(({ state }) => state === "running");
+    const running = before.filter(isRunning);
     const ends = running.map(({ id }) => ({ id, end: paused.markPaused(id) }));
     const late = new AbortController();
     const tooLong = `the last pass of copying took longer than the ${pauseMsMax / 1_000} s for which a pod may be paused`;
@@ -82,7 +97,8 @@ export class ClaimPauses {
       const result = await untilAborted(lastPass(), AbortSignal.any([late.signal, this.#ending.signal]));
       const after = await this.#listWriters(claims);
       const isNew = ({ id }: PodContainer) => !before.some((known) => known.id === id && known.state !== "created");
-      if (after.some((one) => (one.state === "running" ? !one.isPaused : one.state === "exited" && isNew(one))))
+      // Another pass may have paused a writer that has started meanwhile.
+      if (after.some((one) => (isRunning(one) && !one.isPaused) || (one.state !== "created" && isNew(one))))
         throw new Error("a container that uses the claim has started during the last pass of copying");
       return result;
     } finally {
@@ -152,6 +168,10 @@ export class ClaimPauses {
       this.#context.events.record(pod, "Warning", "FailedAfterCopyHook", messageOf(thrown)),
     );
   }
+}
+
+function isRunning({ state }: PodContainer): boolean {
+  return state === "running";
 }
 
 function isVolumeToPause(data: readonly DataToPause[], pod: Pod, volume: Volume): boolean {
