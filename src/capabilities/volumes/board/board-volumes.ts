@@ -16,6 +16,7 @@ import { isAtLeast } from "../contract/position.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { KeptReport, LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
+import { isTakingOver } from "../contract/volume-state.ts";
 import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 import { toKnownVolume } from "./positions/start-gate.ts";
@@ -195,7 +196,8 @@ export class BoardVolumes {
     const directory = findProvisionedDirectory(volume, directories.volumesDirectory);
     if (directory === undefined || labels?.[boardLabel] !== node || deletionTimestamp !== undefined) return;
     // Until the copy has become the volume, the volume's path may hold an older directory.
-    if (getCopyPlan(volume)?.takeover !== undefined) return;
+    const plan = getCopyPlan(volume);
+    if (plan !== undefined && isTakingOver(plan)) return;
     const id = annotations?.[beginWithAnnotation];
     try {
       let state = await directories.readState(volume, directory);

@@ -10,6 +10,7 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import type { ClaimName } from "./claim-groups.ts";
+import { findContradiction, isTakingOver, stateOf } from "./volume-state.ts";
 
 /** On PersistentVolumes, by the leader: the boards that hold the volume and its copies, as JSON. */
 export const copyPlanAnnotation = "bramble.io/copy-plan";
@@ -50,10 +51,7 @@ const copyPlanSchema = z.object({
     .optional(),
   /** The other claims of the same pods, and the boards that receive all these volumes together. */
   group: z.object({ claims: names, keepers: names }).optional(),
-  /**
-   * The current stage. `held`: a command replaces or reads the data, so nothing is copied. `lastPass`: the pods have
-   * stopped for a move. `choosing`: before a promotion, boards refuse updates and report their copies' ages.
-   */
+  /** Read this, `takeover` and `moveTo` with `stateOf`. */
   stage: z.enum(["held", "lastPass", "choosing"]).optional(),
   /** A counter that increases with each change of `stage`. Boards repeat it in their reports. */
   round: z.int(),
@@ -90,7 +88,12 @@ export function describeWaitForStandby(source: string, standby: string, claim: C
 }
 
 export const copyPlanOrder = defineJsonAnnotation(copyPlanAnnotation, copyPlanSchema);
-const readPlan = memoize(copyPlanOrder.read);
+const readPlan = memoize((volume: PersistentVolume) => {
+  const { state, value } = copyPlanOrder.read(volume);
+  const contradiction = value && findContradiction(value);
+  const isUnreadable = state === "unreadable" || contradiction !== undefined;
+  return { value: isUnreadable ? undefined : value, isUnreadable, contradiction };
+});
 
 /** Returns the plan; undefined if there is none, or if it cannot be read (see `hasUnreadablePlan`). */
 export function getCopyPlan(volume: PersistentVolume): CopyPlan | undefined {
@@ -99,7 +102,12 @@ export function getCopyPlan(volume: PersistentVolume): CopyPlan | undefined {
 
 /** Whether the volume's plan is damaged or from a later release. Such a volume must be left unchanged. */
 export function hasUnreadablePlan(volume: PersistentVolume): boolean {
-  return readPlan(volume).state === "unreadable";
+  return readPlan(volume).isUnreadable;
+}
+
+/** Names the impossible state for which the volume's plan counts as unreadable. */
+export function findPlanContradiction(volume: PersistentVolume): string | undefined {
+  return readPlan(volume).contradiction;
 }
 
 export function unreadablePlanText(volume: string): string {
@@ -141,10 +149,11 @@ export function explainUnusableVolume(
   if (plan === undefined) return undefined;
   const owner = siteSource ?? volume.metadata.labels?.[boardLabel];
   if (owner !== board) return `is on the board ${owner} now`;
-  if (plan.stage === "lastPass") return `is moving to ${plan.moveTo}`;
-  return plan.takeover === undefined
-    ? undefined
-    : "is being made of its copy: the pod starts when the promotion or move has finished";
+  const state = stateOf(plan);
+  if (state.name === "lastPass") return `is moving to ${state.moveTo}`;
+  return state.name === "takingOver"
+    ? "is being made of its copy: the pod starts when the promotion or move has finished"
+    : undefined;
 }
 
 /** Throws `UsageError` for an unreadable plan. Call this before changing the volume's board or data. */
@@ -155,7 +164,7 @@ export function requireReadablePlan(volume: PersistentVolume): void {
 /** Throws `UsageError` while `board` turns its copy into the volume. A restored directory would block that for good. */
 export function requireNoTakeoverOn(board: string, volume: PersistentVolume): void {
   const plan = getCopyPlan(volume);
-  if (plan?.takeover === undefined || plan.source !== board) return;
+  if (plan?.source !== board || !isTakingOver(plan)) return;
   const { name, namespace } = volume.spec.claimRef ?? {};
   throw new UsageError(
     `${name} cannot be restored on ${board} until its move or promotion has finished: see \`bramble describe pvc ${name} -n ${namespace}\`. If ${board} cannot be repaired, switch it off, then restore with --to and --force`,

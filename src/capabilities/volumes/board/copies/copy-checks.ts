@@ -9,6 +9,7 @@ import { messageOf } from "../../../../lib/errors.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
 import type { ReportedCopy } from "../../contract/copy-report.ts";
 import { forMove, verificationRequests } from "../../contract/copy-verification.ts";
+import { copyingStateOf } from "../../contract/volume-state.ts";
 import type { CheckScope, PassChecks, PassFindings } from "../transfer/ports.ts";
 import { nextRangeToCheck, readEveryMs, statusCheckIntervalMs } from "./check-times.ts";
 import type { Offer } from "./greeting.ts";
@@ -74,9 +75,10 @@ export class CopyChecks {
       const loops = [this.#runStatusChecks(ending.signal), this.#runContentChecks(ending.signal)];
       this.#running = { ending, ended: Promise.allSettled(loops) };
     }
-    const { stage, round } = volume.plan;
-    if (stage !== "choosing") this.#checkedRound = undefined;
-    if (stage !== "choosing" || this.#checkedRound === round) return;
+    const { round } = volume.plan;
+    const isChoosing = copyingStateOf(volume.plan).name === "choosing";
+    if (!isChoosing) this.#checkedRound = undefined;
+    if (!isChoosing || this.#checkedRound === round) return;
     await this.#checkCopy({ readMsMax: promotionReadMsMax }, this.#running.ending.signal);
     this.#checkedRound = round;
   }

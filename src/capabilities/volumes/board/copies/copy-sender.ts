@@ -11,6 +11,7 @@ import type { SendFailure } from "../../contract/copy-report.ts";
 import { copyEmptyAnnotation } from "../../contract/copy-settings.ts";
 import { verificationRequests } from "../../contract/copy-verification.ts";
 import type { WhilePaused } from "../../contract/volume-access.ts";
+import { stateOf } from "../../contract/volume-state.ts";
 import type { KnownVolume } from "../positions/data-positions.ts";
 import { CopyError, type CopyFailure } from "../transfer/copy-error.ts";
 import type { SendOptions } from "../transfer/ports.ts";
@@ -143,7 +144,7 @@ export class CopySender {
     const { keeper } = this.#options.shipment;
     const { signal } = options;
     signal.throwIfAborted();
-    const lastPass = plan.stage === "lastPass" ? plan.round : undefined;
+    const lastPass = stateOf(plan).name === "lastPass" ? plan.round : undefined;
     if (lastPass !== undefined && isUsed(name)) throw new Error("a pod still uses the volume");
     const verify = verificationRequests(plan, volume.verify, keeper);
     const { position = null } = await positions.judge(directory, this.#options.knownOf(name));

@@ -1,12 +1,14 @@
 /** Derives one board's role from a volume's plan. Pure. */
+
 import type { Position } from "../../../../api/kinds/data-position.ts";
 import { type CopyPlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 import { isAtLeast, mayReplace } from "../../contract/position.ts";
+import { copyingStateOf, isTakingOver, stateOf } from "../../contract/volume-state.ts";
 
 /** Whether the plan gives the board anything to do or to report. */
 export function hasRoleInPlan(plan: CopyPlan, board: string): boolean {
-  if (plan.source === board && (plan.keepers.length > 0 || plan.takeover !== undefined)) return true;
+  if (plan.source === board && (plan.keepers.length > 0 || isTakingOver(plan))) return true;
   return listOtherBoardsInPlan(plan).includes(board);
 }
 
@@ -19,12 +21,11 @@ export function toDirectoryReport({ wasCopied, asked }: CopyPlan, isThere: boole
 }
 
 /** Lists the boards to which this board currently sends copies of the volume. */
-export function listKeepersToSendTo(
-  { source, takeover, stage, keepers, moveTo }: CopyPlan,
-  board: string,
-): readonly string[] {
-  if (source !== board || takeover !== undefined) return [];
-  return keepers.filter((keeper) => stage === undefined || (stage === "lastPass" && keeper === moveTo));
+export function listKeepersToSendTo(plan: CopyPlan, board: string): readonly string[] {
+  if (plan.source !== board) return [];
+  const state = stateOf(plan);
+  if (state.name === "lastPass") return plan.keepers.filter((keeper) => keeper === state.moveTo);
+  return state.name === "serving" ? plan.keepers : [];
 }
 
 /** Returns why the board refuses copy data from `sender`, whatever that data is. */
@@ -37,7 +38,7 @@ export function explainPassRefusal(
     return `${board} has not yet received the order to keep a copy of this volume`;
   if (plan.source !== sender.name || plan.epoch !== sender.epoch)
     return `according to the last order that ${board} received, the volume is not on ${sender.name}`;
-  return plan.stage === "choosing" ? "a copy is being promoted" : undefined;
+  return copyingStateOf(plan).name === "choosing" ? "a copy is being promoted" : undefined;
 }
 
 /**

@@ -9,6 +9,7 @@ import { type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import type { CopyReport, ReportedCopy } from "../../contract/copy-report.ts";
 import { toBranchEnd } from "../../contract/position.ts";
 import type { TrashReason } from "../../contract/volume-report.ts";
+import { copyingStateOf, isTakingOver, stateOf } from "../../contract/volume-state.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 import type { CopySenders } from "./copy-senders.ts";
 import { FormerDirectories } from "./former-directories.ts";
@@ -185,14 +186,14 @@ export class VolumeDuty {
   /** Checks whether the volume's directory exists, and updates the senders. Returns when to check again. */
   async #updateSourceState(volume: PlannedVolume | undefined): Promise<number | undefined> {
     const { node, files } = this.#context;
-    const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
+    const state = volume && stateOf(volume.plan);
+    const isSource = volume?.plan.source === node && state?.name !== "takingOver" && !volume.isDeleted;
     const isThere = isSource && (await files.isThere(volume.directory));
     // Keeps the last report while the volume is held, because a restore briefly removes the directory.
-    if (!isSource || volume.plan.stage !== "held")
-      this.#presence = isSource ? toDirectoryReport(volume.plan, isThere) : {};
+    if (!isSource || state?.name !== "held") this.#presence = isSource ? toDirectoryReport(volume.plan, isThere) : {};
     await this.#options.senders.notePresence(this.#options.name, isThere);
     // The leader must not take a failed takeover back to a directory that is gone.
-    if (volume?.plan.takeover?.from === node) {
+    if (volume !== undefined && state?.name === "takingOver" && state.takeover.from === node) {
       if (!(await files.isThere(volume.directory))) this.#presence = { isMissing: true };
       return directoryEveryMs;
     }
@@ -214,7 +215,7 @@ export class VolumeDuty {
     await this.localCopy.checks.follow(volume, this.localCopy.isComplete);
     if (volume !== undefined && isInStep) {
       await this.#former.clear(volume, removals.directory);
-      if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume.plan);
+      if (volume.plan.source === node && isTakingOver(volume.plan)) await this.#takeOver(volume.plan);
     }
     if (await this.standby.updateRecord(volume, isInStep)) await this.#promoteCopyToVolume();
     this.#freezeCopyReport(volume?.plan);
@@ -271,8 +272,8 @@ export class VolumeDuty {
 
   /** Freezes the copy's report while the leader chooses a copy to promote. No update runs then, so its time is final. */
   #freezeCopyReport(plan: CopyPlan | undefined): void {
-    const copy =
-      plan?.stage === "choosing" && this.localCopy.checks.isReadyForPromotion ? this.#buildCopyReport(plan) : undefined;
+    const isChoosing = plan !== undefined && copyingStateOf(plan).name === "choosing";
+    const copy = isChoosing && this.localCopy.checks.isReadyForPromotion ? this.#buildCopyReport(plan) : undefined;
     if (copy === undefined || this.#frozen?.round !== plan?.round)
       this.#frozen = copy && { ...copy, ...this.localCopy.age, position: this.localCopy.position, round: plan?.round };
   }
@@ -295,7 +296,7 @@ export class VolumeDuty {
   }
 
   #buildCopyReport(plan: CopyPlan | undefined): ReportedCopy | undefined {
-    if (plan?.stage === "held") this.localCopy.revealPosition();
+    if (plan !== undefined && copyingStateOf(plan).name === "held") this.localCopy.revealPosition();
     return this.localCopy.report(
       this.#record.value.copy?.epoch ?? 0,
       plan ? staleAfterMs(plan) : Number.POSITIVE_INFINITY,

@@ -1,5 +1,7 @@
 /** Decides for how long a pod stays on the standby that has taken it over, while its volume has not followed. Pure. */
+
 import type { CopyPlan } from "../../contract/copy-plan.ts";
+import { stateOf } from "../../contract/volume-state.ts";
 import { answerMsMax, type CopyFacts, isReady } from "./facts.ts";
 import { findPromotionCandidates } from "./promotion.ts";
 import { findStandbyWithPod, listRoles } from "./standby.ts";
@@ -19,6 +21,6 @@ export function isPodBeingAdopted(facts: CopyFacts, plan: CopyPlan, pod: string 
   const standby = plan.standby?.pod === pod ? findStandbyWithPod(facts, plan) : undefined;
   if (standby === undefined) return false;
   if (!isReady(facts, standby)) return true;
-  if (plan.stage !== "choosing") return false;
+  if (stateOf(plan).name !== "choosing") return false;
   return facts.roundMs < answerMsMax || findPromotionCandidates(facts, plan).boards.length > 0;
 }

@@ -9,6 +9,7 @@ import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-sett
 import { describeRejoining, describeUse } from "../../contract/data-instances.ts";
 import { describeRemedyWithoutCopy } from "../../contract/lost-data.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
+import { isTakingOver } from "../../contract/volume-state.ts";
 import { describeSourceDamage, getCopyDamage } from "./damage.ts";
 import {
   answerMsMax,
@@ -45,8 +46,9 @@ export const unsupported = falseCondition(
   `only volumes that Bramble has created can be copied: use the storage class local-copied, or remove ${copiesAnnotation}`,
 );
 
-export function unreadablePlanCondition(volume: string): CopyCondition {
-  return falseCondition("Unreadable", unreadablePlanText(volume));
+export function unreadablePlanCondition(volume: string, contradiction?: string): CopyCondition {
+  const detail = contradiction === undefined ? "" : `. It orders ${contradiction}`;
+  return falseCondition("Unreadable", `${unreadablePlanText(volume)}${detail}`);
 }
 
 export function unreadableReportCondition(facts: CopyFacts): CopyCondition | undefined {
@@ -80,8 +82,7 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const wayBack = describeWayBack(facts, plan, claim);
   if (isThere && problem !== undefined)
     return falseCondition("Failing", `${source}: ${problem}${wayBack === undefined ? "" : `; ${wayBack}`}`);
-  if (isThere && plan.takeover !== undefined)
-    return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
+  if (isThere && isTakingOver(plan)) return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
   if (isThere && facts.isBehind)
     return falseCondition(
       "SourceBehind",

@@ -1,6 +1,8 @@
 /** Decides how damage that boards find affects a move and the claim's condition. Pure. */
+
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { forMove } from "../../contract/copy-verification.ts";
+import { stateOf } from "../../contract/volume-state.ts";
 import { type CopyFacts, getReport } from "./facts.ts";
 
 export function getCopyDamage(facts: Pick<CopyFacts, "boards">, keeper: string): string | undefined {
@@ -28,13 +30,14 @@ export function describeSourceDamage(facts: CopyFacts, plan: CopyPlan, claim: st
 
 /** Returns why the volume must not move to the board `to`; undefined if it may. */
 export function moveRefusalReason(facts: CopyFacts, plan: CopyPlan, to: string): string | undefined {
-  const better = keepersWithIntactFiles(facts, plan);
   // Refuses only in the last pass, because the target may still be comparing its own copy until then.
-  if (better.length > 0 && !better.includes(to) && plan.stage === "lastPass")
+  if (stateOf(plan).name !== "lastPass") return undefined;
+  const better = keepersWithIntactFiles(facts, plan);
+  if (better.length > 0 && !better.includes(to))
     return `the volume on ${plan.source} is damaged, and its copy on ${better[0]} is not: move it there first`;
   const { copy } = getReport(facts, to);
   // A last pass without verification means an old release: from 0.7.0 on, boards report both together.
-  if (plan.stage === "lastPass" && copy?.round === plan.round && copy.verified?.includes(forMove) !== true)
+  if (copy?.round === plan.round && copy.verified?.includes(forMove) !== true)
     return `${to} cannot verify its copy: upgrade it to release 0.7.0 or later, or move the claim with --archive`;
   return undefined;
 }

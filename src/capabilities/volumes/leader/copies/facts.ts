@@ -6,6 +6,7 @@ import type { CopySettings } from "../../contract/copy-settings.ts";
 import type { DataInstance } from "../../contract/data-instances.ts";
 import type { AsideClaim } from "../../contract/lost-data.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
+import { isTakingOver } from "../../contract/volume-state.ts";
 
 /** Maximum wait for a keeper that is Ready but does not answer. */
 export const answerMsMax = 15_000;
@@ -82,9 +83,10 @@ export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolea
 }
 
 /** Whether the source is Ready and has the newest data. */
-export function isSourceAvailable(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
+export function isSourceAvailable(facts: CopyFacts, plan: CopyPlan): boolean {
+  const { source } = plan;
   const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
-  return isKnown && takeover === undefined && facts.isBehind !== true && getReport(facts, source).isMissing !== true;
+  return isKnown && !isTakingOver(plan) && facts.isBehind !== true && getReport(facts, source).isMissing !== true;
 }
 
 export function findBoardWithUnreadableReport({ board, plan, boards }: CopyFacts): string | undefined {

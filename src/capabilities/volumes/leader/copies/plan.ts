@@ -4,9 +4,19 @@
  * them.
  */
 import { formatTime } from "../../../../api/meta/time.ts";
+import { unreachable } from "../../../../lib/assert.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
 import { formatMoveReason } from "../../contract/volume-names.ts";
+import {
+  assertPossible,
+  type CopyingState,
+  copyingStateOf,
+  isTakingOver,
+  stateOf,
+  type Takeover,
+  type VolumeState,
+} from "../../contract/volume-state.ts";
 import { mustAskStandby } from "./adoption.ts";
 import { getCopyDamage, moveRefusalReason } from "./damage.ts";
 import {
@@ -64,7 +74,7 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const isAsked = settings.copies > 0 || (moveTo ?? promoteTo) !== undefined;
   if (facts.plan === undefined && (isDeleted || !isAsked)) return undefined;
   // An unreadable report stops planning, except for a promotion: a copy with a readable report can be used.
-  const isPromoted = promoteTo !== undefined || facts.plan?.takeover !== undefined;
+  const isPromoted = promoteTo !== undefined || (facts.plan !== undefined && isTakingOver(facts.plan));
   if (findBoardWithUnreadableReport(facts) !== undefined && !isPromoted) return undefined;
   const { mayBeEmpty, copies, boards, promoteAfterMs } = settings;
   const asked = { copies, boards, promoteAfterMs };
@@ -78,6 +88,7 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const withStandby = { ...step.plan, moveId, standby: planStandby(facts, step.plan) };
   const withKeepers = { ...withStandby, ...planKeepers(facts, withStandby), former: left };
   const plan = { ...withKeepers, group: planCopyGroup(facts, withKeepers) };
+  assertPossible(plan);
   const asides = former.filter((entry) => isDone(entry) && getReport(facts, entry.board).aside?.includes(entry.epoch));
   return { ...step, plan, asides, recheckMs: msUntilRecheck(facts, plan) };
 }
@@ -88,47 +99,56 @@ function planDeletion(plan: CopyPlan): CopyStep {
 
 function planSourceBoard(facts: CopyFacts, plan: CopyPlan): CopyStep {
   if (facts.board !== plan.source) return { plan: planSourceFromLabel(facts, plan), endsRequests: true };
-  return (
-    planMoveWithGroup(facts, plan) ??
-    planTakeover(facts, plan) ??
-    planSitePromotion(facts, plan) ??
-    planPromotion(facts, plan) ??
-    planMove(facts, plan) ??
-    planWithoutMove(facts, plan)
-  );
+  return planState(facts, plan) ?? planPromotion(facts, plan) ?? planMove(facts, plan) ?? planWithoutMove(facts, plan);
+}
+
+/** Follows what has happened in the volume's state. Only if nothing has are requests for a promotion or move looked at. */
+function planState(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+  const state = stateOf(plan);
+  switch (state.name) {
+    case "serving":
+    case "held":
+      return planSitePromotion(facts, plan);
+    case "lastPass":
+    case "choosing":
+      return planMoveWithGroup(facts, plan, state) ?? planSitePromotion(facts, plan);
+    case "takingOver":
+      return planMoveWithGroup(facts, plan, state.meanwhile) ?? planTakeover(facts, plan, state.takeover);
+    default:
+      return unreachable(state);
+  }
 }
 
 /** Updates the plan after a command has changed the board label. If the old board is online, the command cleans it up. */
 function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   const next = withSource(facts, plan, facts.board);
-  const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
+  const isLeftBehind = !isReady(facts, plan.source) || isTakingOver(plan);
   const left = isLeftBehind ? [{ board: plan.source, epoch: next.epoch, fate: "aside" as const }] : [];
   return { ...next, former: [...next.former.filter(({ board }) => board !== facts.board), ...left] };
 }
 
 /** Moves or promotes this volume to the board that another volume of its group has just changed to. */
-function planMoveWithGroup(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+function planMoveWithGroup(facts: CopyFacts, plan: CopyPlan, state: CopyingState): CopyStep | undefined {
   const isAhead = ({ source, takeover }: CopyPlan) =>
     takeover?.along?.includes(facts.claim) === true && keepersWithCompleteCopy(facts, plan).includes(source);
   const first = facts.siblings.filter(hasPlan).find((sibling) => isAhead(sibling.plan));
   if (first === undefined) return undefined;
   const { source, takeover } = first.plan;
   const along = [first.claim, ...(takeover?.along ?? [])].filter((claim) => claim !== facts.claim);
-  if (plan.stage === "choosing") return buildPromotionStep(facts, plan, source, along);
-  return plan.stage === "lastPass" && plan.moveTo === source ? buildMoveStep(facts, plan, source, along) : undefined;
+  if (state.name === "choosing") return buildPromotionStep(facts, plan, source, along);
+  return isLastPassTo(state, source) ? buildMoveStep(facts, plan, source, along) : undefined;
 }
 
 /** Completes or undoes a change of board, for the whole group alike. Until then the old board keeps its data. */
-function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
-  if (plan.takeover === undefined) return undefined;
+function planTakeover(facts: CopyFacts, plan: CopyPlan, takeover: Takeover): CopyStep | undefined {
   const { source } = plan;
-  const { from, along = [], epochs = {} } = plan.takeover;
+  const { from, along = [], epochs = {} } = takeover;
   const siblings = listSiblingsNamed(facts, along);
   // Follow a volume that has gone back. Otherwise the pod could later start with data from two moments.
   const goneBack = siblings.find((one) => one.plan.source === from && one.plan.epoch > (epochs[one.claim] ?? Infinity));
   if (from !== undefined && goneBack !== undefined)
     return buildGoingBackStep(facts, plan, from, `${goneBack.claim}, a claim of the same pods, is on ${from} again`);
-  const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
+  const hasEnded = (member: Member) => member.plan.source === source && !isTakingOver(member.plan);
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
   const isLate = facts.roundMs >= takeoverMsMax;
@@ -201,7 +221,7 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     return { plan, endsRequests: true, news: { type: "Warning", reason: "PromotionRefused", message } };
   }
   if (boards.length === 0 && !mustAskStandby(facts, plan)) return undefined;
-  if (plan.stage !== "choosing") return { plan: withStage({ ...plan, moveTo: undefined }, "choosing") };
+  if (copyingStateOf(plan).name !== "choosing") return { plan: withStage({ ...plan, moveTo: undefined }, "choosing") };
   const board = findBoardWithNewestCopy(facts, plan, boards);
   if (board === undefined) return { plan };
   return buildPromotionStep(
@@ -240,7 +260,7 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (facts.isBehind)
     return refuseMove(facts, plan, `${plan.source} may lack the newest data: see the claim's conditions first`);
   if (!isStoppedForMove(own, moveTo)) return { plan: { ...planWithoutMove(facts, plan).plan, moveTo } };
-  if (plan.stage !== "lastPass" || plan.moveTo !== moveTo)
+  if (!isLastPassTo(stateOf(plan), moveTo))
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
   const refusal = moveRefusalReason(facts, plan, moveTo);
   if (refusal !== undefined) return refuseMove(facts, plan, refusal);
@@ -254,6 +274,10 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     moveTo,
     siblings.map(({ claim }) => claim),
   );
+}
+
+function isLastPassTo(state: VolumeState, board: string): boolean {
+  return state.name === "lastPass" && state.moveTo === board;
 }
 
 function refuseMove(facts: CopyFacts, plan: CopyPlan, message: string): CopyStep {
@@ -271,7 +295,7 @@ function isStoppedForMove(member: Member, to: string): boolean {
 function hasReceivedLastPass(member: Member, to: string): boolean {
   const { plan } = member;
   const { copy } = getReport(member, to);
-  const isSent = plan.stage === "lastPass" && plan.moveTo === to && copy?.round === plan.round;
+  const isSent = isLastPassTo(stateOf(plan), to) && copy?.round === plan.round;
   return (
     isSent &&
     isStoppedForMove(member, to) &&
@@ -328,7 +352,7 @@ function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan 
   ]);
   const ended = { takeover: undefined, stage: undefined, moveTo: undefined, standby: undefined };
   // Keep the old directories if the last move was not finished, because their data was not transferred.
-  const former = plan.takeover ? plan.former.map(withDataPutAside) : plan.former;
+  const former = isTakingOver(plan) ? plan.former.map(withDataPutAside) : plan.former;
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
 }
 
@@ -341,8 +365,11 @@ function msUntilRecheck(facts: CopyFacts, plan: CopyPlan): number | undefined {
     limitMs !== undefined && passedMs !== undefined && passedMs < limitMs ? [limitMs - passedMs] : [];
   const waitsMs = [
     ...until(msUntilPromotion(facts, plan), 0),
-    ...until(plan.takeover && takeoverMsMax, facts.roundMs),
-    ...until(plan.stage === "choosing" || plan.standby?.isAsked ? answerMsMax : undefined, facts.roundMs),
+    ...until(isTakingOver(plan) ? takeoverMsMax : undefined, facts.roundMs),
+    ...until(
+      copyingStateOf(plan).name === "choosing" || plan.standby?.isAsked ? answerMsMax : undefined,
+      facts.roundMs,
+    ),
     ...plan.keepers.flatMap((keeper) =>
       [keeperLostAfterMs, staleAfterMs(plan)].flatMap((limitMs) => until(limitMs, boardOfflineMs(facts, keeper))),
     ),

@@ -3,6 +3,7 @@
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { isAhead } from "../../contract/position.ts";
 import { sortByPenalties } from "../../contract/suited-boards.ts";
+import { copyingStateOf } from "../../contract/volume-state.ts";
 import { getCopyDamage } from "./damage.ts";
 import {
   answerMsMax,
@@ -123,9 +124,9 @@ export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | und
 
 /** For how long the volume has been unreachable; undefined while it is reachable. */
 function volumeUnreachableMs(member: Member): number | undefined {
-  const { source, stage } = member.plan;
+  const { source } = member.plan;
   if (getReport(member, source).isMissing !== true) return boardOfflineMs(member, source);
-  return stage === "choosing" ? Number.POSITIVE_INFINITY : member.roundMs;
+  return copyingStateOf(member.plan).name === "choosing" ? Number.POSITIVE_INFINITY : member.roundMs;
 }
 
 /** Chooses the board with the newest copy. Undefined while waiting for the boards to report their copies' ages. */
@@ -135,7 +136,7 @@ export function findBoardWithNewestCopy(
   candidates: readonly string[],
 ): string | undefined {
   const hasAnswer = (member: Member, board: string) =>
-    member.plan.stage === "choosing" && getReport(member, board).copy?.round === member.plan.round;
+    copyingStateOf(member.plan).name === "choosing" && getReport(member, board).copy?.round === member.plan.round;
   const answers = candidates.flatMap((board) => {
     const { copy } = getReport(facts, board);
     const isComplete = [{ ...facts, plan }, ...siblingsWithCopyOn(facts, board)].every((one) => hasAnswer(one, board));

@@ -26,6 +26,7 @@ import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import {
   type CopyPlan,
   copyPlanAnnotation,
+  findPlanContradiction,
   getCopyPlan,
   hasUnreadablePlan,
   listOtherBoardsInPlan,
@@ -94,7 +95,12 @@ export function volumeCopiesController<T extends ApiObject>(
     const named = claims.cache.get(`${namespace}/${claimName}`);
     const claim = named?.metadata.uid === uid ? named : undefined;
     if (hasUnreadablePlan(volume))
-      return reportUnreadableAnnotation(volume, claim, unreadablePlanCondition(name), signal);
+      return reportUnreadableAnnotation(
+        volume,
+        claim,
+        unreadablePlanCondition(name, findPlanContradiction(volume)),
+        signal,
+      );
     const wantsCopies =
       claim !== undefined && effectiveCopySettings(volume, claim, Array.from(classes.cache.values())).copies > 0;
     const { labels, annotations = {}, finalizers = [] } = volume.metadata;

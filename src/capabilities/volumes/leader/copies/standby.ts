@@ -1,7 +1,9 @@
 /** Decides which standby may promote its copy without the leader, and judges the promotions that boards report. Pure. */
+
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { isPromotionOfPlan } from "../../contract/copy-plan.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
+import { isTakingOver, stateOf } from "../../contract/volume-state.ts";
 import { answerMsMax, type CopyFacts, getReport, isReady } from "./facts.ts";
 
 /** Lists the roles for all pods that use a claim of the group. */
@@ -25,7 +27,7 @@ function isPodGone(facts: CopyFacts, plan: CopyPlan): boolean {
 
 /** Chooses the plan's standby. A group has one at most, also if several of its pods have one. */
 export function planStandby(facts: CopyFacts, plan: CopyPlan): CopyPlan["standby"] {
-  if (facts.isDeleted || plan.takeover !== undefined) return undefined;
+  if (facts.isDeleted || isTakingOver(plan)) return undefined;
   if (plan.standby !== undefined && mustKeepStandby(facts, plan, plan.standby.board))
     return isPodGone(facts, plan) ? { ...plan.standby, isAsked: true } : plan.standby;
   const offered = listRoles(facts).flatMap(({ pod, holder, standby: board }) =>
@@ -98,6 +100,6 @@ export function findBoardWithOutdatedPromotion(facts: CopyFacts, plan: CopyPlan)
     return cleared <= promoted.epoch && !former.some((entry) => entry.board === board && entry.epoch > promoted.epoch);
   };
   // Putting data aside takes a new epoch, which would end a stage, or outdate the promotion of an unseen standby.
-  const mustWait = (plan.takeover ?? plan.stage) !== undefined || (standby && !isReady(facts, standby.board));
+  const mustWait = stateOf(plan).name !== "serving" || (standby && !isReady(facts, standby.board));
   return mustWait ? undefined : [...facts.boards.keys()].find(isOutdated);
 }

@@ -1,5 +1,7 @@
 /** Decides which directories of one copied volume a board moves to the trash or puts aside. Pure. */
+
 import type { CopyPlan, FormerBoard } from "../../../contract/copy-plan.ts";
+import { isTakingOver } from "../../../contract/volume-state.ts";
 import { hasRoleInPlan } from "../plan.ts";
 
 export interface RemovalFacts {
@@ -30,7 +32,7 @@ export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts)
   if (volume === undefined || !hasRoleInPlan(volume.plan, board)) return { copy: "unnamed", directory: [] };
   const { plan, isDeleted } = volume;
   const chooseFate = (entry: FormerBoard): DirectoryFate => {
-    const isVolume = plan.source === board && plan.takeover === undefined;
+    const isVolume = plan.source === board && !isTakingOver(plan);
     if (isVolume) return "keep";
     if (isDeleted) return "deleted";
     return entry.fate === "remove" ? "moved" : "aside";
@@ -45,11 +47,7 @@ export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts)
  * Lists the entries of `former` that this board must clear now. During a takeover, only the new source clears its
  * directory: the other boards keep their data, because the takeover may be undone.
  */
-function listFormerEntriesToClear(
-  { former, source, takeover }: CopyPlan,
-  board: string,
-  cleared: number,
-): FormerBoard[] {
-  if (takeover !== undefined && source !== board) return [];
-  return former.filter((entry) => entry.board === board && entry.epoch > cleared);
+function listFormerEntriesToClear(plan: CopyPlan, board: string, cleared: number): FormerBoard[] {
+  if (isTakingOver(plan) && plan.source !== board) return [];
+  return plan.former.filter((entry) => entry.board === board && entry.epoch > cleared);
 }

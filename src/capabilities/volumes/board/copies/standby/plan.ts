@@ -1,7 +1,9 @@
 /** Decides whether a standby may promote its copies, by the leader's rules, and derives the plans for that. Pure. */
+
 import type { CopyPlan, SitePromotion } from "../../../contract/copy-plan.ts";
 import type { CopyReport } from "../../../contract/copy-report.ts";
 import type { ClaimProblem } from "../../../contract/standby-claims.ts";
+import { stateOf } from "../../../contract/volume-state.ts";
 
 /** The `round` of the standby's own stage `choosing`. No round of the leader has it, so it answers none of them. */
 export const ownRound = -1;
@@ -78,13 +80,13 @@ export function findBusyClaim(members: readonly StandbyMember[]): ClaimProblem |
   const asked = members.find(({ plan }) => plan.standby?.isAsked);
   if (asked !== undefined)
     return { reason: "ClaimBusy", message: `the pod of the claim ${asked.claim.name} was deleted` };
-  const busy = members.find(({ plan }) => plan.stage !== undefined);
+  const busy = members.find(({ plan }) => stateOf(plan).name !== "serving");
   return busy && { reason: "ClaimBusy", message: `the claim ${busy.claim.name} is being moved, saved or restored` };
 }
 
 /** The plan under which the standby takes no more passes, and checks its copy. */
 export function planOwnChoosing(plan: CopyPlan): CopyPlan {
-  return { ...plan, stage: "choosing", round: ownRound };
+  return { ...plan, stage: "choosing", moveTo: undefined, round: ownRound };
 }
 
 /** The plan that the site's boards follow between a takeover and its adoption. The former source keeps a copy. */
@@ -100,6 +102,6 @@ export function planAfterTakeover(plan: CopyPlan, standby: string): CopyPlan {
     standby: undefined,
     // A move that the leader has planned is about the former source's data, so it must not get the standby's.
     moveTo: undefined,
-    stage: plan.stage === "lastPass" ? "held" : plan.stage,
+    stage: stateOf(plan).name === "lastPass" ? "held" : plan.stage,
   };
 }
