@@ -74,6 +74,7 @@ export function earlierWritersPlugin({ informers, clock }: ControllerContext): S
     const node = nodes.cache.get(nodeName);
     const board = boardOfPod(pod) ?? pod.spec.nodeSelector?.["kubernetes.io/hostname"] ?? nodeName;
     const mayShareBoard = board === nodeName && node !== undefined && isNodeReady(node);
+    if (!mayShareBoard && !pod.spec.volumes?.some(({ nfs }) => nfs)) return undefined;
     return listCommonData(listWrittenData(pod), listWrittenData(other)).find(({ nfs }) => nfs ?? mayShareBoard);
   }
 
@@ -105,9 +106,10 @@ export function earlierWritersPlugin({ informers, clock }: ControllerContext): S
       (wakePod) => {
         wake = wakePod;
       },
-      watch(pods, ({ object }) =>
-        object.spec.nodeName && listWrittenData(object).length > 0 ? listPendingKeys(object) : [],
-      ),
+      watch(pods, ({ type, object }) => {
+        const hasEnded = type === "deleted" || !mayWrite(object);
+        return hasEnded && listWrittenData(object).length > 0 ? listPendingKeys(object) : [];
+      }),
       ...Array.from(owners.values(), (informer) =>
         watch(informer, ({ type, object }) =>
           type === "deleted" || object.metadata.deletionTimestamp !== undefined ? listPendingKeys(object) : [],
