@@ -16,6 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ownFeatures } from "../../src/api/declared-features.ts";
 import { SimulatedRuntime } from "../../src/capabilities/demo/board/simulated-runtime.ts";
 import { archiveServers } from "../../src/capabilities/volumes/board/archives/serve-archive.ts";
 import { checkVolumeFile, transferArchive } from "../../src/capabilities/volumes/linux/copy-volume.ts";
@@ -111,11 +112,13 @@ beforeEach(async () => {
   };
   writeFileSync(at("kubeconfig"), JSON.stringify(config));
 
+  // These boards serve only archives, as those of an earlier release.
+  const declaredFeatures = ownFeatures.filter((feature) => feature !== "VerifiedCopies");
   for (const name of ["b1", "b2"]) {
     const node = { metadata: { name } };
     await send("POST", "/api/v1/nodes", node);
     const conditions = [{ type: "Ready", status: "True" }];
-    await send("PUT", `/api/v1/nodes/${name}/status`, { ...node, status: { conditions } });
+    await send("PUT", `/api/v1/nodes/${name}/status`, { ...node, status: { conditions, declaredFeatures } });
     mkdirSync(at(`${name}/volumes`), { recursive: true });
   }
   const storage = { storage: "1Gi" };
@@ -240,10 +243,8 @@ describe("a volume", () => {
     renameSync(at(`b1/volumes/${volume}`), at("aside"));
     const { code, err } = await bramble(["move", "data", "--to", "b2"]);
     expect(code).toBe(1);
-    // These boards answer no copy plan, so nothing is copied ahead.
     expect(err.trimEnd().split("\n")).toEqual([
-      "copying data to b2 and verifying it, while its pods run",
-      "the boards do not answer, as with an earlier release: the pods stop for the whole copy",
+      "b2 has an earlier release, which cannot verify a copy: the pods stop for the whole copy",
       'bramble: this board has no data of persistentvolume "pvc-1"',
     ]);
     expect(await annotations()).toBeUndefined();
