@@ -9,7 +9,6 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { memoize } from "../../../lib/memoize.ts";
-import type { ClaimName } from "./claim-groups.ts";
 import { findContradiction, isTakingOver, stateOf } from "./volume-state.ts";
 
 /** On PersistentVolumes, by the leader: the boards that hold the volume and its copies, as JSON. */
@@ -82,7 +81,11 @@ export function isPromotionOfPlan(promoted: SitePromotion | undefined, { epoch, 
 }
 
 /** Says why no pod starts on the source while the standby may have newer data, and how a person decides. */
-export function describeWaitForStandby(source: string, standby: string, claim: ClaimName): string {
+export function describeWaitForStandby(
+  source: string,
+  standby: string,
+  claim: { readonly namespace: string; readonly name: string },
+): string {
   const command = `bramble volume promote ${claim.name} -n ${claim.namespace} --to ${source} --force`;
   return `no pod starts on the claim ${claim.name} until its standby ${standby} has answered, because that may have taken over and have newer data. If ${standby} is lost, go on with the data on ${source}: \`${command}\``;
 }

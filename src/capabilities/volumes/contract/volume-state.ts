@@ -1,8 +1,11 @@
 /** Names the state of a volume, which its copy plan stores as separate fields (`docs/design/claim-copies.md#states`). */
 import { assert } from "../../../lib/assert.ts";
-import type { CopyPlan } from "./copy-plan.ts";
 
-export type Takeover = NonNullable<CopyPlan["takeover"]>;
+export interface Takeover {
+  readonly from?: string | undefined;
+  readonly along?: readonly string[] | undefined;
+  readonly epochs?: Readonly<Record<string, number>> | undefined;
+}
 
 /** What the keepers do. */
 export type CopyingState =
@@ -20,7 +23,13 @@ export type VolumeState =
   /** The source turns its copy into the volume. It sends nothing, but may be lost or asked for more `meanwhile`. */
   | { readonly name: "takingOver"; readonly takeover: Takeover; readonly meanwhile: CopyingState };
 
-type StateFields = Pick<CopyPlan, "stage" | "takeover" | "moveTo" | "standby">;
+/** The fields of a `CopyPlan` that store the state. */
+interface StateFields {
+  readonly stage?: "held" | "lastPass" | "choosing" | undefined;
+  readonly takeover?: Takeover | undefined;
+  readonly moveTo?: string | undefined;
+  readonly standby?: object | undefined;
+}
 
 /** Names a combination that no leader writes. A stored plan with one counts as unreadable. */
 export function findContradiction({ stage, takeover, moveTo, standby }: StateFields): string | undefined {
