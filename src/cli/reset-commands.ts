@@ -119,7 +119,7 @@ function attachDeletionSteps(command: Command, steps: DeletionSteps): (flags: Re
 }
 
 /** Reads `dataDir` from the configuration file. An invalid file throws `UsageError`: the default might be wrong. */
-async function configuredDataDir(): Promise<string | undefined> {
+export async function configuredDataDir(): Promise<string | undefined> {
   const read = await readConfigurationFile(undefined);
   if (read.kind === "read") return read.value.dataDir;
   throw new UsageError(read.mistakes.map((mistake) => findingText(defaultConfigurationPath, mistake)).join("; "));

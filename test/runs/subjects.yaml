@@ -4,7 +4,7 @@
 applications:
   - test/integration/{application-life,borrowed-rights}.*
 backups:
-  - test/lab/{backup,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
+  - test/lab/{backup,dead-card,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
   - test/dashboard/backups.*
 bridges:
   - test/{disk,integration,lab}/*bridge*

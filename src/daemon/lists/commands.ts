@@ -37,7 +37,7 @@ export const commandSets = [
   historyCommands,
   monitoringCommands,
   upgradeCommands(uploadFile),
-  backupCommands(async (...given) => (await import("../commands/restore.ts")).restoreFleet(...given), applications),
+  backupCommands(async () => (await import("../commands/replace-fleet.ts")).restoringBoard, applications),
   composeCommands({ loadBuiltImage, offerLogins, warnOfSource }),
   sourceCommands,
   rolloutCommands(applications),

@@ -21,6 +21,8 @@ export interface BackupRestoreOptions extends RepositoryOptions, Omit<RestoreOpt
   readonly keptBoards: readonly string[];
   /** No pod is placed on this board until it is uncordoned. */
   readonly cordon: boolean;
+  /** The data directory is that of the systemd service, which the restore may stop and start. */
+  readonly usesService: boolean;
 }
 
 export interface FleetFromBackup extends RestoredFleet {
@@ -32,8 +34,11 @@ export interface FleetFromBackup extends RestoredFleet {
   readonly copied: readonly string[];
   /** Claims whose volumes were made by hand on a board. */
   readonly byHand: readonly string[];
-  /** The paths that backups have of lost boards, each with the newest backup up to the chosen one. */
+  /** The paths that backups have of the other lost boards, each with the newest backup up to the chosen one. */
   readonly paths: readonly (BoardPath & { readonly backup: string })[];
+  /** The lost board whose labels and folders this board gets. */
+  readonly heirOf: string | undefined;
+  readonly labels: Readonly<Record<string, string>>;
   /** True if claims wait for the reports of boards. */
   readonly isSearching: boolean;
   /** True if a later backup shows a rekey. A rekey that no backup has followed cannot be seen. */
@@ -42,13 +47,47 @@ export interface FleetFromBackup extends RestoredFleet {
   readonly theft: { readonly original: string | undefined; readonly missingClaims: readonly string[] } | undefined;
 }
 
+export interface FolderOutcome extends BoardPath {
+  readonly backup: string;
+  /** Why the folder is not restored. */
+  readonly obstacle?: string;
+  /** Where the data is that the folder had before. */
+  readonly aside?: string | undefined;
+}
+
+export interface CompletedFleetRestore extends FleetFromBackup {
+  readonly type: "restored";
+  readonly folders: readonly FolderOutcome[];
+  /** Where the keys and the state of the replaced fleet are. */
+  readonly aside: string | undefined;
+  readonly isStarted: boolean;
+}
+
+/** With `repeated`, the board had the restored fleet already. */
+export type FleetRestoreOutcome = CompletedFleetRestore | { readonly type: "repeated"; readonly fleet: string };
+
+/** The fleet of this board, and what takes its place. */
+export interface FleetReplacement {
+  readonly fleet: string;
+  readonly node: string;
+  readonly backup: Backup;
+  readonly newName: string;
+  readonly folders: readonly BoardPath[];
+}
+
+export interface FleetRestoreDialogue {
+  progress(line: string): void;
+  /** Throws `UsageError` unless the person agrees. */
+  confirm(replacement: FleetReplacement): Promise<void>;
+}
+
 export interface BackupActions {
   /** Runs restic on this machine, and needs no fleet. */
   listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList>;
   /** Creates the fleet again from a repository, with this board as its only voter. */
   restoreBackup(
     options: BackupRestoreOptions,
-    progress: (line: string) => void,
+    dialogue: FleetRestoreDialogue,
     signal: AbortSignal,
-  ): Promise<FleetFromBackup>;
+  ): Promise<FleetRestoreOutcome>;
 }

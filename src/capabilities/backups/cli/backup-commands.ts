@@ -8,24 +8,17 @@ import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import {
-  addBoardOptions,
-  addConnectionOptions,
-  type BoardFlags,
-  startCommandLine,
-  toBoardOptions,
-} from "../../../cli/shared-options.ts";
+import { addBoardOptions, addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { parseRepository } from "../contract/repository-address.ts";
 import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
-import { describeRestoredFleet, formatBackupTable } from "./backup-texts.ts";
+import { formatBackupTable } from "./backup-texts.ts";
+import type { FleetFlags } from "./restore-fleet.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
 import { backUpNow, listScheduleBackups, releaseBackup, warnOfUnreadableSnapshots } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
 type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
-type FleetFlags = BoardFlags &
-  RepositoryOptions & { backup?: string; fleet?: string; keepBoard: string[]; cordon: boolean };
 
 export function addBackupCommands(
   program: Command,
@@ -123,19 +116,8 @@ export function addBackupCommands(
     )
     .option("--cordon", "place no pod on this board until it is uncordoned, so that others can join first", false)
     .option("--fleet <name>", "a new name, to run beside the original fleet", nameParser("--fleet"))
-    .action(async (flags: FleetFlags) => {
-      const options = { ...flags, ...toBoardOptions(flags), keptBoards: flags.keepBoard };
-      const restored = await io.interruptible((signal) =>
-        actions.restoreBackup(options, (line) => io.err(`${line}\n`), signal),
-      );
-      io.out(
-        describeRestoredFleet(restored, {
-          isCordoned: flags.cordon,
-          hasKeptBoards: flags.keepBoard.length > 0,
-          startLine: startCommandLine(flags.dataDir, io),
-        }),
-      );
-    });
+    .option("-y, --yes", "replace the fleet that this board has founded, without asking", false)
+    .action(async (flags: FleetFlags) => (await import("./restore-fleet.ts")).restoreFleet(flags, actions, io));
 }
 
 const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule, if there are several");

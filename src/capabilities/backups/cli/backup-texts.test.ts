@@ -1,12 +1,22 @@
 import { expect, it } from "vitest";
-import type { FleetFromBackup } from "./backup-actions.ts";
+import type { CompletedFleetRestore, FleetFromBackup } from "./backup-actions.ts";
 import { describeRestoredFleet } from "./backup-texts.ts";
 
 function describeRestore(fields: Partial<FleetFromBackup>, hasKeptBoards = false): string {
   const backup = { id: "0000000a", timeMs: 0, claims: [] };
-  const restored = { backup, lostBoards: [], claims: [], copied: [], byHand: [], paths: [], ...fields };
+  const restored = {
+    backup,
+    lostBoards: [],
+    claims: [],
+    copied: [],
+    byHand: [],
+    paths: [],
+    folders: [],
+    labels: {},
+    ...fields,
+  };
   const circumstances = { isCordoned: false, hasKeptBoards, startLine: "" };
-  return describeRestoredFleet(restored as unknown as FleetFromBackup, circumstances);
+  return describeRestoredFleet(restored as unknown as CompletedFleetRestore, circumstances);
 }
 
 it("warns of a later theft also if no backup in the repository shows one", () => {

@@ -8,7 +8,7 @@ import { byteText } from "../../../lib/byte-text.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import { formatPathRestoreCommand } from "../contract/saved-paths.ts";
-import type { FleetFromBackup } from "./backup-actions.ts";
+import type { CompletedFleetRestore, FleetFromBackup, FleetReplacement, FolderOutcome } from "./backup-actions.ts";
 
 const claimsNamedMax = 4;
 
@@ -24,6 +24,21 @@ export function formatBackupTable(backups: readonly Backup[]): string {
   return textTable([["BACKUP", "TIME", "FLEET", "SCHEDULE", "DATA", "CLAIMS"], ...rows]);
 }
 
+export function describeReplacement({ fleet, node, backup, newName, folders }: FleetReplacement): string {
+  const names = backup.claims.map(({ claim }) => claim).join(", ") || "no data";
+  const lines = [
+    `The backup ${backup.id} of ${formatTime(backup.timeMs)} has the fleet ${backup.fleet}, with ${names}.`,
+    `It takes the place of the other fleet that this board has now, ${fleet}:`,
+    "  - that fleet's pods are stopped, and its applications, Secrets and keys go into a folder of their own;",
+    "  - the data of its claims stays on this board, where `bramble volume strays` lists it;",
+    ...folders.map(({ path }) => `  - ${path} gets its saved data, and what it has now is renamed;`),
+    newName === node
+      ? `  - this board keeps the name ${node}.`
+      : `  - this board gets the name ${newName} in the fleet; with --name ${node} it would keep its own.`,
+  ];
+  return lines.map((line) => `${line}\n`).join("");
+}
+
 interface RestoreCircumstances {
   readonly isCordoned: boolean;
   readonly hasKeptBoards: boolean;
@@ -31,10 +46,12 @@ interface RestoreCircumstances {
 }
 
 export function describeRestoredFleet(
-  restored: FleetFromBackup,
+  restored: CompletedFleetRestore,
   { isCordoned, hasKeptBoards, startLine }: RestoreCircumstances,
 ): string {
-  const { fleet, backup, node, address, kubeconfig, lostBoards, claims, copied, byHand, paths } = restored;
+  const { fleet, backup, node, address, kubeconfig, claims, copied, byHand, paths, heirOf, aside } = restored;
+  const lostBoards = restored.lostBoards.filter((name) => name !== heirOf || name !== node);
+  const labels = Object.entries(restored.labels).map(([key, value]) => `${key}=${value}`);
   const rows = claims.map(({ claim, timeMs }) => [
     `  ${claim}`,
     timeMs === undefined
@@ -46,6 +63,11 @@ export function describeRestoredFleet(
     `The fleet ${fleet} is restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}; ${node} at ${address} is its only voter.\n`,
     lostBoards.length > 0 &&
       `These boards count as lost, and new ones may take their names: ${lostBoards.join(", ")}.\n`,
+    labels.length > 0 && `${node} has the labels of the lost board: ${labels.join(", ")}.\n`,
+    heirOf !== undefined &&
+      heirOf !== node &&
+      `Selectors, devices and values that name the board ${heirOf} do not apply to ${node}: change them.\n`,
+    ...restored.folders.map((folder) => describeFolder(folder, node)),
     restored.isSearching &&
       "For about a minute after the start, no pod with a claim starts, while boards return. A claim goes on with newer data that one of them has: switch surviving boards on first.\n",
     rows.length > 0 &&
@@ -61,9 +83,23 @@ export function describeRestoredFleet(
       : hasKeptBoards && `If the fleet was rekeyed after this backup, ${rekeyedBoardsNotice}`,
     ...listTheftWarnings(restored),
     isCordoned && `When the other boards have joined, run \`bramble uncordon ${node}\`.\n`,
-    `Its administrator's kubeconfig is ${kubeconfig}.\nStart it with:\n\n    ${startLine}\n`,
+    aside !== undefined &&
+      `The replaced fleet's keys and state are in ${aside}, and its claims' data is in \`bramble volume strays\`. Remove both when you no longer need them.\n`,
+    "No backup has images: build or load again those that came from no registry.\n",
+    `Its administrator's kubeconfig is ${kubeconfig}. Your laptop needs a new one; run this there:\n\n    ssh USER@${address} sudo bramble kubeconfig > ~/.kube/bramble-${fleet}.yaml\n\n`,
+    restored.isStarted
+      ? "The fleet runs. `bramble status` shows its applications as they return.\n"
+      : `Start it with:\n\n    ${startLine}\n`,
   ];
   return lines.filter((line) => line !== false).join("");
+}
+
+function describeFolder(folder: FolderOutcome, node: string): string {
+  const { path, board, backup, obstacle, aside } = folder;
+  if (obstacle === undefined)
+    return `The folder ${path} is restored${aside === undefined ? "" : `; what it had before is in ${aside}`}.\n`;
+  const command = formatPathRestoreCommand(folder, "--backup", backup, ...(board === node ? [] : ["--to", node]));
+  return `Warning: the folder ${path} is not restored: ${obstacle}. To restore it:\n  ${command}\n`;
 }
 
 function listTheftWarnings({ backup: { stateTimeMs }, theft }: FleetFromBackup): (string | false)[] {

@@ -18,9 +18,10 @@ const requestSchema = z.object({
   source: z.string().optional(),
   /**
    * Set if the restore of the fleet has asked, and no person has chosen the backup over other data. `position` is that
-   * of the saved data, or without a backup the last one that the fleet knew.
+   * of the saved data, or without a backup the last one that the fleet knew. On the board `replacedOn`, a person has
+   * given up another fleet, so unrelated data there does not count.
    */
-  unlessNewer: z.object({ position: z.string().optional() }).optional(),
+  unlessNewer: z.object({ position: z.string().optional(), replacedOn: z.string().optional() }).optional(),
 });
 export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;
 

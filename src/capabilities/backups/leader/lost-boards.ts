@@ -36,6 +36,7 @@ import { parsePathKey } from "../contract/path-key.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import { listSavedPaths, toStatusLists } from "../contract/source-entries.ts";
 import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
+import { buildOwnNode, findReplacedBoard, listSavedFolders, type SavedFolder, withPathsOnHeir } from "./heir-board.ts";
 import { adjustKeptNodes, adjustKeptVolumesAndClaims, withoutPathRestore } from "./kept-volumes.ts";
 
 export interface RestoredObjects {
@@ -59,6 +60,12 @@ export interface NewFleet {
   readonly keptBoards: readonly string[];
   /** Whether the original fleet may still be running beside the restored one. */
   readonly isSecondFleet: boolean;
+  /** No pod is placed on the voter's board until it is uncordoned. */
+  readonly isCordoned?: boolean;
+  /** A person has given up the fleet that the voter's board had founded, with its data. */
+  readonly replacesFleet?: boolean;
+  /** The uid of the Node of the voter's board. */
+  readonly nodeUid?: string;
 }
 
 export interface FleetChanges {
@@ -73,7 +80,12 @@ export interface FleetChanges {
   readonly isSearching: boolean;
   /** The claims whose volumes were created manually on a board. */
   readonly byHand: readonly string[];
-  /** The paths that backups have of lost boards, each with the newest backup up to the chosen one. */
+  /** The lost board whose place the voter's board takes. */
+  readonly heirOf: string | undefined;
+  /** The labels that people gave that board. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly folders: readonly SavedFolder[];
+  /** The paths that backups have of the other lost boards, each with the newest backup up to the chosen one. */
   readonly paths: readonly (BoardPath & { readonly backup: string })[];
   /** The claims that the state lacks, but whose data was saved after it. */
   readonly missingClaims: readonly string[];
@@ -106,6 +118,11 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
   const waiting = claimsBoundTo(volumes).filter((claim) => !isTemporaryClaim(claim));
   const copied = claimsBoundTo(stranded.filter(isCopied));
   const search = chooseSearch(objects.nodes, fleet);
+  const lost = findReplacedBoard(objects.nodes, fleet);
+  const heirOf = lost?.metadata.name;
+  const own = buildOwnNode(lost, fleet);
+  const schedule = objects.schedules.find(({ metadata }) => metadata.name === backup.schedule);
+  const paths = listPathsInBackups(fleet).filter(({ board }) => isLost(board));
   const requestFor = (claim: PersistentVolumeClaim) => buildRequest(claim, objects.volumes, fleet);
   // Without a backup, nothing is decided for a copied claim: it stays as that of any lost board.
   const copiedAndSaved = copied.filter((claim) => findLastGroupBackup(fleet.backups, backup.id, objectKey(claim)));
@@ -123,7 +140,10 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
       ...copiedAndSaved.map((claim) => beginSearch(claim, "WaitingForKeptBoards", requestFor(claim))),
       ...adjustKeptNodes(objects.nodes.filter((node) => !nodes.includes(node))),
       ...adjustKeptVolumesAndClaims(kept, otherClaims, search),
-      ...objects.schedules.map((schedule) => adjustRestoredSchedule(withoutPathRestore(schedule), fleet)),
+      ...objects.schedules.map((each) =>
+        adjustRestoredSchedule(withPathsOnHeir(withoutPathRestore(each), heirOf, fleet.node), fleet),
+      ),
+      ...(lost !== undefined || fleet.isCordoned === true ? [own] : []),
     ],
     remove: [
       ...nodes,
@@ -136,7 +156,14 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
     copied: copied.map(objectKey),
     isSearching: search !== undefined,
     byHand: claimsBoundTo(byHand).map(objectKey),
-    paths: listPathsInBackups(fleet).filter(({ board }) => isLost(board)),
+    heirOf,
+    labels: own.metadata.labels ?? {},
+    folders: listSavedFolders(
+      paths.filter(({ board }) => board === heirOf),
+      schedule,
+      fleet,
+    ),
+    paths: paths.filter(({ board }) => board !== heirOf),
     missingClaims: listClaimsSavedAfterState(fleet.backups, backup).filter(
       (key) => parsePathKey(key) === undefined && !objects.claims.some((claim) => objectKey(claim) === key),
     ),
@@ -165,13 +192,14 @@ function chooseSearch(
 function buildRequest(
   claim: PersistentVolumeClaim,
   volumes: readonly PersistentVolume[],
-  { backup, backups }: NewFleet,
+  { backup, backups, node, replacesFleet }: NewFleet,
 ): RestoreRequest {
   const key = objectKey(claim);
   const chosen = findLastGroupBackup(backups, backup.id, key);
   const known = volumes.find(({ metadata }) => metadata.name === claim.spec.volumeName)?.status.position;
   const position = chosen === undefined ? known && formatPosition(known) : findSavedClaim(chosen, key)?.position;
-  return { schedule: backup.schedule, backup: (chosen ?? backup).id, unlessNewer: { position } };
+  const unlessNewer = { position, ...(replacesFleet === true && chosen !== undefined && { replacedOn: node }) };
+  return { schedule: backup.schedule, backup: (chosen ?? backup).id, unlessNewer };
 }
 
 /** Updates a schedule for the restored fleet, and adds the result of the run during which the state was saved. */

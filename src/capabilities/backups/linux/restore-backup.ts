@@ -1,130 +1,139 @@
-/** Restores a whole fleet from a repository: its state now, and each claim when its first pod has a board. */
+/**
+ * `bramble backup restore fleet`: finds the backup, and restores its fleet on this board, in place of one that was
+ * founded here. The identity is written last, so an interrupted command can be repeated.
+ */
 
-import { randomUUID } from "node:crypto";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import type { EncryptionKey } from "../../../apiserver/encryption/keyring.ts";
-import { readPrimaryKeyId } from "../../../apiserver/encryption/primary-key.ts";
-import { decryptValue, encryptValue } from "../../../apiserver/encryption/value-cipher.ts";
-import { readSuccession } from "../../../apiserver/joining/stored-succession.ts";
-import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { assert } from "../../../lib/assert.ts";
+import { join } from "node:path";
+import { defaultPorts } from "../../../api/services/kept-ports.ts";
+import type { BoardPorts } from "../../../cli/cli-actions.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { isWithin } from "../../../lib/is-within.ts";
+import { resetKeepingData } from "../../../lib/reset-advice.ts";
+import type { BoardIdentity } from "../../../platform/host/board-identity.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
-import type { RestoreFleet } from "../../../platform/host/state-source.ts";
-import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
-import { latestRekey } from "../../../protocol/rekey-exchange.ts";
-import type { Mutation, StoreReader } from "../../../store/types.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
-import type { BackupRestoreOptions, FleetFromBackup } from "../cli/backup-actions.ts";
+import type { BoardFleets, PresentFleet, RestoringBoard } from "../../../platform/host/state-source.ts";
+import type { BackupRestoreOptions, FleetRestoreDialogue, FleetRestoreOutcome } from "../cli/backup-actions.ts";
 import {
+  type Backup,
   chooseBackup,
   describeUnreadableSnapshots,
-  findLastBackupWithOwnState,
-  findLastGroupBackup,
-  hasStateFromBeforeTheft,
   parseBackups,
   toAuthorityId,
-  wasRekeyedSince,
 } from "../contract/backup-catalogue.ts";
-import type { Repository } from "../contract/backup-jobs.ts";
-import type { FleetChanges } from "../leader/lost-boards.ts";
+import { BackupError } from "../contract/backup-jobs.ts";
+import { chooseFleetBackup, isEstablished } from "../contract/restore/choose-fleet-backup.ts";
 import { openRepository } from "./open-repository.ts";
 import { fetchState } from "./restic/fleet-state.ts";
 import { isOnSystemDisk } from "./restic/repository-disk.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
-import { planBackupRestoreChanges, putMutation, readObjects } from "./restored-objects.ts";
+import type { Restic } from "./restic/restic.ts";
+import { restoreFolders } from "./restore-folders.ts";
+import { restoreState } from "./restore-state.ts";
 
-/** Creates a fleet from a backup. On `UsageError` or `BackupError`, no fleet is created. */
+/** Throws `UsageError` or `BackupError`. The board's present fleet is changed only after the backup has passed a trial. */
 export async function restoreFleetFromBackup(
-  restoreFleet: RestoreFleet,
-  options: BackupRestoreOptions,
-  progress: (line: string) => void,
+  board: RestoringBoard,
+  given: BackupRestoreOptions,
+  { progress, confirm }: FleetRestoreDialogue,
   signal: AbortSignal,
-): Promise<FleetFromBackup> {
-  const { repository, keptBoards, dataDir } = options;
-  await new FleetDirectory(dataDir).requireEmptyForRestore();
-  await using restic = await openRepository(options, signal);
-  const list = await listSnapshots(restic);
-  const unreadable = describeUnreadableSnapshots(list);
-  if (unreadable !== undefined && options.backup === undefined)
-    throw new UsageError(`the newest backup is not known, because ${unreadable}; or choose a backup with --backup`);
-  const backups = parseBackups(list.snapshots);
-  const backup = chooseBackup(backups, options.backup);
-  const { path } = await fetchState(restic, backup.id);
-  const allowSystemDisk = repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir));
-  const isSecondFleet = (options.fleet ?? backup.fleet) !== backup.fleet;
-  let changes: FleetChanges | undefined;
-  let isBeforeRekey = false;
-  const restored = await restoreFleet({ ...options, path }, progress, {
-    title: `the backup ${backup.id}`,
-    async amend(reader, node, keys) {
-      isBeforeRekey = !isSecondFleet && wasRekeyedSince(backups, backup, await readLastRekeyId(reader));
-      const objects = await readObjects(reader);
-      const stranger = keptBoards.find(
-        (name) => name === node || !objects.nodes.some(({ metadata }) => metadata.name === name),
-      );
-      if (stranger !== undefined)
-        throw new UsageError(`--keep-board ${stranger} is not one of the other boards in the backup: correct the name`);
-      const planned = await planBackupRestoreChanges(reader, {
-        backup,
-        backups,
-        node,
-        repository,
-        allowSystemDisk,
-        keptBoards,
-        isSecondFleet,
-      });
-      changes = planned.changes;
-      const { secretName = "" } =
-        objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
-      const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
-      const mutations: Mutation[] = [
-        ...planned.mutations,
-        ...own.map(putMutation),
-        ...(await updateCredentialsSecret(reader, secretName, restic.repository, keys)),
-      ];
-      // Keeps only the last mutation of each key, because this board may have the name of a lost one.
-      return Array.from(new Map(mutations.map((mutation) => [mutation.key, mutation])).values());
-    },
+): Promise<FleetRestoreOutcome> {
+  const { dataDir, repository, usesService } = given;
+  using _lock = await board.lock(dataDir);
+  const fleets = await board.readFleets(dataDir);
+  const { present } = fleets;
+  if (present?.isAlone === false) await new FleetDirectory(dataDir).requireEmptyForRestore();
+  if (present !== undefined && isWithin(repository, dataDir))
+    throw new UsageError(`the repository is inside ${dataDir}, whose content is put aside: move the repository first`);
+  await using restic = await openRepository(given, signal);
+  const backups = await listBackups(restic, given);
+  const backup = findBackup(backups, fleets, given.backup);
+  if (backup === undefined) {
+    if (usesService) await board.startService(progress);
+    return { type: "repeated", fleet: present?.identity.fleet ?? "" };
+  }
+  // Without a present fleet, an earlier attempt has put it aside, and was interrupted.
+  const standIn = present?.identity ?? fleets.replaced.at(-1)?.identity;
+  const source = {
+    backup,
+    backups,
+    path: (await fetchState(restic, backup.id)).path,
+    credentials: restic.repository.credentials,
+    allowSystemDisk: repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir)),
+    replacesFleet: standIn !== undefined,
+  };
+  let options = standIn === undefined ? given : withSettingsOf(standIn, given);
+  const trial = await restoreState(
+    board.restoreFleet,
+    { ...options, dataDir: join(restic.scratch, "trial") },
+    source,
+    () => {},
+  );
+  const isRenamed = standIn !== undefined && given.name === undefined && trial.heirOf !== undefined;
+  // Selectors, devices and values name the lost board, so its name brings all of them back.
+  if (isRenamed) options = { ...options, name: trial.heirOf };
+  if (present !== undefined) {
+    const { fleet, node } = present.identity;
+    await confirm({ fleet, node, backup, newName: options.name ?? node, folders: trial.folders });
+    signal.throwIfAborted();
+    await board.setFleetAside(dataDir, usesService, progress);
+  }
+  const mayReplace = standIn !== undefined;
+  const folders = await restoreFolders(restic, trial.folders, { dataDir, mayReplace, progress, signal });
+  const restored = await restoreState(board.restoreFleet, options, source, progress);
+  const isStarted = standIn !== undefined && usesService;
+  const aside = standIn && (await board.readFleets(dataDir)).replaced.at(-1)?.path;
+  if (isStarted) await board.startService(progress);
+  return { type: "restored", ...restored, folders, aside, isStarted };
+}
+
+async function listBackups(restic: Restic, { repository, backup }: BackupRestoreOptions): Promise<Backup[]> {
+  const list = await listSnapshots(restic).catch((cause: unknown) => {
+    if (!(cause instanceof BackupError && cause.reason === "RepositoryMissing" && repository.startsWith("/")))
+      throw cause;
+    throw new UsageError(
+      `there is no repository at ${repository}, and nothing was changed. A new card does not know the backup disk: find it with \`lsblk -f\`, mount it where it was, as with \`mkdir -p /mnt/usb && mount /dev/sda1 /mnt/usb\`, and run this again. Add it to /etc/fstab too`,
+      { cause },
+    );
   });
-  assert(changes !== undefined, "a restored state has been amended");
-  const { lostBoards, waiting, copied, byHand, paths, isSearching } = changes;
-  const claims = waiting.map((claim) => ({ claim, timeMs: findLastGroupBackup(backups, backup.id, claim)?.timeMs }));
-  const theft = hasStateFromBeforeTheft(backups, backup)
-    ? { original: findLastBackupWithOwnState(backups, backup.id)?.id, missingClaims: changes.missingClaims }
-    : undefined;
-  return { ...restored, backup, lostBoards, claims, copied, byHand, paths, isSearching, isBeforeRekey, theft };
+  const unreadable = describeUnreadableSnapshots(list);
+  if (unreadable !== undefined && backup === undefined)
+    throw new UsageError(`the newest backup is not known, because ${unreadable}; or choose a backup with --backup`);
+  return parseBackups(list.snapshots);
 }
 
-async function readLastRekeyId(reader: StoreReader): Promise<string | undefined> {
-  const succession = await readSuccession(reader);
-  return succession && toAuthorityId(certificateSha256(latestRekey(succession).caPem));
+/** Returns undefined if this board has restored the fleet already. */
+function findBackup(backups: readonly Backup[], fleets: BoardFleets, id: string | undefined): Backup | undefined {
+  const { present, replaced } = fleets;
+  const authorityOf = ({ caSha256 = "" }: Pick<PresentFleet, "caSha256">) =>
+    backups.find(({ rekey }) => rekey === toAuthorityId(caSha256))?.authority ?? toAuthorityId(caSha256);
+  const named = id === undefined ? undefined : chooseBackup(backups, id);
+  const standIns = replaced.map(authorityOf);
+  if (present === undefined) return named ?? chooseFleetBackup(backups, standIns);
+  const own = authorityOf(present);
+  if (named !== undefined && named.authority !== own) return named;
+  const hasBackups = backups.some(({ authority }) => authority === own);
+  // Only the log of a founded fleet has begun empty.
+  if (hasBackups && !present.identity.bootstrap) return undefined;
+  const hasOthers = backups.some(({ authority }) => ![own, ...standIns].includes(authority));
+  if (named === undefined && (!hasBackups || (hasOthers && !isEstablished(backups, own))))
+    return chooseFleetBackup(backups, [own, ...standIns]);
+  throw new UsageError(
+    `this board runs the fleet ${present.identity.fleet}, which has made these backups, so nothing was changed. To get data back, use \`bramble backup restore app/NAME\`. To take the whole fleet back, stop bramble and run \`${resetKeepingData}\` first${hasOthers ? ". To restore another fleet in its place, name a backup of that with --backup" : ""}`,
+  );
 }
 
-/** Updates the Secret with the credentials that just opened the repository, as the backup's may be outdated. */
-async function updateCredentialsSecret(
-  reader: StoreReader,
-  name: string,
-  { credentials }: Repository,
-  keys: readonly EncryptionKey[],
-): Promise<Mutation[]> {
-  const key = objectKey(secretResource, { namespace: destinationNamespace, name });
-  const stored = await reader.get(key);
-  if (stored === undefined) return [];
-  const find = (id: string | undefined) => keys.find((each) => each.id === id);
-  const secret = decodeObject(decryptValue(key, stored.value, { find }), stored.modRevision) as Secret;
-  const given = Object.entries(credentials).map(([name, text]) => [name, Buffer.from(text).toString("base64")]);
-  const renewed: Secret = { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } };
-  const value = encodeObject(renewed);
-  const primary = find(await readPrimaryKeyId(reader));
-  return [{ type: "put", key, value: primary === undefined ? value : encryptValue(key, value, primary) }];
-}
-
-function cordonedNode(name: string, createdMs: number): ApiObject {
-  const metadata = { name, uid: randomUUID(), creationTimestamp: formatTime(createdMs) };
-  return nodeResource.schema.parse({ apiVersion: "v1", kind: "Node", metadata, spec: { unschedulable: true } });
+/** The board keeps the name, address and ports that it was installed with, unless the command names others. */
+function withSettingsOf({ node, address, ports }: BoardIdentity, given: BackupRestoreOptions): BackupRestoreOptions {
+  const portFor = (use: keyof BoardPorts) => (given.ports[use] === defaultPorts[use] ? ports : given.ports)[use];
+  return {
+    ...given,
+    name: given.name ?? node,
+    address: given.address ?? address,
+    ports: {
+      api: portFor("api"),
+      mqtt: portFor("mqtt"),
+      wireguard: portFor("wireguard"),
+      telemetry: portFor("telemetry"),
+    },
+  };
 }

@@ -133,7 +133,11 @@ function chooseAgainstBackup(
   strays: readonly DataInstance[],
 ): SearchStep {
   const saved = parsePosition(request.unlessNewer?.position ?? "");
-  const left = found.filter((each) => each.kind !== "volume" && isNewerThanBackup(each, saved) !== "no");
+  const isUnrelated = ({ position }: DataInstance) => position?.lineage !== saved?.lineage;
+  const isGivenUp = (each: DataInstance) => each.board === request.unlessNewer?.replacedOn && isUnrelated(each);
+  const left = found
+    .filter((each) => each.kind !== "volume" && !isGivenUp(each) && isNewerThanBackup(each, saved) !== "no")
+    .sort((one, other) => Number(isUnrelated(one)) - Number(isUnrelated(other)));
   const rivals = strays.filter((stray) => left.includes(stray));
   const newest = findNewest(left, rivals, (each) => isNewerThanBackup(each, saved) === "yes");
   if (newest !== undefined && newest.kind !== "copy") return { step: "adopt", instance: newest };
@@ -192,9 +196,15 @@ function hasNode(nodes: readonly Node[], { metadata: { labels } }: PersistentVol
   return nodes.some(({ metadata }) => metadata.name === labels?.[boardLabel]);
 }
 
+/** Data that does not stem from the known data is named last, because it may be no more than an empty start. */
 function askPerson(facts: SearchFacts, request: RestoreRequest | undefined, instance: DataInstance): SearchStep {
   const use = quoteCommandToUse(instance, claimNameOf(facts));
-  const message = `the fleet was restored, and cannot tell whether ${describeInstance(instance)} has the claim's newest data, so no pod starts. To use it: ${use}. ${describeGoingOn(facts, request)}`;
+  const goOn = describeGoingOn(facts, request);
+  const known = parsePosition(request?.unlessNewer?.position ?? "") ?? facts.volume?.status.position;
+  const isUnrelated = known && instance.position && instance.position.lineage !== known.lineage;
+  const message = isUnrelated
+    ? `the fleet was restored, and ${describeInstance(instance)} has other data under the claim's name, which began anew, so no pod starts. ${goOn}. That keeps the other data. To use that instead: ${use}`
+    : `the fleet was restored, and cannot tell whether ${describeInstance(instance)} has the claim's newest data, so no pod starts. To use it: ${use}. ${goOn}`;
   return { step: "setCondition", reason: "NewestUnknown", message };
 }
 
