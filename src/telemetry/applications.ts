@@ -10,10 +10,12 @@ import { cronJobResource } from "../api/kinds/batch/cron-job.ts";
 import { jobResource } from "../api/kinds/batch/job.ts";
 import { ingressResource } from "../api/kinds/networking/ingress.ts";
 import type { Node } from "../api/kinds/node.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { serviceResource } from "../api/kinds/service.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
+import { claimsOfPod } from "../api/pod-claims.ts";
 import { findGroup } from "../api/rules/applications/application-ref.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
@@ -32,6 +34,7 @@ import { type Application, serviceSelectsLabels } from "./verdicts/application.t
 import { type ClosedPort, findClosedPort } from "./verdicts/closed-port.ts";
 import { findFailedRun } from "./verdicts/failed-run.ts";
 import { isKnownToRun, type JudgedWorkload, judgeWorkload } from "./verdicts/judge.ts";
+import { type DataState, dataStates } from "./verdicts/pod-obstacle.ts";
 import { listReachedPorts } from "./verdicts/reached-ports.ts";
 
 export const workloadResources = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"] as const;
@@ -41,6 +44,8 @@ export interface WorkloadAdditions {
   staging?(workload: ApiObject): RolloutTelemetry["staging"];
   updates?(workload: ApiObject): RolloutTelemetry["updates"];
   boardSteps?(view: DaemonSetView): TargetBoards;
+  /** Undefined if the extension knows of nothing wrong with the claim's data. The worst of all answers counts. */
+  judgeData?(claim: PersistentVolumeClaim): DataState | undefined;
 }
 
 /** The fields that depend on the kind of workload. */
@@ -67,6 +72,7 @@ export class Applications {
   readonly informers;
   readonly #timeZones: TimeZones;
   readonly #additions: readonly WorkloadAdditions[];
+  readonly #claims;
   readonly #podsOf;
   readonly #jobsOf;
   readonly #autoscalersOf;
@@ -86,6 +92,7 @@ export class Applications {
       services: informers.for(serviceResource),
       ingresses: informers.for(ingressResource),
     };
+    this.#claims = informers.for(persistentVolumeClaimResource).cache;
     this.#podsOf = informers.for(podResource).cache.indexBy(byOwner);
     this.#jobsOf = this.informers.jobs.cache.indexBy(byController);
     this.#autoscalersOf = this.informers.autoscalers.cache.indexBy(byTarget);
@@ -121,7 +128,13 @@ export class Applications {
     };
     const podLabels = template.metadata?.labels ?? {};
     const closedPorts = isBatch(resource) ? [] : this.#listClosedPorts({ namespace, podLabels, pods }, view);
-    const judged = { ...described, rollout, resource, closedPorts };
+    const judged = {
+      ...described,
+      rollout,
+      resource,
+      closedPorts,
+      findDataState: (pod: Pod) => this.findDataState(pod),
+    };
     return {
       resource,
       namespace,
@@ -137,6 +150,13 @@ export class Applications {
       conditions: ("conditions" in object.status && object.status.conditions) || [],
       canUndo: hasEarlierRevision(resource, object.metadata),
     };
+  }
+
+  findDataState(pod: Pod): DataState | undefined {
+    const found = claimsOfPod(pod)
+      .flatMap(({ name }) => this.#claims.get(`${pod.metadata.namespace}/${name}`) ?? [])
+      .flatMap((claim) => this.#additions.map((each) => each.judgeData?.(claim)));
+    return dataStates.find((state) => found.includes(state));
   }
 
   buildTelemetry(application: Application, view: FleetView): WorkloadTelemetry {

@@ -60,6 +60,8 @@ export interface TelemetryAdditions extends TroubleSource, WorkloadAdditions {
   findUnknownBoards?(view: FleetView): ReadonlyMap<string, UnknownBoard>;
   /** Whether the claim only ties pods to a board, so that no data is lost with it. */
   holdsNoData?(claim: PersistentVolumeClaim): boolean;
+  /** Whether no person has chosen the size of the claim, so that only its disk can be full. */
+  hasNoSize?(claim: PersistentVolumeClaim): boolean;
   claimOverviewFields?(claim: PersistentVolumeClaim, volume: PersistentVolume, view: FleetView): Partial<ClaimOverview>;
   /** Starts work that only the leader does. The signal aborts when the term ends. */
   lead?(context: LeaderContext, signal: AbortSignal): void;

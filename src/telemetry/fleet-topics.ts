@@ -115,11 +115,12 @@ export class FleetTopics {
       volumes: Array.from(volumes.cache.values()),
       claims: Array.from(claims.cache.values()).flatMap((claim) => {
         const use = uses.get(this.volumeOf(claim)?.metadata.name ?? "");
-        return use === undefined
-          ? []
-          : [{ ...this.#buildClaimTelemetry(claim), ...namespacedName(claim.metadata), ...use }];
+        if (use === undefined) return [];
+        const size = this.additions.some((each) => each.hasNoSize?.(claim)) && { capacityBytes: undefined };
+        return [{ ...this.#buildClaimTelemetry(claim), ...size, ...namespacedName(claim.metadata), ...use }];
       }),
       allClaims: claims.cache.list(),
+      findDataState: (pod) => this.applications.findDataState(pod),
     };
   }
 

@@ -42,7 +42,10 @@ export function followObjects({ informers, applications }: FleetTopics, touch: T
     const owner = podOwner(pod);
     if (owner !== undefined) yield { about: "workload", ...namespacedName(pod.metadata), ...owner };
   });
-  follow(informers.claims, ({ metadata }) => [claimTopic(metadata)]);
+  follow(informers.claims, function* (claim) {
+    yield* [claimTopic(claim.metadata), { about: "fleet" }] as const;
+    yield* workloadsBeside(claim);
+  });
   follow(informers.storageClasses, function* () {
     for (const { metadata } of informers.claims.cache.values()) yield claimTopic(metadata);
   });

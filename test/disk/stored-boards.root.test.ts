@@ -12,7 +12,7 @@ import { verifyContent } from "../../src/capabilities/volumes/linux/copier/check
 import { SealedListing } from "../../src/capabilities/volumes/linux/copier/check/sealed-listing.ts";
 import { FileCalls } from "../../src/capabilities/volumes/linux/copier/file-calls.ts";
 import { Place } from "../../src/capabilities/volumes/linux/copier/target/place.ts";
-import { restoreFleet } from "../../src/daemon/commands/restore.ts";
+import { restoringBoard } from "../../src/daemon/commands/replace-fleet.ts";
 import { askVoter, fleetsOfTwo, fleetsSinceFormat4, format5, unpackFixture } from "./stored-fleet.ts";
 
 function prepareAccess(directory: string): { readonly repository: string; readonly passwordFile: string } {
@@ -29,7 +29,10 @@ it.for(fleetsOfTwo)(
     const dataDir = join(directory, "b9");
     const ports = { api: 6443, mqtt: 8883, wireguard: 51820, telemetry: 8884 };
     const options = { ...access, dataDir, name: "b9", address: "10.99.0.9", ports, keptBoards: [], cordon: false };
-    const { backup, claims } = await restoreFleetFromBackup(restoreFleet, options, () => {}, signal);
+    const dialogue = { progress: () => {}, confirm: () => expect.unreachable() };
+    const outcome = await restoreFleetFromBackup(restoringBoard, { ...options, usesService: false }, dialogue, signal);
+    assert(outcome.type === "restored");
+    const { backup, claims } = outcome;
     expect(claims.map(({ claim }) => claim).sort()).toEqual(savedClaims);
     await askVoter(dataDir, async (client) => {
       const { data } = await client.get(secretResource, { namespace: "shop", name: "password" });

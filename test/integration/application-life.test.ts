@@ -328,3 +328,27 @@ it("lists applications with the worst verdict of their workloads, unless a custo
   expect(await get("apps -A")).toMatchObject({ kind: "List", items: [] });
   expect(await run("get apps.bramble.io -n shop -o name")).toBe("application/shop\n");
 });
+
+it("does not call a backup a success that lacks a folder of the application, and names the remedy", async () => {
+  changeFiles(home, {
+    "compose.yaml": "name: shop\nservices:\n  web: {image: 'web:1', volumes: [/srv/shop/data:/data]}",
+  });
+  await run(`compose -f ${home} up`);
+  const spec = { repository: "/mnt/usb", board: "b1", secretName: "backup", hostPaths: ["/opt"] };
+  await create("/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
+  const { code, err } = await bramble("backup now app/shop");
+  expect(err).toContain(`backupschedule nightly --type merge -p '{"spec":{"hostPaths":["/opt","/srv/shop/data"]}}'`);
+  expect([code === 0, err.includes("has no claim")]).toEqual([false, false]);
+});
+
+it("names the claim with the data of a volume's fixed name when the project is renamed, and goes on with it", async () => {
+  const fixed = text.replace("volumes: {db: }", "volumes: {db: {name: orders}}").replace('ports: ["8080:80"], ', "");
+  changeFiles(home, { "compose.yaml": fixed });
+  expect(await run(`compose -f ${home} up`)).not.toContain("begins empty");
+  changeFiles(home, { "compose.yaml": fixed.replace("name: shop", "name: store") });
+  expect(await run(`compose -f ${home} up`)).toMatch(/orders begins empty .* the claim shop\/db has data .* -n shop/);
+  await run(`compose -f ${home} down`);
+  expect(await run(`compose -f ${home} -n shop up`)).not.toContain("begins empty");
+  expect((await listNames("pvc -n shop")).filter((name) => name.includes("db"))).toEqual(["persistentvolumeclaim/db"]);
+  expect(await listNames("deployments -n shop")).toHaveLength(2);
+});

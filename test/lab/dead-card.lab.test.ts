@@ -66,7 +66,12 @@ async function install(boardName: string): Promise<void> {
 
 async function applyFiles(nodeSelector: object, note: string): Promise<void> {
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } };
-  await kubectl("apply -f -", { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "db" }, spec: claim });
+  await kubectl("apply -f -", {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name: "db" },
+    spec: claim,
+  });
   const container = {
     name: "app",
     image: "bramble/hello:1",
@@ -117,6 +122,8 @@ it("brings the application back with its claim, its folder and the board's label
   await applyFiles({ shop: "north", "kubernetes.io/hostname": "shed" }, "old");
   await install("kitchen");
   await applyFiles({}, "new");
+  expect(await bramble("backup list")).toMatch(/bramble \(this fleet\).*\n.*bramble \(another fleet/);
+  await expect(bramble("backup restore app/shop")).rejects.toThrow("began anew in this fleet");
 
   expect(await restoreFleet(`--repository ${home}/usb/backups --yes`)).toMatch(/lsblk -f.*status [^0]/s);
   expect(await restoreFleet(`--repository ${repository}`)).toMatch(/gets the name shed.*nothing was changed/s);
@@ -133,11 +140,19 @@ it("brings the application back with its claim, its folder and the board's label
   await startBoard();
   const restored = "start\nold\nstart\nstart\nold\nstart\n";
   await expect.poll(readNotes, patiently).toBe(restored);
-  await expect.poll(() => bramble("volume strays"), patiently).toContain("default/db");
+  await expect.poll(() => bramble("volume strays"), patiently).toMatch(/default +db +shed/);
   const asides = readdirSync(project).filter((each) => each.startsWith("data.aside-"));
   expect(asides.map((each) => readFileSync(join(project, each, "notes"), "utf8"))).toContain("start\nnew\n");
 
   expect(await restoreFleet(`--repository ${repository} --yes`)).toMatch(/already, so nothing was changed.*status 0/s);
   expect(await readNotes()).toBe(restored);
-  console.log(await bramble("backup now"), await bramble("backup list"), await bramble("status").catch((e) => e.stdout));
+
+  await inPod("echo later | tee -a /claim/notes /folder/notes");
+  expect(await bramble("backup restore app/shop")).toContain("application/shop restored");
+  await expect.poll(readNotes, patiently).toBe(restored);
+  console.log(
+    await bramble("backup now"),
+    await bramble("backup list"),
+    await bramble("status").catch((e) => e.stdout),
+  );
 }, 1_200_000);

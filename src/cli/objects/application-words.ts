@@ -18,6 +18,15 @@ export interface DeleteApplicationFlags extends DeleteFlags {
   readonly data?: "keep" | "trash";
 }
 
+/** Where an application keeps its data, whether or not a pod runs. */
+export interface ApplicationData {
+  readonly namespace: string;
+  readonly name: string;
+  readonly claims: readonly string[];
+  /** The paths that it writes to, each with the boards on which a pod mounts it now. */
+  readonly folders: readonly { readonly path: string; readonly boards: readonly string[] }[];
+}
+
 export interface ApplicationCommands {
   delete(named: NamedApplications, flags: DeleteApplicationFlags): Promise<void>;
   edit(named: NamedApplications, editor: Pick<CliActions, "runEditor">): Promise<void>;
@@ -25,6 +34,7 @@ export interface ApplicationCommands {
   setStopped(named: NamedApplications, isStopped: boolean): Promise<void>;
   undo(named: NamedApplications): Promise<void>;
   backUp(named: NamedApplications, schedule: string | undefined): Promise<void>;
+  listData(named: NamedApplications): Promise<readonly ApplicationData[]>;
   /** Lists the workloads that have rollouts. */
   listWorkloads(named: NamedApplications): Promise<readonly PlainObject[]>;
 }

@@ -45,7 +45,8 @@ function TroubledPods() {
 function Item({ item }: { readonly item: AttentionState }) {
   const { severity, title, advice, impact, command, since } = item;
   const place = linkToCause(item, useAddedPages());
-  const words = command === undefined ? advice : advice.slice(0, advice.lastIndexOf(command));
+  // A command at the end is shown only once, with its button.
+  const words = command !== undefined && advice.endsWith(command) ? advice.slice(0, -command.length) : advice;
   return (
     <li class={`card asking tone-${severity === "critical" ? "bad" : "warning"}`}>
       <div class="asking-head">

@@ -169,6 +169,7 @@ export const claimTelemetrySchema = z.object({
     .meta({ description: "The size of the volume's files, as its board has last counted them." }),
   storageClass: z.string().optional(),
   node: z.string().optional().meta({ description: "The board with the volume." }),
+  isMissing: z.boolean().optional().meta({ description: "Its data is gone, or waits for a person's choice." }),
   copies: z.array(claimCopySchema).optional().meta({ description: "Its copies on other boards." }),
   backupTime: z.iso.datetime().optional().meta({ description: "Its newest backup has everything up to this time." }),
   created: z.iso.datetime(),

@@ -5,6 +5,7 @@ import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { claimsOfPod } from "../../api/pod-claims.ts";
 import { isFromFuture } from "../../lib/dates.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 import { compareVerdicts, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
@@ -12,6 +13,7 @@ import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
 import { type Application, isOwnApplication } from "../verdicts/application.ts";
 import { containerFailure } from "../verdicts/container-failure.ts";
+import type { DataState } from "../verdicts/pod-obstacle.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { portTrouble, portTroubleId } from "./port-trouble.ts";
@@ -48,6 +50,7 @@ export interface TroubleView {
   readonly claims: readonly MeasuredClaim[];
   /** All claims, including those that no board has measured. */
   readonly allClaims?: readonly PersistentVolumeClaim[];
+  readonly findDataState?: (pod: Pod) => DataState | undefined;
   readonly nowMs: number;
 }
 
@@ -82,11 +85,15 @@ export function planAttention(
   for (const find of [findBoardProblems, findPodProblems, findWorkloadProblems, findOtherObjectProblems])
     find(view, sources, found);
   const applications = new Map(view.applications.map((each) => [workloadKey(each.namespace, each), each]));
-  const applicationOf = ({ namespace, workload }: Trouble) => {
-    const named = workload && applications.get(workloadKey(namespace, workload));
+  const applicationOf = (trouble: Trouble) => {
+    const { namespace, workload } = trouble;
+    const named = workload ? applications.get(workloadKey(namespace, workload)) : listWithoutData(view, trouble)[0];
     return named?.rollout.owner === undefined ? named : applications.get(workloadKey(namespace, named.rollout.owner));
   };
-  const explained = new Set(found.troubles.values().map((each) => (each.isPast ? undefined : applicationOf(each))));
+  const listAffected = (trouble: Trouble) => [
+    ...new Set([applicationOf(trouble) ?? [], listWithoutData(view, trouble)].flat()),
+  ];
+  const explained = new Set(found.troubles.values().flatMap((each) => (each.isPast ? [] : listAffected(each))));
   const own = view.applications.filter(isOwnApplication);
   const failing = own.filter((each) => isFailingVerdict(each.verdict));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
@@ -100,7 +107,7 @@ export function planAttention(
     const isLost = lost.length > 0;
     const concerned = isLost
       ? own.filter(({ offline }) => offline.some((node) => lost.includes(node)))
-      : [application ?? []].flat();
+      : listAffected(trouble);
     // Keep a problem's first date, even if its pods or runs are replaced. For a lost board, use the time of the loss.
     const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
     return [
@@ -109,6 +116,14 @@ export function planAttention(
     ];
   });
   return { attentions: new Map(attentions), recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined };
+}
+
+/** Lists the applications that do not run for want of the data of the claim that has this problem. */
+function listWithoutData({ applications, findDataState }: TroubleView, trouble: Trouble): Application[] {
+  if (trouble.kind !== "PersistentVolumeClaim" || trouble.severity !== "critical") return [];
+  const lacksData = (pod: Pod) =>
+    claimsOfPod(pod).some(({ name }) => name === trouble.name) && (findDataState?.(pod) ?? "restoring") !== "restoring";
+  return applications.filter(({ namespace, pods }) => namespace === trouble.namespace && pods.some(lacksData));
 }
 
 function findBoardProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
@@ -134,7 +149,12 @@ function findBoardProblems(view: TroubleView, sources: readonly TroubleSource[],
 }
 
 function findPodProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
-  const waiting = waitingPods(view.pods, isOfflineIn(view), view.nowMs);
+  // A restore needs nobody, and a claim that lacks its data has a problem of its own.
+  const waiting = waitingPods(
+    view.pods.filter((pod) => view.findDataState?.(pod) === undefined),
+    isOfflineIn(view),
+    view.nowMs,
+  );
   for (const [id, trouble] of waiting.troubles) found.add(id, trouble);
   found.scheduleRecheck(waiting.recheckMs);
   for (const pod of view.pods) {

@@ -6,7 +6,7 @@ import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { UnknownBoard } from "../topics/fleet-view.ts";
 import type { ClosedPort } from "./closed-port.ts";
-import { type Obstacle, obstacleKinds, podObstacle } from "./pod-obstacle.ts";
+import { type DataState, type Obstacle, obstacleKinds, podObstacle, restoringWords } from "./pod-obstacle.ts";
 
 export interface JudgedWorkload {
   readonly resource: string;
@@ -20,6 +20,7 @@ export interface JudgedWorkload {
   readonly skippedRuns?: SkippedRuns | undefined;
   /** One entry for each running pod that does not answer at a port that leads to it. */
   readonly closedPorts?: readonly ClosedPort[];
+  readonly findDataState?: (pod: Pod) => DataState | undefined;
 }
 
 export interface Judgement {
@@ -40,8 +41,8 @@ export function judgeWorkload(
   nowMs: number,
   findUnknownBoard: (node: string) => UnknownBoard | undefined = () => undefined,
 ): Judgement {
-  const { resource, rollout, pods, closedPorts = [] } = workload;
-  const running = pods.filter((pod) => isKnownToRun(pod, isOffline)).length;
+  const { resource, rollout, pods, closedPorts = [], findDataState } = workload;
+  const running = pods.filter((pod) => isKnownToRun(pod, isOffline) && findDataState?.(pod) !== "missing").length;
   const boards = rollout.boards?.map(({ node }) => node) ?? [];
   // Ignore an offline board once its pods are replaced, except for a DaemonSet, which needs a pod on that board.
   const isReplaced = rollout.boards === undefined && running >= rollout.desired && resource !== "cronjobs";
@@ -52,7 +53,9 @@ export function judgeWorkload(
         .sort();
   const closedPort = closedPorts.find(({ isStarting }) => !isStarting);
   const obstacles = [
-    ...pods.flatMap((pod) => podObstacle(pod, isOffline, nowMs) ?? []).filter(({ kind }) => kind !== "offline"),
+    ...pods
+      .flatMap((pod) => podObstacle(pod, isOffline, nowMs, findDataState?.(pod)) ?? [])
+      .filter(({ kind }) => kind !== "offline"),
     ...(offline.length === 0 ? [] : [{ kind: "offline", words: describeOfflineBoards(offline) } as const]),
     ...(closedPort === undefined ? [] : [{ kind: "closed", words: closedPort.words } as const]),
   ].sort((one, other) => obstacleKinds.indexOf(one.kind) - obstacleKinds.indexOf(other.kind));
@@ -117,6 +120,8 @@ function serviceVerdict(workload: JudgedWorkload, running: number, trouble: stri
   if (isStopped === true) return { state: "Stopped" };
   if (desired === 0)
     return { state: "Stopped", reason: rollout.boards === undefined ? "scaled to 0" : "no board matches" };
+  const isRestoring = workload.pods.some((pod) => !isPodReady(pod) && workload.findDataState?.(pod) === "restoring");
+  if (isRestoring && trouble === undefined) return { state: "Updating", reason: restoringWords };
   const reason = trouble ?? (rollout.complete ? undefined : rollout.reason);
   const serving = running - closedPorts.filter(({ isServing }) => !isServing).length;
   if (reason !== undefined) return { state: serving === 0 ? "Down" : "Degraded", reason };

@@ -15,7 +15,7 @@ export interface Obstacle {
   readonly untilMs?: number | undefined;
 }
 
-export const obstacleKinds = ["failure", "offline", "unscheduled", "unready", "closed", "starting"] as const;
+export const obstacleKinds = ["data", "failure", "offline", "unscheduled", "unready", "closed", "starting"] as const;
 
 const failureWords: Readonly<Record<string, string>> = {
   CrashLoopBackOff: "it keeps crashing",
@@ -34,10 +34,26 @@ const warmUpMs = 2 * 60_000;
 /** How long a pod may take to start, allowing for a large image over a slow link. */
 const startingMs = 10 * 60_000;
 
+/**
+ * What is wrong with the data of a pod's claim, worst first. `missing`: it is gone. `undecided`: no new pod starts until a
+ * person has chosen it. `restoring`: the fleet is bringing it back, and needs nobody.
+ */
+export const dataStates = ["missing", "undecided", "restoring"] as const;
+export type DataState = (typeof dataStates)[number];
+
+export const restoringWords = "its data is being restored";
+
 /** Returns why a pod does not serve; undefined if it does, or if it has ended or is ending normally. */
-export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowMs: number): Obstacle | undefined {
+export function podObstacle(
+  pod: Pod,
+  isOffline: (node: string) => boolean,
+  nowMs: number,
+  data?: DataState,
+): Obstacle | undefined {
   const { nodeName } = pod.spec;
   if (isPodFinished(pod)) return undefined;
+  if (data === "missing" || (data === "undecided" && !isPodReady(pod)))
+    return { kind: "data", words: "its data is missing" };
   if (nodeName !== undefined && isOffline(nodeName)) return { kind: "offline", words: `${nodeName} is offline` };
   if (isTerminating(pod)) return undefined;
   const failure = containerFailure(pod, nowMs);
@@ -46,6 +62,7 @@ export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowM
     return { kind: "failure", words, untilMs: failure.untilMs };
   }
   if (isPodReady(pod)) return undefined;
+  if (data === "restoring") return { kind: "starting", words: restoringWords };
   if (awaitsReadinessAfterReturn(pod)) return { kind: "starting", words: "starting" };
   const { obstacle, fromMs } = pendingObstacleOf(pod);
   return nowMs >= fromMs ? obstacle : { kind: "starting", words: "starting", untilMs: fromMs };

@@ -11,6 +11,7 @@ export function applicationVerbs(readAgeKeys: ReadAgeKeys): ApplicationCommands 
     setStopped: async (...given) => (await import("./steer-applications.ts")).setApplicationsStopped(...given),
     undo: async (...given) => (await import("./steer-applications.ts")).undoApplications(...given, readAgeKeys),
     backUp: async (...given) => (await import("./steer-applications.ts")).backUpApplications(...given),
+    listData: async (...given) => (await import("./steer-applications.ts")).listApplicationData(...given),
     listWorkloads: async (...given) => (await import("./steer-applications.ts")).listRolledOutWorkloads(...given),
   };
 }

@@ -3,10 +3,10 @@
 import { resourceOfKind } from "../../../api/api-path.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { revisionResource } from "../../../api/rules/workload-revisions.ts";
-import type { NamedApplications } from "../../../cli/objects/application-words.ts";
+import type { ApplicationData, NamedApplications } from "../../../cli/objects/application-words.ts";
 import { findNamed } from "../../../cli/objects/find-named-applications.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { backUpApplication, listDataClaims } from "../contract/backup.ts";
+import { backUpApplication, listDataClaims, listDataFolders, locateDataFolders } from "../contract/backup.ts";
 import {
   listRestartWarnings,
   requireWorkloads,
@@ -54,11 +54,21 @@ export async function undoApplications(named: NamedApplications, readAgeKeys: Re
 
 export async function backUpApplications(named: NamedApplications, schedule: string | undefined): Promise<void> {
   for await (const application of readNamed(named)) {
-    if (listDataClaims(application).length === 0)
+    if (listDataClaims(application).length + listDataFolders(application).length === 0)
       printWarnings(named.session, [`${application.name} has no claim, so the backup has only its settings`]);
     printWarnings(named.session, listRestartWarnings(application));
     await backUpApplication(named.session, application, schedule);
   }
+}
+
+export async function listApplicationData(named: NamedApplications): Promise<readonly ApplicationData[]> {
+  const found: ApplicationData[] = [];
+  for await (const application of readNamed(named)) {
+    const { namespace, name } = application;
+    const claims = listDataClaims(application).map(({ metadata }) => metadata.name ?? "");
+    found.push({ namespace, name, claims, folders: await locateDataFolders(named.session, application) });
+  }
+  return found;
 }
 
 export async function listRolledOutWorkloads(named: NamedApplications): Promise<readonly PlainObject[]> {

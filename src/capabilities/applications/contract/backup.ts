@@ -1,20 +1,44 @@
 /** Backs up an application's data, by a run of the BackupSchedule that covers its claims. */
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
 import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
+import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { hasStatus, httpStatus } from "../../../api/send-request.ts";
 import { list, type RequestSession } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { toShellWord } from "../../../lib/quote-for-shell.ts";
 import { type BackupSchedule, backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
 import { isSelectedForBackup } from "../../backups/contract/claim-backup.ts";
+import { findBackupRoot } from "../../backups/contract/path-key.ts";
 import { noScheduleText, requestBackup } from "../../backups/contract/request-backup.ts";
+import { writableHostPath, writableHostPaths } from "../../volumes/contract/host-paths.ts";
 
 /** Lists the claims with the application's data, also those that it shares. */
 export function listDataClaims({ parts, shared }: Application): PlainObject[] {
   return [...parts, ...shared.map(({ object }) => object)].filter(
     ({ kind, metadata }) => kind === "PersistentVolumeClaim" && !isBoardClaim(metadata.name),
   );
+}
+
+/** Lists the paths of boards that the application's templates write to. */
+export function listDataFolders({ workloads }: Application): string[] {
+  const paths = workloads
+    .flatMap((workload) => findPodTemplate(workload) ?? [])
+    .flatMap((template) => (template.spec.volumes ?? []).flatMap((volume) => writableHostPath(template, volume) ?? []));
+  return Array.from(new Set(paths));
+}
+
+/** Adds to each folder the boards on which the namespace's pods mount it. */
+export async function locateDataFolders(session: RequestSession, application: Application) {
+  const paths = listDataFolders(application);
+  const pods = paths.length === 0 ? [] : await list(session, podResource, {}, application.namespace);
+  const mounted = pods.flatMap(writableHostPaths);
+  return paths.map((path) => ({
+    path,
+    boards: Array.from(new Set(mounted.filter((each) => each.path === path).map(({ board }) => board))),
+  }));
 }
 
 /** Waits for the end of the run, which also saves the schedule's other claims. Throws `UsageError` unless all is saved. */
@@ -28,7 +52,10 @@ export async function backUpApplication(
     const named = schedules.filter(({ metadata }) => (scheduleName ?? metadata.name) === metadata.name);
     if (named.length === 0)
       throw new UsageError(scheduleName === undefined ? noScheduleText : `there is no BackupSchedule ${scheduleName}`);
-    await requestBackup(session, chooseSchedule(named, application).metadata.name);
+    const folders = await locateDataFolders(session, application);
+    await requestBackup(session, chooseSchedule(named, application, folders).metadata.name);
+    for (const { path } of folders.filter(({ boards }) => boards.length === 0))
+      session.io.err(`Warning: the folder ${path} is not in this backup, because no pod mounts it now\n`);
   } catch (cause) {
     if (!hasStatus(cause, httpStatus.forbidden)) throw cause;
     throw new UsageError(
@@ -38,12 +65,29 @@ export async function backUpApplication(
   }
 }
 
-/** Chooses the first schedule that covers all claims of the application. Throws `UsageError`. */
-function chooseSchedule(schedules: readonly BackupSchedule[], application: Application): BackupSchedule {
+/** Chooses the first schedule that covers all claims and folders of the application. Throws `UsageError`. */
+function chooseSchedule(
+  schedules: readonly BackupSchedule[],
+  application: Application,
+  folders: readonly { readonly path: string; readonly boards: readonly string[] }[],
+): BackupSchedule {
   const claims = listDataClaims(application).map((claim) => persistentVolumeClaimResource.schema.parse(claim));
   const listLeftOut = ({ spec }: BackupSchedule) => claims.filter((claim) => !isSelectedForBackup(spec, claim));
-  const chosen = schedules.find((schedule) => listLeftOut(schedule).length === 0);
+  const listUnsavedPaths = ({ spec }: BackupSchedule) =>
+    folders
+      .filter(({ path, boards }) => boards.some((board) => findBackupRoot(spec, { board, path }) === undefined))
+      .map(({ path }) => path);
+  const withClaims = schedules.filter((schedule) => listLeftOut(schedule).length === 0);
+  const chosen = withClaims.find((schedule) => listUnsavedPaths(schedule).length === 0);
   if (chosen !== undefined) return chosen;
+  const [closest] = withClaims;
+  if (closest !== undefined) {
+    const unsaved = listUnsavedPaths(closest);
+    const patch = JSON.stringify({ spec: { hostPaths: [...(closest.spec.hostPaths ?? []), ...unsaved] } });
+    throw new UsageError(
+      `${application.name} has data in ${unsaved.join(", ")}, which is in no backup: add it to the schedule's hostPaths with \`bramble patch backupschedule ${closest.metadata.name} --type merge -p ${toShellWord(patch)}\`, or save only the rest with \`bramble backup now\``,
+    );
+  }
   const gaps = schedules.map(
     (schedule) => `${schedule.metadata.name} leaves out the claim ${listLeftOut(schedule)[0]?.metadata.name}`,
   );

@@ -10,9 +10,11 @@ import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import { addBoardOptions, addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import type { BackupList } from "../contract/backup-catalogue.ts";
 import { parseRepository } from "../contract/repository-address.ts";
 import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
 import { formatBackupTable } from "./backup-texts.ts";
+import { restoreApplication } from "./restore-application.ts";
 import type { FleetFlags } from "./restore-fleet.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
 import { backUpNow, listScheduleBackups, releaseBackup, warnOfUnreadableSnapshots } from "./schedule-requests.ts";
@@ -48,12 +50,14 @@ export function addBackupCommands(
     .addOption(formatOption())
     .action(async (flags: ListFlags) => {
       const { repository } = flags;
-      const backups = await (repository === undefined
+      const { backups, authority }: BackupList = await (repository === undefined
         ? listScheduleBackups(await openShare(flags), flags.schedule)
         : io
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
-            .then((list) => warnOfUnreadableSnapshots(io, list)));
-      io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : formatBackupTable(backups));
+            .then((list) => ({ backups: warnOfUnreadableSnapshots(io, list) })));
+      io.out(
+        flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : formatBackupTable(backups, authority),
+      );
     });
 
   addConnectionOptions(
@@ -63,7 +67,27 @@ export function addBackupCommands(
     .addOption(scheduleOption())
     .action(async (id: string, flags: ScheduleFlags) => releaseBackup(await open(flags), id, flags.schedule));
 
-  const restore = backup.command("restore").description("restore a claim, a path, a namespace or the whole fleet");
+  const restore = backup
+    .command("restore")
+    .description("restore an application, a claim, a path, a namespace or the whole fleet");
+  addRestoreOptions(
+    namespacedCommand(
+      restore
+        .command("app", { isDefault: true })
+        .description(
+          "restore all claims and folders of an application, also as `restore app/NAME`; their current data is kept separately",
+        ),
+    ),
+  )
+    .argument("<application...>")
+    .option("--to <board>", "the board that gets the data of a lost one")
+    .action(async (words: string[], flags: PlaceFlags & ClaimFlags) => {
+      const session = await openShare(flags);
+      const named = parseApplications(session, restore.args[0] === "app" ? ["app", ...words] : words, flags);
+      if (named === undefined)
+        throw new UsageError("say what to restore: app/NAME, claim NAME, path PATH, namespace NAME or fleet");
+      for (const data of await applications.listData(named)) await restoreApplication(session, data, flags);
+    });
   addRestoreOptions(
     namespacedCommand(
       restore.command("claim").description("restore a claim's data; its current data is kept separately"),

@@ -12,14 +12,24 @@ import type { CompletedFleetRestore, FleetFromBackup, FleetReplacement, FolderOu
 
 const claimsNamedMax = 4;
 
-export function formatBackupTable(backups: readonly Backup[]): string {
+/** `own` is the authority of the fleet that has been asked, if any. Fleets are marked, because they may share a name. */
+export function formatBackupTable(backups: readonly Backup[], own?: string): string {
   if (backups.length === 0) return "There are no backups yet.\n";
-  const rows = backups.map(({ id, timeMs, stateTimeMs, fleet, schedule, claims }) => {
+  const hasSeveralFleets = backups.some(({ authority }) => authority !== (own ?? backups[0]?.authority));
+  const markOf = (authority: string) => {
+    if (!hasSeveralFleets) return "";
+    return authority === own
+      ? " (this fleet)"
+      : ` (${own === undefined ? "" : "another fleet, "}${authority.slice(0, 4)})`;
+  };
+  const rows = backups.map(({ id, timeMs, stateTimeMs, fleet, authority, schedule, claims }) => {
     const names = claims.slice(0, claimsNamedMax).map(({ claim }) => claim);
     const more = claims.length > claimsNamedMax ? ` and ${claims.length - claimsNamedMax} more` : "";
     const size = byteText(claims.reduce((sum, { bytes }) => sum + bytes, 0));
     const time = formatTime(timeMs) + (stateTimeMs === undefined ? "" : ` (state of ${formatTime(stateTimeMs)})`);
-    return [id, time, fleet, schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) => toOneLine(cell));
+    return [id, time, fleet + markOf(authority), schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) =>
+      toOneLine(cell),
+    );
   });
   return textTable([["BACKUP", "TIME", "FLEET", "SCHEDULE", "DATA", "CLAIMS"], ...rows]);
 }

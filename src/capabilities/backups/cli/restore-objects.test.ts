@@ -2,6 +2,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import { successBody } from "../../../client/reply.ts";
 import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
@@ -38,7 +39,10 @@ const copying = async (name: string): Promise<string | undefined> =>
   (await api.get(`${claimsPath}/${name}`)).body.metadata.annotations?.["bramble.io/copying"];
 
 /** The restores of `failing` fail. Returns also what each claim has asked for. */
-async function restore(flags: string, failing: readonly string[] = [], refusedMethod?: string) {
+const restore = (flags: string, failing: readonly string[] = [], refusedMethod?: string) =>
+  run(`backup restore claim db --force ${flags}`, failing, refusedMethod);
+
+async function run(line: string, failing: readonly string[] = [], refusedMethod?: string) {
   const transport = api.api.asTransport(administrator);
   const withBackups = Object.assign(Object.create(transport), {
     request(request: Loose, signal: Loose) {
@@ -47,7 +51,7 @@ async function restore(flags: string, failing: readonly string[] = [], refusedMe
     },
   });
   const asked: Record<string, string> = {};
-  const said = await brambleCommand(`backup restore claim db --force ${flags}`, {
+  const said = await brambleCommand(line, {
     actions: { connect: async () => connectionTo(withBackups) },
     async meanwhile() {
       for (const name of names) {
@@ -114,6 +118,47 @@ it("restores the claims of one pod from the newest backup that has both, and say
     /^Pods use default\/db together with default\/files, so all are restored from the backup 0000000a/,
   );
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+});
+
+it("asks which data is meant if the claim began anew beside another fleet's backup, and marks the fleets", async () => {
+  const claims = [{ namespace: "default", name: "files", olderBackup: "0000000f" }];
+  await send("PATCH", "/apis/bramble.io/v1/backupschedules/nightly/status", { status: { claims } });
+  const { err, asked } = await restore("");
+  expect(err).toMatch(/default\/files began anew .* --backup 0000000f .* this fleet's with --backup 0000000a/);
+  expect(asked).toEqual({});
+  expect((await restore("--backup 0000000f")).asked).toEqual({ db: "0000000f", files: "0000000f" });
+  expect((await run("backup list")).out).toMatch(
+    /0000000f .* home \(another fleet, ee\) .*\n0000000b .* home \(this fleet\)/,
+  );
+});
+
+describe("a stopped application of two services", () => {
+  beforeEach(async () => {
+    await api.send("DELETE", "/api/v1/namespaces/default/pods/app", { gracePeriodSeconds: 0 });
+    for (const name of names) {
+      const volumes = [{ name, persistentVolumeClaim: { claimName: name } }];
+      const template = { metadata: { labels: { name } }, spec: { volumes, containers: [{ name, image: "app" }] } };
+      await send("POST", "/apis/apps/v1/namespaces/default/deployments", {
+        metadata: { name, labels: { [composeProjectLabel]: "shop" } },
+        spec: { replicas: 0, selector: { matchLabels: { name } }, template },
+      });
+    }
+  });
+
+  it.each(["app/shop", "app shop"])("gets all its claims from one backup, as %s", async (words) => {
+    const { err, code, asked } = await run(`backup restore ${words}`);
+    expect([code, asked], err).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+  });
+
+  it("is refused a backup that lacks one of them", async () => {
+    const { err, asked } = await run("backup restore app/shop --backup 0000000b");
+    expect(err).toMatch(/0000000b lacks default\/files.*--backup 0000000a/);
+    expect(asked).toEqual({});
+  });
+
+  it("is not meant by another word", async () => {
+    expect((await run("backup restore clam shop")).err).toContain("say what to restore: app/NAME, claim NAME");
+  });
 });
 
 describe("a restore says when the trash has newer data than the backup, and not when it has older data", () => {

@@ -109,7 +109,7 @@ async function restoreGroup(
  * A user's pod can name any claim of a deleted namespace, and so lead the group to a backup of that namespace. `own` is
  * the backup that the claim would get alone.
  */
-async function refuseEarlierGroup(session: ObjectSession, { key, backup, others }: RestoreChoice, own: Backup) {
+export async function refuseEarlierGroup(session: ObjectSession, { key, backup, others }: RestoreChoice, own: Backup) {
   const namespace = parseClaimKey(key)?.namespace;
   if (namespace === undefined || backup.id === own.id) return;
   if (!(await opensEarlierBackups(session, namespace, backup)) || (await opensEarlierBackups(session, namespace, own)))
@@ -186,7 +186,7 @@ function warnOfRepeatedState(io: ObjectSession["io"], { id, stateTimeMs }: Backu
   );
 }
 
-async function readScheduleBackups(session: ObjectSession, flags: ClaimFlags): Promise<ScheduleBackups> {
+export async function readScheduleBackups(session: ObjectSession, flags: ClaimFlags): Promise<ScheduleBackups> {
   const schedule = await findSchedule(session, flags.schedule);
   return { schedule, ...(await listBackups(session, schedule)) };
 }

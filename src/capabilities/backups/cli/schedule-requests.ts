@@ -1,5 +1,6 @@
 /** Finds a BackupSchedule, lists its backups, starts one and releases one. */
 
+import { findCondition } from "../../../api/meta/condition.ts";
 import { patch, read } from "../../../api/typed-requests.ts";
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -13,7 +14,12 @@ import {
   describeUnreadableSnapshots,
   toAuthorityId,
 } from "../contract/backup-catalogue.ts";
-import { type BackupSchedule, backupScheduleResource, releasedBackupsAnnotation } from "../contract/backup-schedule.ts";
+import {
+  type BackupSchedule,
+  backupScheduleResource,
+  olderBackupsCondition,
+  releasedBackupsAnnotation,
+} from "../contract/backup-schedule.ts";
 import { noScheduleText, requestBackup } from "../contract/request-backup.ts";
 import { statusEntriesByKey } from "../contract/source-entries.ts";
 
@@ -51,17 +57,19 @@ export async function listBackups(
 }
 
 /** Lists the backups for `bramble backup list`. A fleet without a schedule has none, which is not an error. */
-export async function listScheduleBackups(session: ObjectSession, name: string | undefined): Promise<Backup[]> {
+export async function listScheduleBackups(session: ObjectSession, name: string | undefined): Promise<BackupList> {
   const schedule = await findScheduleIfAny(session, name);
   if (schedule === undefined) {
     session.io.err(`Warning: ${noScheduleText}\n`);
-    return [];
+    return { backups: [] };
   }
-  const { backups } = await listBackups(session, schedule);
+  const { backups, authority } = await listBackups(session, schedule);
+  const older = findCondition(schedule.status.conditions, olderBackupsCondition)?.message;
+  if (older !== undefined) session.io.err(`Warning: ${older}\n`);
   // Before the schedule's first backup, a wrong address looks like a repository that is not created yet.
   if (backups.length === 0)
     session.io.err(`If you expect earlier backups, check spec.repository of the schedule ${schedule.metadata.name}.\n`);
-  return backups;
+  return { backups, authority };
 }
 
 export function warnOfUnreadableSnapshots(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
@@ -81,13 +89,18 @@ export async function releaseBackup(
   scheduleName: string | undefined,
 ): Promise<void> {
   const { metadata, status } = await findSchedule(session, scheduleName);
-  const pinned = Array.from(statusEntriesByKey(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
-  if (!pinned.includes(id))
+  const entries = Array.from(statusEntriesByKey(status).values());
+  const isForeign = entries.some(({ olderBackup }) => olderBackup === id);
+  if (!isForeign && !entries.some(({ formerBackups }) => formerBackups?.includes(id)))
     throw new UsageError(
       `the backup ${id} is not one of the backups that are kept for the earlier data of a claim or path: see formerBackups in \`bramble get backupschedule ${metadata.name} -o yaml\``,
     );
   const earlier = metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
   const annotations = { [releasedBackupsAnnotation]: [...earlier, id].slice(-releasedMax).join() };
   await patch(session, backupScheduleResource, metadata, { metadata: { annotations } });
-  session.io.out(`The backup ${id} will be deleted by the next run, unless spec.keep keeps it.\n`);
+  session.io.out(
+    isForeign
+      ? `The fleet goes on without the data of the backup ${id}, which stays in the repository.\n`
+      : `The backup ${id} will be deleted by the next run, unless spec.keep keeps it.\n`,
+  );
 }

@@ -39,6 +39,8 @@ export const backedUpCondition = "BackedUp";
 export const exposedReason = "RepositoryExposed";
 /** The result of the last check of the repository. */
 export const readableCondition = "Readable";
+/** Present while claims or paths have begun anew beside another fleet's backups of them, and no person has decided. */
+export const olderBackupsCondition = "OlderBackups";
 /** On a schedule: each new value starts a backup. */
 export const backupNowAnnotation = "bramble.io/backup-now";
 /** On a schedule: comma-separated IDs of backups that no longer need to be kept for their former data. */
@@ -95,12 +97,21 @@ const specSchema = define(
 );
 export type BackupScheduleSpec = z.infer<typeof specSchema>;
 
-const sourceFields = { time, bytes: int64, pausedMs: int64, reason: text, message: text, formerBackups: textList };
+const sourceFields = {
+  time,
+  bytes: int64,
+  pausedMs: int64,
+  reason: text,
+  message: text,
+  formerBackups: textList,
+  olderBackup: text,
+};
 const sourceDescriptions = {
   time: "Its newest backup has everything that was written before this time.",
   pausedMs: "How long its pods were paused for that backup.",
   reason: "Why the last run did not save it.",
   formerBackups: "Backups that are kept because the claim or path later started again without their data.",
+  olderBackup: "Another fleet's backup with older data of this name, until a person has restored or released that.",
 };
 export type BackedUpSource = z.infer<z.ZodObject<typeof sourceFields>>;
 
@@ -156,7 +167,7 @@ const backupScheduleSchema = define(
         lastBackupTime: "The start time of the last run that covered all claims and produced a backup.",
         rekey: "The ID of the CA at that run, if the fleet had been rekeyed. Another CA makes a backup due.",
         staleTime: "From this time on, that backup is too old.",
-        conditions: "`BackedUp` and `Readable`.",
+        conditions: "`BackedUp`, `Readable` and `OlderBackups`.",
       },
     ).default({}),
   },

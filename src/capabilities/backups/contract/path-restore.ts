@@ -25,8 +25,13 @@ export type PathRestoreRequest = z.infer<typeof requestSchema>;
 
 export const pathRestoreOrder = defineJsonAnnotation(restorePathsAnnotation, requestSchema);
 
-/** On a schedule: the result of a path restore. `failure` is the reason, if the restore has failed. */
+/** On a schedule: the result of a path restore. `failure` is the reason, if the restore has failed. `restored` has the paths' keys. */
 export const pathRestoreReport = defineJsonAnnotation(
   "bramble.io/restored-paths",
-  z.object({ id: z.string(), message: z.string(), failure: z.string().optional() }),
+  z.object({
+    id: z.string(),
+    message: z.string(),
+    failure: z.string().optional(),
+    restored: z.array(z.string()).optional(),
+  }),
 );

@@ -1,4 +1,5 @@
 /** Starts a run of a BackupSchedule, for commands and pages. */
+import { findCondition } from "../../../api/meta/condition.ts";
 import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
@@ -8,6 +9,7 @@ import {
   buildBackupNowPatch,
   isBackupRequested,
   mostImportantCondition,
+  olderBackupsCondition,
 } from "./backup-schedule.ts";
 
 export const noScheduleText =
@@ -27,6 +29,8 @@ export async function requestBackup(session: RequestSession, name: string): Prom
       throw new UsageError("the request was withdrawn");
     if (!isBackupRequested(schedule)) {
       if (status !== "True") throw new UsageError(message ?? "no backup was made");
+      const older = findCondition(schedule.status.conditions, olderBackupsCondition)?.message;
+      if (older !== undefined) io.err(`Warning: ${older}\n`);
       return `Backup ${lastBackup}: ${message}.\n`;
     }
     if (running !== undefined && running !== said) io.err(`${running}\n`);

@@ -8,6 +8,7 @@ import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";
 import { restoreHref } from "./backup-links.ts";
 import { formatLocalTime } from "./browser-times.ts";
+import { OtherFleet } from "./other-fleet.tsx";
 import { useScheduleBackups } from "./read-schedules.ts";
 
 const firstShownMax = 10;
@@ -31,6 +32,7 @@ export function BackupList({ schedule }: { readonly schedule: BackupSchedule }) 
   );
   return (
     <>
+      {answer.value !== undefined && <OtherFleet source={{ ...answer.value, schedule }} />}
       <h3 class="backups-heading">Backups in the repository</h3>
       {unreadable !== undefined && <p class="notice tone-warning">Backups may be missing, because {unreadable}</p>}
       <Answered answer={answer}>

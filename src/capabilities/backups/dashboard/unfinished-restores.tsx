@@ -62,6 +62,12 @@ export function ClaimBackups({ claim }: { readonly claim: ClaimState }) {
   if (annotated !== undefined && findUnfinishedRestore(annotated) !== undefined)
     return <RestoreNotice claim={annotated} />;
   if (!isAdministrator) return null;
+  if (claim.isMissing === true)
+    return (
+      <a class="button primary" href={restoreHref({ key: claim.key })}>
+        Restore
+      </a>
+    );
   return (
     <a class="button" href={claim.backupTime === undefined ? backupsHref() : restoreHref({ key: claim.key })}>
       {claim.backupTime === undefined ? "Set up a backup" : "Restore"}

@@ -6,7 +6,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition, withCondition } from "../../../api/meta/condition.ts";
-import { formatTime } from "../../../api/meta/time.ts";
+import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
@@ -36,6 +36,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { isSelectedForBackup } from "../contract/claim-backup.ts";
+import { findOlderBackup } from "../contract/older-backups.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
 import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
 import {
@@ -93,6 +94,8 @@ export class BackupRun {
   #stateTimeMs: number | undefined;
   /** The chosen paths that have backups, but no pod. They stay in the status, so that their next pod waits for them. */
   #unusedPaths: Entries = new Map();
+  /** All backups in the repository before this run, also those of other fleets. */
+  #found: readonly Backup[] = [];
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -146,7 +149,8 @@ export class BackupRun {
       repository: place,
       board: session.repositoryBoard,
     };
-    return parseBackups(snapshots).filter(isOwnedBy(this.#owner));
+    this.#found = parseBackups(snapshots);
+    return this.#found.filter(isOwnedBy(this.#owner));
   }
 
   async #saveClaimsAndState(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
@@ -168,7 +172,8 @@ export class BackupRun {
           outcome === undefined
             ? known.get(key)
             : this.#buildStatusEntry(outcome, findNewestBackup(earlier, key), known.get(key));
-        if (entry !== undefined) entries.set(key, entry);
+        if (entry !== undefined)
+          entries.set(key, { ...entry, olderBackup: this.#findOlderBackup(key, known.get(key)) });
         if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
       }
       if (isDue && keys.length > 1) groups.push(keys);
@@ -203,6 +208,13 @@ export class BackupRun {
         .filter(([key]) => !entries.has(key))
         .map(([key, entry]) => [key, { ...entry, message }]),
     );
+  }
+
+  /** Looks only until the first backup of the claim or path, so that a person is asked once. */
+  #findOlderBackup(key: string, known: BackedUpSource | undefined): string | undefined {
+    if (known?.time !== undefined) return known.olderBackup;
+    const { creationTimestamp = "" } = (this.#context.claims.get(key) ?? this.#schedule).metadata;
+    return findOlderBackup(this.#found, this.#owner.authority, key, parseTime(creationTimestamp) ?? 0)?.id;
   }
 
   /** A retry for some claims counts as the run that it completes. */

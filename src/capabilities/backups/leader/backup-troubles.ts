@@ -2,11 +2,18 @@
 
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
 import { parseTime } from "../../../api/meta/time.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import { type BackupSchedule, mostImportantCondition, readableCondition } from "../contract/backup-schedule.ts";
+import {
+  type BackupSchedule,
+  mostImportantCondition,
+  olderBackupsCondition,
+  readableCondition,
+} from "../contract/backup-schedule.ts";
 import { findSearchCondition, hasSearchReason } from "../contract/data-search.ts";
+import { findUnfinishedRestore } from "../contract/restoring.ts";
 import { claimsFailedReason, isFailure } from "./plan.ts";
 
 /** Finds a schedule's problem, if any. `recheckMs` is the time until its last backup becomes too old. */
@@ -53,6 +60,13 @@ export function findBackupProblem(schedule: BackupSchedule, nowMs: number): { tr
   return { trouble, recheckMs: freshMs };
 }
 
+export function findOlderBackupsProblem({ kind, metadata: { name }, status }: BackupSchedule): Trouble | undefined {
+  const { message: advice, lastTransitionTime: since } = findCondition(status.conditions, olderBackupsCondition) ?? {};
+  if (advice === undefined) return undefined;
+  const title = `The schedule ${name} has found older data in the backups of another fleet`;
+  return { severity: "warning", title, advice, kind, name, since };
+}
+
 /** Lists the boards that the last run could not reach. The list is empty if anything failed for another reason. */
 export function listAwaitedBoards(schedule: BackupSchedule, volumes: readonly PersistentVolume[]): string[] {
   const { claims = [], hostPaths = [], board = schedule.spec.board } = schedule.status;
@@ -66,8 +80,18 @@ export function listAwaitedBoards(schedule: BackupSchedule, volumes: readonly Pe
   return failed.flatMap((each) => ("board" in each ? each.board : (findBoardOfClaim(each.namespace, each.name) ?? [])));
 }
 
+/** Whether a claim of a restored fleet gets no data until a person acts. */
+export function awaitsPerson(claim: PersistentVolumeClaim): boolean {
+  const { request, failure } = findUnfinishedRestore(claim) ?? {};
+  return isAskingPerson(claim) || (request?.unlessNewer !== undefined && failure !== undefined);
+}
+
+function isAskingPerson(claim: PersistentVolumeClaim): boolean {
+  return hasSearchReason(claim, "KeptBoardAway", "NewestUnknown", "ClaimNotBound");
+}
+
 export function findSearchProblem(claim: PersistentVolumeClaim): Trouble | undefined {
-  if (!hasSearchReason(claim, "KeptBoardAway", "NewestUnknown", "ClaimNotBound")) return undefined;
+  if (!isAskingPerson(claim)) return undefined;
   const { namespace = "", name } = claim.metadata;
   return {
     severity: "critical",

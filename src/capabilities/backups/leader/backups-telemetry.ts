@@ -11,7 +11,14 @@ import { findManualVolumePaths, writableHostPaths } from "../../volumes/contract
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import { lastClaimBackupTime, lastPathBackupTime } from "../contract/claim-backup.ts";
 import { pathKey } from "../contract/path-key.ts";
-import { findBackupProblem, findSearchProblem, listAwaitedBoards } from "./backup-troubles.ts";
+import { findUnfinishedRestore } from "../contract/restoring.ts";
+import {
+  awaitsPerson,
+  findBackupProblem,
+  findOlderBackupsProblem,
+  findSearchProblem,
+  listAwaitedBoards,
+} from "./backup-troubles.ts";
 
 export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
   const pods = informers.for(podResource).cache;
@@ -31,7 +38,13 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
       }));
       return hostPaths.length === 0 ? {} : { hostPaths };
     },
+    judgeData(claim) {
+      if (awaitsPerson(claim)) return "undecided";
+      const restore = findUnfinishedRestore(claim);
+      return restore?.isPreparing === false && restore.failure === undefined ? "restoring" : undefined;
+    },
     claimFields: (claim, volume) => ({
+      ...(awaitsPerson(claim) && { isMissing: true }),
       backupTime: lastClaimBackupTime(claim, volume, pods.values(), schedules.list()),
     }),
     claimOverviewFields(claim, volume, view) {
@@ -53,6 +66,7 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
         const isCatchingUp = causedBy.length > 0 && schedule.status.running !== undefined && !found.wasFoundBefore(id);
         if (trouble !== undefined && !isCatchingUp) found.add(id, { ...trouble, causedBy });
         found.scheduleRecheck(recheckMs);
+        found.add(`older.${schedule.metadata.name}`, findOlderBackupsProblem(schedule));
       }
     },
   };

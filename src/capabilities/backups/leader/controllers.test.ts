@@ -16,12 +16,12 @@ import { backupHoldings } from "../../theft/contract/holdings/backup-holdings.ts
 import { theftRecord, toExposure, unknownHolding } from "../../theft/contract/theft-record.ts";
 import { findRepositoryExposure } from "../../theft/leader/exposed-repository.ts";
 import { formatCommandToUse } from "../../volumes/contract/data-instances.ts";
-import { beginLineage, formatPosition } from "../../volumes/contract/position.ts";
-import { findLastGroupBackup, parseBackups, wasRekeyedSince } from "../contract/backup-catalogue.ts";
+import { beginChosenBranch, beginLineage, formatPosition } from "../../volumes/contract/position.ts";
+import { buildStateTags, findLastGroupBackup, parseBackups, wasRekeyedSince } from "../contract/backup-catalogue.ts";
 import { listBackupInstances } from "../contract/backup-reader.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { restoreAnnotations } from "../contract/restoring.ts";
-import { findBackupProblem } from "./backup-troubles.ts";
+import { findBackupProblem, findOlderBackupsProblem } from "./backup-troubles.ts";
 import { pathRestoreController } from "./path-restore-controller.ts";
 import { claimRestoreController } from "./restore-controller.ts";
 import { backupScheduleController } from "./schedule-controller.ts";
@@ -630,6 +630,65 @@ describe("the last backup of former data stays", () => {
     }
     await createClaim("a", "b2");
     await expectKeptUntilReleased();
+  });
+});
+
+it("keeps no backup for former data when a claim has come back from the trash", async () => {
+  const saved = beginLineage("a");
+  boards.positions.set("a", formatPosition(saved));
+  await createSchedule({ keep: { last: 1 } });
+  for (const path of [`${claimsPath}/a`, "/api/v1/persistentvolumes/a"]) {
+    await send("PATCH", path, { metadata: { finalizers: null } });
+    await api.send("DELETE", path);
+  }
+  await createClaim("a", "b2");
+  boards.positions.set("a", formatPosition(beginChosenBranch({ parent: saved, replaced: undefined, others: [] }, "b")));
+  await pass(dayMs);
+  expect([await message(), backups()]).toEqual(["the fleet's state and 2 claims are saved", ["a1 b1"]]);
+});
+
+describe("another fleet's backups of a claim of the same name", () => {
+  const findQuestion = async () =>
+    findOlderBackupsProblem(backupScheduleResource.schema.parse((await api.get(schedulePath)).body))?.advice;
+  function addForeignBackup(ageMs: number): void {
+    const time = new Date(api.clock.nowMs() - ageMs).toISOString();
+    const claims = [{ claim: "default/a", snapshot: "000000fc", files: 9, bytes: 9 }];
+    const tags = buildStateTags({ fleet: "home", authority: "lost", schedule: "nightly" }, claims);
+    boards.snapshots.push({ id: "000000fc".padEnd(64, "0"), time }, { id: "000000fa".padEnd(64, "0"), time, tags });
+  }
+
+  it.each([
+    ["restored", () => annotate("a", restoreAnnotations({ schedule: "nightly", backup: "000000fa" }))],
+    [
+      "released",
+      () => send("PATCH", schedulePath, { metadata: { annotations: { "bramble.io/released-backups": "000000fa" } } }),
+    ],
+  ])("are a question until a person has %s them", async (_, answer) => {
+    addForeignBackup(dayMs);
+    await send("PATCH", "/api/v1/namespaces/default", {
+      metadata: { annotations: { "bramble.io/backups-since": formatTime(0) } },
+    });
+    await createSchedule();
+    await pass(dayMs);
+    expect(await findQuestion()).toMatch(
+      /^default\/a began anew.*restore fleet --repository \/mnt\/usb\/backups .*000000fa/,
+    );
+    const { revision } = api.store.reader;
+    await pass(60 * minuteMs);
+    expect(api.store.reader.revision).toBe(revision);
+    await answer();
+    await pass();
+    await pass();
+    expect(await findQuestion()).toBeUndefined();
+    await pass(dayMs);
+    expect(await findQuestion()).toBeUndefined();
+  });
+
+  it("are no question if that fleet has run beside this one", async () => {
+    await pass(dayMs);
+    addForeignBackup(minuteMs);
+    await createSchedule();
+    expect(await reasons()).toEqual({ BackedUp: "Saved", Readable: "Checked" });
   });
 });
 

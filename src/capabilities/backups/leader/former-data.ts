@@ -4,6 +4,7 @@
  */
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
+import { isAtLeast, parsePosition } from "../../volumes/contract/position.ts";
 import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type Backup, findSavedClaim } from "../contract/backup-catalogue.ts";
 
@@ -33,8 +34,12 @@ export function findBackupsOfFormerData(
   // Backups of release 0.6.0 record no origin, so their time decides which data they have.
   const dataIdInBackup = (backup: Backup) =>
     findSavedClaim(backup, key)?.origin ?? (backup.timeMs < beganMs ? "" : present);
+  const positionIn = (backup: Backup) => parsePosition(findSavedClaim(backup, key)?.position ?? "");
+  const ofPresent = history.filter((backup) => dataIdInBackup(backup) === present).map(positionIn);
+  // A claim that has come back from the trash, or from this backup, is a new object with the same data.
+  const isContinued = (backup: Backup) => ofPresent.some((position) => isAtLeast(position, positionIn(backup)));
   const former = history.filter(
-    (backup) => dataIdInBackup(backup) !== present && findSavedClaim(backup, key)?.files !== 0,
+    (backup) => dataIdInBackup(backup) !== present && findSavedClaim(backup, key)?.files !== 0 && !isContinued(backup),
   );
   return Array.from(Map.groupBy(former, dataIdInBackup).values())
     .flatMap((backups) => backups.slice(0, 1))

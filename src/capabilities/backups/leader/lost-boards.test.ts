@@ -198,3 +198,16 @@ it("restores a pod without the containers of kubectl debug", () => {
   const restored: readonly Loose[] = [...manifests, ...put].filter(({ kind }) => kind === "Pod");
   expect(restored.map(({ spec }) => spec)).toEqual([{}, {}]);
 });
+
+it("gives a board of another name the labels and the folders of the only one", () => {
+  const labels = { shop: "north", "kubernetes.io/hostname": "lost", "bramble.io/board-model": "pi-3" };
+  const saved = ["lost:/srv/a", "lost:/srv/a/b"].map((claim) => ({ claim, snapshot: "0000000c", files: 1, bytes: 1 }));
+  const backup = { ...fleet.backup, claims: saved };
+  const schedules = [objectOf("BackupSchedule", "nightly", { spec: { hostPaths: ["lost:/srv"] } })];
+  const alone = { nodes: [objectOf("Node", "lost", {}, { labels })], volumes: [], claims: [], pods: [], schedules };
+  const { put, folders, paths } = planLostBoardRemoval(alone, { ...fleet, backup, backups: [backup], keptBoards: [] });
+  const [schedule, node]: readonly Loose[] = put;
+  expect([node.metadata.name, node.metadata.labels]).toEqual(["new", { shop: "north" }]);
+  expect(schedule.spec.hostPaths).toEqual(["new:/srv"]);
+  expect([folders, paths]).toMatchObject([[{ path: "/srv/a", root: "/srv" }], []]);
+});

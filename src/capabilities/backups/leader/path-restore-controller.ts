@@ -6,6 +6,7 @@ import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { pathKey } from "../contract/path-key.ts";
 import { pathRestoreOrder, pathRestoreReport, restorePathsAnnotation } from "../contract/path-restore.ts";
 import { Cancellations } from "./cancellations.ts";
 import type { JobPorts } from "./ports.ts";
@@ -25,9 +26,11 @@ export function pathRestoreController(context: ControllerContext, ports: JobPort
       (await import("./restore-paths.ts")).restorePaths(client, ports, order, ended),
     );
     if (outcome === undefined) return done;
+    const restored =
+      outcome.failure === undefined ? request.paths.map((path) => pathKey({ board: request.to, path })) : [];
     const annotations = {
       [restorePathsAnnotation]: null,
-      ...pathRestoreReport.entry({ id: request.id, ...outcome }),
+      ...pathRestoreReport.entry({ id: request.id, ...outcome, restored }),
     };
     const patch = { metadata: { uid: schedule.metadata.uid, annotations } };
     const written = await client.mergePatch(backupScheduleResource, { name }, patch, signal);

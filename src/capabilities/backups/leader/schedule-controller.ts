@@ -25,6 +25,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isSearching } from "../contract/data-search.ts";
 import { Cancellations } from "./cancellations.ts";
+import { withOlderBackupsCondition } from "./older-backups-condition.ts";
 import { backupStaleAtMs, type Failures, planRun, type Scope } from "./plan.ts";
 import type { BackupPorts, FindExposure } from "./ports.ts";
 
@@ -124,8 +125,10 @@ export function backupScheduleController(
     recorder.record(schedule, { type: isSaved === "True" ? "Normal" : "Warning", reason, message });
   }
 
-  async function writeStatus(schedule: BackupSchedule, wanted: Status, signal: AbortSignal): Promise<void> {
+  async function writeStatus(schedule: BackupSchedule, given: Status, signal: AbortSignal): Promise<void> {
     const { name, uid } = schedule.metadata;
+    const current = { ...(schedules.cache.get(name) ?? schedule), status: given };
+    const wanted = withOlderBackupsCondition(current, (key) => claims.cache.get(key), formatTime(clock.now()));
     const fromMs = backupStaleAtMs({ ...schedule, status: wanted }, scheduleTimeZone(schedule));
     const status = Object.entries({ ...wanted, staleTime: fromMs === undefined ? undefined : formatTime(fromMs) });
     const present = Object.fromEntries(status.filter(([, value]) => value !== undefined));

@@ -12,7 +12,7 @@ import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, wit
 /** On a renamed claim: the name that the converter gave it. */
 const convertedNameAnnotation = "bramble.io/compose-claim";
 /** On a claim: the `name:` of its volume, by which other projects share it. */
-const sharedNameAnnotation = "bramble.io/compose-volume";
+export const sharedNameAnnotation = "bramble.io/compose-volume";
 /** On a workload: the claims and folders that it uses as `external`. On a claim: `true` if its volume is `external`. */
 export const externalAnnotation = "bramble.io/compose-external";
 

@@ -8,11 +8,14 @@ import { podOwner } from "../../../api/rules/pod-owner.ts";
 import { portTrouble, portTroubleId } from "../../../telemetry/attention/port-trouble.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
-import { projectLabel } from "../contract/annotations.ts";
+import { composeClaimSpec, projectLabel } from "../contract/annotations.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
 
 export const composeTelemetry: TelemetryExtension = () => ({
   holdsNoData: ({ metadata: { name, labels } }) => labels?.[projectLabel] !== undefined && isBoardClaim(name),
+  hasNoSize: ({ metadata, spec }) =>
+    metadata.labels?.[projectLabel] !== undefined &&
+    spec.resources.requests?.["storage"] === composeClaimSpec.resources.requests.storage,
   findInPod(found, pod) {
     const trouble = findDataLossRisk(pod);
     // All pods of a service share one entry.

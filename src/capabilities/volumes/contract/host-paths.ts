@@ -61,7 +61,7 @@ export function normalizeAbsolutePath(path: string): string | undefined {
 }
 
 /** The path of a `hostPath` that can hold data, if a container of the pod may write to it. */
-export function writableHostPath(pod: Pod, { name, hostPath }: Volume): string | undefined {
+export function writableHostPath(pod: Pick<Pod, "spec">, { name, hostPath }: Volume): string | undefined {
   if (hostPath === undefined) return undefined;
   const isWritten = containersOf(pod).some(({ volumeMounts = [] }) =>
     volumeMounts.some((mount) => mount.name === name && mount.readOnly !== true),

@@ -27,7 +27,12 @@ export function ClaimSafety({ claim, isLinked = false }: ClaimSafetyProps) {
   const link = (...rest: string[]) =>
     hrefOf({ view: "added", name: "storage", path: [claim.namespace, claim.name, ...rest] });
   const { key, node, copies = [], backupTime } = claim;
-  const isCopyPossible = node !== undefined && !isRemoved(node) && copies.length === 0 && boardsByName.value.length > 1;
+  const isCopyPossible =
+    node !== undefined &&
+    claim.isMissing !== true &&
+    !isRemoved(node) &&
+    copies.length === 0 &&
+    boardsByName.value.length > 1;
   return (
     <article class="stack safety" aria-label={`Claim ${claim.name}`}>
       <Facts
@@ -47,7 +52,12 @@ export function ClaimSafety({ claim, isLinked = false }: ClaimSafetyProps) {
           ["Last backup", <Ago key="backup" atMs={backupTime === undefined ? undefined : Date.parse(backupTime)} />],
         ]}
       />
-      {node === undefined ? (
+      {claim.isMissing === true && (node === undefined || !isRemoved(node)) ? (
+        <p class="notice tone-bad">
+          Its data is missing, so its application cannot start. <a href={hrefOf({ view: "attention" })}>Attention</a>{" "}
+          shows how to go on.
+        </p>
+      ) : node === undefined ? (
         <p class="quiet">
           {claim.phase === "Pending"
             ? "The claim has no data yet."

@@ -1,4 +1,6 @@
 /** Chooses the backup for a claim or a path, and the others that must come from the same one. Pure. */
+import { formatTime } from "../../../../api/meta/time.ts";
+import { byteText } from "../../../../lib/byte-text.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import {
   type Backup,
@@ -9,6 +11,7 @@ import {
   listBackupsUpTo,
 } from "../backup-catalogue.ts";
 import type { BackupSchedule } from "../backup-schedule.ts";
+import { findNamesake } from "../older-backups.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../source-entries.ts";
 
 /** A schedule, with the backups in its repository, newest first. */
@@ -58,11 +61,18 @@ export function chooseRestore(
   usedWith: readonly string[],
   flags: ChoiceFlags,
 ): RestoreChoice {
+  if (flags.backup === undefined) refuseNewBeginning(source, [key, ...(flags.only === true ? [] : usedWith)]);
   const { id } = chooseScheduleBackup(source, flags.backup, (each) => each === key);
   const isFixed = flags.backup !== undefined || flags.only === true;
   const found = planGroupRestore(listBackupsUpTo(source.backups, id), key, usedWith, isFixed);
-  if (found === undefined)
-    throw new UsageError(`no backup up to ${id} has ${describeClaimOrPath(key)}: see \`bramble backup list\``);
+  if (found === undefined) {
+    const foreign = source.backups.find((each) => each.authority !== source.authority && findSavedClaim(each, key));
+    const remedy =
+      foreign === undefined
+        ? "see `bramble backup list`"
+        : `another fleet's backup has it, so add --backup ${foreign.id}`;
+    throw new UsageError(`no backup up to ${id} has ${describeClaimOrPath(key)}: ${remedy}`);
+  }
   const { backup, others, lacking } = found;
   const [former] = statusEntriesByKey(source.schedule.status).get(key)?.formerBackups ?? [];
   return {
@@ -74,6 +84,26 @@ export function chooseRestore(
     left: flags.only === true ? [...others, ...lacking] : lacking,
     formerBackup: flags.backup === undefined && former !== backup.id ? former : undefined,
   };
+}
+
+/** Throws `UsageError` if this fleet's backups of one of the keys may have no more than an empty start. */
+export function refuseNewBeginning({ schedule, backups, authority }: ScheduleBackups, keys: readonly string[]): void {
+  const entries = statusEntriesByKey(schedule.status);
+  for (const key of keys) {
+    const id = entries.get(key)?.olderBackup;
+    if (id === undefined) continue;
+    const older = backups.find((backup) => backup.id === id);
+    const own = backups.find((backup) => backup.authority === authority && findSavedClaim(backup, key));
+    const describe = (backup: Backup) => {
+      const { claim = key, bytes = 0 } = findNamesake(backup, key) ?? {};
+      return `--backup ${backup.id} (${formatTime(backup.timeMs)}, ${byteText(bytes)}${claim === key ? "" : `, as ${claim}`})`;
+    };
+    // The users of a namespace see no backups of other fleets.
+    const ofOlder = older === undefined ? `--backup ${id} (needs an administrator)` : describe(older);
+    throw new UsageError(
+      `${describeClaimOrPath(key)} began anew in this fleet, and another fleet's backup has older data of that name: choose that with ${ofOlder}${own === undefined ? "" : `, or this fleet's with ${describe(own)}`}`,
+    );
+  }
 }
 
 interface GroupRestore {

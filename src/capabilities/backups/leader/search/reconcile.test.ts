@@ -88,7 +88,11 @@ async function readOutcome() {
   };
 }
 
-async function restoreBackup(keptBoards: readonly string[], position: string | null = formatPosition(saved)) {
+async function restoreBackup(
+  keptBoards: readonly string[],
+  position: string | null = formatPosition(saved),
+  replacesFleet = false,
+) {
   const owner = { fleet: "home", authority: "ca", schedule: "nightly" };
   const claims = [{ claim: "default/db", snapshot: "0000000c", files: 1, bytes: 1, position: position ?? undefined }];
   const time = new Date(api.clock.nowMs() + 1_000).toISOString();
@@ -99,7 +103,9 @@ async function restoreBackup(keptBoards: readonly string[], position: string | n
   const backups = parseBackups(boards.snapshots);
   const [backup = expect.unreachable()] = backups;
   const fleet = { backup, backups, node: "new", repository: "/mnt/usb", allowSystemDisk: false, isSecondFleet: false };
-  await startFleet((await planBackupRestoreChanges(api.store.reader, { ...fleet, keptBoards })).mutations);
+  await startFleet(
+    (await planBackupRestoreChanges(api.store.reader, { ...fleet, keptBoards, replacesFleet })).mutations,
+  );
 }
 
 async function startFleet(mutations: readonly Mutation[]): Promise<void> {
@@ -219,6 +225,36 @@ describe("a claim whose board counts as lost", () => {
     });
     await pass(60_000);
     expect(await readOutcome()).toEqual({ isHeld: true, reason: "NewestUnknown" });
+  });
+
+  it("advises the backup before unrelated data, and related data before both", async () => {
+    await restoreBackup([]);
+    const origin = { namespace: "default", claim: "db" };
+    await connect("b4", {
+      strays: [{ id: "01d", name: "pvc-other", origin, position: chosen(beginLineage("other")) }],
+    });
+    await pass(60_000);
+    const firstCommand = async () => /`(.*?)`/.exec(findSearchProblem(await readClaim())?.advice ?? "")?.[1];
+    expect(await firstCommand()).toMatch(/^bramble backup restore claim db /);
+    await connect("b3", stray(written));
+    await pass(60_000);
+    expect(await firstCommand()).toBe("bramble volume adopt 5747a1 --replace");
+  });
+
+  it("does not ask about the data of a fleet that a person has replaced, and still finds its own on that board", async () => {
+    await restoreBackup([], formatPosition(saved), true);
+    const other = {
+      id: "01d",
+      name: "pvc-other",
+      origin: { namespace: "default", claim: "db" },
+      position: beginLineage("other"),
+    };
+    await connect("new", { strays: [other] });
+    await pass(60_000);
+    expect(await readOutcome()).toEqual({ isHeld: true, reason: "NoNewerData" });
+    await connect("new", { strays: [other, ...stray(written).strays] });
+    await pass(60_000);
+    expect(await readOutcome()).toMatchObject({ board: "new", directory: "5747a1" });
   });
 
   it("asks a person if the backup has no position, and then follows that choice", async () => {

@@ -10,13 +10,14 @@ import { findObject } from "../../../../api/requests/plain-objects.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { appNameLabel } from "../annotations.ts";
+import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import type { FitOptions } from "../convert/fit-project.ts";
 import { listOutdatedWorkloads } from "../earlier-rules.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../image-volumes.ts";
 import { ComposeError } from "../notes.ts";
-import { type DataWorkload, parseWorkloads } from "../workload-data.ts";
+import { sharedNameAnnotation } from "../separate-project.ts";
+import { type DataWorkload, isClaimObject, parseWorkloads } from "../workload-data.ts";
 import { ignoreForbidden, listKind, listVisiblePods } from "./live-objects.ts";
 
 export async function warnOfOlderBoards(session: RequestSession): Promise<void> {
@@ -27,6 +28,32 @@ export async function warnOfOlderBoards(session: RequestSession): Promise<void> 
   session.io.err(
     `Warning: boards with a release before ${firstReleases.ComposeImageVolumes} (${names.join(", ")}${older.length > 3 ? ", …" : ""}) do not keep what a service writes to a VOLUME of its image, and ignore ulimits, other settings of the engine, the owners of files, and the names of shared networks: upgrade them\n`,
   );
+}
+
+/**
+ * Docker gives a volume with a fixed `name:` to every project. Here the project's name chooses the namespace, so after a
+ * renaming the data is in another one. A namespace takes no data from another, which may have other owners.
+ */
+export async function warnOfVolumesElsewhere(
+  session: RequestSession,
+  { namespace, objects }: Converted,
+  live: readonly PlainObject[],
+): Promise<void> {
+  const fixedNameOf = ({ metadata }: PlainObject) => metadata.annotations?.[sharedNameAnnotation];
+  const fresh = objects
+    .map(({ object }) => object)
+    .filter((object) => isClaimObject(object) && fixedNameOf(object) !== undefined)
+    .filter(({ metadata }) => !live.some((each) => isClaimObject(each) && each.metadata.name === metadata.name));
+  if (fresh.length === 0) return;
+  const all = (await ignoreForbidden(listKind(session, "PersistentVolumeClaim", undefined, projectLabel))) ?? [];
+  for (const claim of fresh) {
+    const isNamesake = (each: PlainObject) =>
+      fixedNameOf(each) === fixedNameOf(claim) && each.metadata.namespace !== namespace;
+    for (const { metadata } of all.filter(isNamesake))
+      session.io.err(
+        `Warning: the volume ${fixedNameOf(claim)} begins empty in the namespace ${namespace}, but the claim ${metadata.namespace}/${metadata.name} has data of that name. If you have renamed the project or its folder, take this project down, and apply it with -n ${metadata.namespace}, which goes on with that data\n`,
+      );
+  }
 }
 
 /** Warns about `VOLUME` data outside claims. Throws `ComposeError` if the apply would lose it unexpectedly. */

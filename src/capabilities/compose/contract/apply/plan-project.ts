@@ -13,7 +13,7 @@ import { keepServices, type ServiceChoice } from "../convert/some-services.ts";
 import { keepProject } from "../kept-project.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import { chooseSalt, withSalt } from "./choose-salt.ts";
-import { announceRestarts, refuseDataLoss, warnOfOlderBoards } from "./data-loss.ts";
+import { announceRestarts, refuseDataLoss, warnOfOlderBoards, warnOfVolumesElsewhere } from "./data-loss.ts";
 import { findLeftovers } from "./leftovers.ts";
 import { readLiveObjects } from "./live-objects.ts";
 import {
@@ -80,6 +80,7 @@ export async function planProject(
   if (builds !== undefined && builds.size > 0) converted = await adapt(source.convert({ builds, names }));
   await refuseDataLoss(session, converted, { fieldManager, isForced, force });
   await warnOfOlderBoards(session);
+  await warnOfVolumesElsewhere(session, converted, live);
   const policies = await findForbiddenPolicies(session, converted, fieldManager);
   const allowed = converted.objects.filter(
     ({ object }) => object.kind !== forbidden?.kind && !policies.includes(object),

@@ -28,10 +28,11 @@ export function findCopyTrouble(
     const command = `bramble volume save ${name} ${name}.tar -n ${namespace}`;
     const title = `Data of the claim ${namespace}/${origin} was put aside in the claim ${name}`;
     const owner = claims.find(({ metadata }) => metadata.namespace === namespace && metadata.name === origin);
-    const advice =
-      owner !== undefined && (isDataUnreachable(owner) || isDataMissing(owner))
-        ? `Keep it: ${origin} cannot reach its own data, so this may be all that is left. See \`bramble describe pvc ${origin} -n ${namespace}\`.`
-        : `It may have changes that ${origin} lacks. Look at it with \`${command}\`, and delete it once ${origin} has all that you need.`;
+    const mayBeAllLeft = owner !== undefined && (isDataUnreachable(owner) || isDataMissing(owner));
+    if (isOfRestore(name) && !mayBeAllLeft) return undefined;
+    const advice = mayBeAllLeft
+      ? `Keep it: ${origin} cannot reach its own data, so this may be all that is left. See \`bramble describe pvc ${origin} -n ${namespace}\`.`
+      : `It may have changes that ${origin} lacks. Look at it with \`${command}\`, and delete it once ${origin} has all that you need.`;
     return { trouble: { ...about, severity: "warning", title, advice, command }, fromMs: 0 };
   }
   const {
@@ -65,6 +66,11 @@ export function listBoardsOfDelayedCopy(claim: PersistentVolumeClaim, volumes: r
   const plan = volume && getCopyPlan(volume);
   if (plan === undefined || !linkReasons.includes(reason)) return [];
   return reason === "BoardAway" ? [plan.source] : [plan.source, ...plan.keepers];
+}
+
+/** A restore numbers its claim by the time, and has told the person of it. A promotion numbers it by a small epoch. */
+function isOfRestore(name: string): boolean {
+  return /-\d{14}$/.test(name);
 }
 
 function isDataUnreachable({ status }: PersistentVolumeClaim): boolean {

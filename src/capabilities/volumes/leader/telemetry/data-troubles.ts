@@ -115,6 +115,7 @@ export function findFullClaimTrouble(claim: MeasuredClaim, lasts: boolean): Trou
     ...about,
     severity: "warning",
     title: `The claim ${namespace}/${name} is ${usedBytes < capacityBytes ? "nearly full" : "full"}`,
-    advice: "Delete files, or raise its request. Its size is not enforced, so it may fill the disk of its board.",
+    advice:
+      "Delete files, or raise its request, which needs allowVolumeExpansion in its StorageClass; a Compose volume has the label bramble.io/size for that. Its size is not enforced, so it may fill the disk of its board.",
   };
 }

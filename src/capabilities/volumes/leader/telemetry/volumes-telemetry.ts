@@ -8,6 +8,7 @@ import { epochMs } from "../../../../lib/dates.ts";
 import type { TroubleSource } from "../../../../telemetry/attention/plan.ts";
 import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
 import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
+import { isDataBehind } from "../../contract/data-instances.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
 import { listBoardDirectories } from "./board-directories.ts";
 import { listCopiesWithAges } from "./claim-copies.ts";
@@ -27,13 +28,18 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
     listCopiesWithAges(volume, { node: (name) => nodes.get(name), ages: (node) => boards.copyAges(node), nowMs });
   return {
     ...volumeTroubles,
-    claimFields(_claim, volume) {
+    judgeData(claim) {
+      if (!isConditionTrue(claim.status.conditions, dataMissingCondition)) return undefined;
+      return isDataBehind(claim) ? "undecided" : "missing";
+    },
+    claimFields(claim, volume) {
       const nowMs = epochMs(clock.now());
       const copies = copiesAt(volume, nowMs).map(({ ageMs, ...copy }) => ({
         ...copy,
         ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
       }));
-      return copies.length === 0 ? {} : { copies };
+      const isMissing = isConditionTrue(claim.status.conditions, dataMissingCondition);
+      return { ...(copies.length > 0 && { copies }), ...(isMissing && { isMissing }) };
     },
     overviewFields: () => ({
       directories: listBoardDirectories({ nodes: Array.from(nodes.values()), volumes: Array.from(volumes.values()) }),
