@@ -260,6 +260,31 @@ it("says that a claim's board is removed, and deletes data that was put aside", 
   await expect.poll(async () => (await read(`${path}/${name}`)).reason, patiently).toBe("NotFound");
 });
 
+it("says that a claim's data is missing, offers Restore, and shows all of an advice", async () => {
+  const claim = { phase: "Bound", node: "pi-2", isMissing: true, created: "2026-01-01T00:00:00Z" };
+  fixture.say({ about: "claim", namespace: "shop", name: "absent" }, claim);
+  await go("#/storage/shop/absent");
+  await page.getByText("Its data is missing").waitFor();
+  await page.getByRole("link", { name: "Restore", exact: true }).waitFor();
+  expect(await page.getByText("If the card or disk").count()).toBe(0);
+  const advice = "Look at it with `bramble volume save`, and delete it once you have all.";
+  const problem = { severity: "warning", title: "Aside", advice, command: "bramble volume save", since: claim.created };
+  fixture.say({ about: "attention", id: "aside" }, problem);
+  await go("#/attention");
+  await page.getByText(advice).waitFor();
+});
+
+it("shows another fleet's backups, with the command for the whole and a restore of an application's data", async () => {
+  const backups = backupAnswers[backupListPath].backups.map((backup) => ({ ...backup, timeMs: 0 }));
+  await page.route(`**${backupListPath}`, (route) => route.fulfill({ json: { authority: "new", backups } }));
+  await go("#/backups");
+  const notice = page.getByRole("region", { name: "Backups of another fleet" });
+  await notice.getByText(/bramble backup restore fleet --repository .* --backup 3f9a01c2/).waitFor();
+  const link = notice.getByRole("link", { name: "Restore shop/orders, shop/pictures" });
+  expect(await link.getAttribute("href")).toBe("#/backups/restore/shop/orders/nightly/3f9a01c2");
+  await openTab(token, "#/");
+});
+
 it("offers the backups of a suspended schedule that has never run, and keeps its Secret when it is deleted", async () => {
   const path = `${schedulesPath}/nas`;
   await resetNasSchedule();

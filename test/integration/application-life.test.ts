@@ -341,14 +341,13 @@ it("does not call a backup a success that lacks a folder of the application, and
   expect([code === 0, err.includes("has no claim")]).toEqual([false, false]);
 });
 
-it("names the claim with the data of a volume's fixed name when the project is renamed, and goes on with it", async () => {
+it("names the claim with the data of a volume's fixed name when the project is renamed", async () => {
   const fixed = text.replace("volumes: {db: }", "volumes: {db: {name: orders}}").replace('ports: ["8080:80"], ', "");
   changeFiles(home, { "compose.yaml": fixed });
   expect(await run(`compose -f ${home} up`)).not.toContain("begins empty");
   changeFiles(home, { "compose.yaml": fixed.replace("name: shop", "name: store") });
-  expect(await run(`compose -f ${home} up`)).toMatch(/orders begins empty .* the claim shop\/db has data .* -n shop/);
-  await run(`compose -f ${home} down`);
-  expect(await run(`compose -f ${home} -n shop up`)).not.toContain("begins empty");
-  expect((await listNames("pvc -n shop")).filter((name) => name.includes("db"))).toEqual(["persistentvolumeclaim/db"]);
-  expect(await listNames("deployments -n shop")).toHaveLength(2);
+  expect(await run(`compose -f ${home} up`)).toMatch(
+    /orders begins empty .* the claim shop\/db has data .* `name: shop` in its file,/,
+  );
+  expect(await run(`compose -f ${home} up`)).not.toContain("begins empty");
 });

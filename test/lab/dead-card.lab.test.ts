@@ -39,10 +39,11 @@ done`;
 
 const kubectl = (line: string, object?: object) => lab.kubectl(line.split(" "), object && JSON.stringify(object));
 const bramble = (line: string) => runLongCommand([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
+const readStatus = () => bramble("status").catch(({ stdout }) => String(stdout));
 const inPod = (script: string) => lab.kubectl(["exec", "deploy/shop", "--", "sh", "-c", script]).catch(String);
 const readNotes = () => inPod("cat /claim/notes /folder/notes");
 const onBoard = (script: string) =>
-  runLongCommand([...enterBoard(lab.record, boardNamed(lab.record, "b1")), "sh", "-c", script]);
+  runLongCommand(["timeout", "300", ...enterBoard(lab.record, boardNamed(lab.record, "b1")), "sh", "-c", script]);
 const restoreFleet = (flags: string) =>
   onBoard(`mkdir /run/systemd/system
     PATH=${home}:$PATH ${brambleProgram} backup restore fleet --password-file ${passwordFile} ${flags} 2>&1
@@ -122,6 +123,7 @@ it("brings the application back with its claim, its folder and the board's label
   await applyFiles({ shop: "north", "kubernetes.io/hostname": "shed" }, "old");
   await install("kitchen");
   await applyFiles({}, "new");
+  await expect.poll(readStatus, patiently).toContain("has found older data");
   expect(await bramble("backup list")).toMatch(/bramble \(this fleet\).*\n.*bramble \(another fleet/);
   await expect(bramble("backup restore app/shop")).rejects.toThrow("began anew in this fleet");
 
@@ -130,7 +132,6 @@ it("brings the application back with its claim, its folder and the board's label
   expect([existsSync(calls), await readNotes()]).toEqual([false, "start\nnew\nstart\nnew\n"]);
 
   const printed = await restoreFleet(`--repository ${repository} --yes`);
-  console.log(printed);
   expect(printed).toMatch(/shop=north.*bramble kubeconfig.*The fleet runs.*status 0/s);
   expect(readFileSync(calls, "utf8")).toBe("stop\nstart\n");
 
@@ -150,9 +151,5 @@ it("brings the application back with its claim, its folder and the board's label
   await inPod("echo later | tee -a /claim/notes /folder/notes");
   expect(await bramble("backup restore app/shop")).toContain("application/shop restored");
   await expect.poll(readNotes, patiently).toBe(restored);
-  console.log(
-    await bramble("backup now"),
-    await bramble("backup list"),
-    await bramble("status").catch((e) => e.stdout),
-  );
+  expect(await bramble("backup now")).toContain("1 claim and 1 path are saved");
 }, 1_200_000);

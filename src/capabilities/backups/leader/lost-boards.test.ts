@@ -74,13 +74,13 @@ it("keeps a lost board's paths in the schedule, also from an earlier backup, so 
   const earlier = { ...fleet.backup, id: "00000009", timeMs: 1_000, claims: [savedPath("/srv/app/logs")] };
   const schedules = [objectOf("BackupSchedule", "nightly", { spec: { hostPaths: ["/srv/app"] } })];
   const sameName = { ...fleet, node: "lost", backup, backups: [backup, earlier] };
-  const { put, paths } = planLostBoardRemoval({ ...objects, schedules }, sameName);
-  const schedule: Loose = put.at(-1);
+  const { put, folders } = planLostBoardRemoval({ ...objects, schedules }, sameName);
+  const schedule: Loose = put.find(({ kind }) => kind === "BackupSchedule");
   expect(schedule.status.hostPaths).toMatchObject([
     { board: "lost", path: "/srv/app/data", time: "1970-01-01T00:00:02Z", bytes: 7 },
     { board: "lost", path: "/srv/app/logs", time: "1970-01-01T00:00:01Z", bytes: 7 },
   ]);
-  expect(paths).toEqual([
+  expect(folders).toMatchObject([
     { board: "lost", path: "/srv/app/logs", backup: "00000009" },
     { board: "lost", path: "/srv/app/data", backup: "0000000a" },
   ]);

@@ -28,7 +28,7 @@ export function describeSuccessfulRun(entries: Entries): string {
   const [former] = entry?.formerBackups ?? [];
   if (former !== undefined)
     parts.push(
-      `${key} has begun anew, so the backup ${former} stays, with the earlier data, until you run \`bramble backup release ${former}\``,
+      `${key} ${parsePathKey(key ?? "") === undefined ? "has begun anew" : "is a new directory, as after a restore"}, so the backup ${former} stays, with the earlier data, until you run \`bramble backup release ${former}\``,
     );
   return parts.join("; ");
 }

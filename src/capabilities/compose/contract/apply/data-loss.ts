@@ -7,6 +7,7 @@ import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { applyObject } from "../../../../api/requests/apply-object.ts";
 import { findObject } from "../../../../api/requests/plain-objects.ts";
+import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
@@ -49,10 +50,13 @@ export async function warnOfVolumesElsewhere(
   for (const claim of fresh) {
     const isNamesake = (each: PlainObject) =>
       fixedNameOf(each) === fixedNameOf(claim) && each.metadata.namespace !== namespace;
-    for (const { metadata } of all.filter(isNamesake))
+    for (const { metadata } of all.filter(isNamesake)) {
+      const former = projectNameFromKey(metadata.labels?.[projectLabel] ?? "");
+      const place = metadata.namespace === former ? "" : ` and -n ${metadata.namespace}`;
       session.io.err(
-        `Warning: the volume ${fixedNameOf(claim)} begins empty in the namespace ${namespace}, but the claim ${metadata.namespace}/${metadata.name} has data of that name. If you have renamed the project or its folder, take this project down, and apply it with -n ${metadata.namespace}, which goes on with that data\n`,
+        `Warning: the volume ${fixedNameOf(claim)} begins empty in the namespace ${namespace}, but the claim ${metadata.namespace}/${metadata.name} has data of that name. If you have renamed the project or its folder, take this one down, and apply it with \`name: ${former}\` in its file${place}, which goes on with that data\n`,
       );
+    }
   }
 }
 
