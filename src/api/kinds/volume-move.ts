@@ -6,13 +6,14 @@ const prefix = definitionPrefix.bramble;
 
 export const moveOrderSchema = define(
   `${prefix}.MoveOrder`,
-  "Asks the leader to move the volume, and the other volumes of its pods. Removing the order calls the move off.",
+  "Asks the leader to move the volume, and those of its application on the same board. Removing the order calls the move off.",
   {
     id: requiredText,
     to: requiredText,
     force: z.boolean().default(false),
     archive: z.enum(["Never", "IfNeeded", "Always"]).default("Never"),
     paused: z.boolean().default(false),
+    only: z.boolean().optional(),
     drain: text,
   },
   {
@@ -21,6 +22,7 @@ export const moveOrderSchema = define(
     force: "Also stops pods that no controller starts again, and pods of offline boards.",
     archive: "Whether the data may pass through a voter, with the pods stopped for the whole copy.",
     paused: "Waits after the copy, and stops no pod yet.",
+    only: "Takes along only the volumes that the same pods use.",
     drain: "The board whose drain has given this order.",
   },
 );

@@ -4,9 +4,8 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
 import { formatTime } from "../../../api/meta/time.ts";
-import { createUnlessExists, list } from "../../../api/typed-requests.ts";
+import { createUnlessExists } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
@@ -15,7 +14,7 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { valuesWarnings } from "../../rollouts/contract/annotations.ts";
 import { splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { normalizeAbsolutePath } from "../../volumes/contract/host-paths.ts";
-import { type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
+import { areSavedAtOneMoment, type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { pathKey } from "../contract/path-key.ts";
 import {
@@ -46,6 +45,7 @@ import {
   isClaimManifest,
   listClaimsUsedWith,
   prepareRestore,
+  readTiesOfNamespace,
 } from "../contract/restore/restore-group.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";
@@ -91,6 +91,10 @@ async function restoreGroup(
   if (others.length > 0)
     io.err(
       `Pods use ${key} together with ${others.join(", ")}, so all are restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}. With --only, the others would stay as they are.\n`,
+    );
+  if (!areSavedAtOneMoment(backup, [key, ...others]))
+    io.err(
+      `Warning: the backup ${backup.id} has not saved them at one moment, so check that their data fits together\n`,
     );
   if (left.length > 0)
     io.err(
@@ -150,8 +154,8 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
     else if (present === undefined) created.push(claim);
     else existing.push({ claim: present, request: own });
   }
-  const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${namespace}` });
-  for (const group of splitIntoClaimGroups(existing, ({ claim }) => ({ namespace, name: claim.metadata.name }), pods)) {
+  const ties = await readTiesOfNamespace(session, namespace);
+  for (const group of splitIntoClaimGroups(existing, ({ claim }) => ({ namespace, name: claim.metadata.name }), ties)) {
     const replacements: Replacement[] = [];
     for (const each of group) replacements.push(await planReplacement(session, each, flags));
     await restoreClaimsTogether(session, replacements, flags);

@@ -52,6 +52,8 @@ const backupSchema = z.object({
   claims: z.array(savedClaimSchema),
   /** The groups of claims and paths that pods used together, saved or not. Absent in backups of 0.6.0. */
   groups: z.array(z.array(z.string())).optional(),
+  /** The members of `groups` that are not from one moment with the rest, as their boards did not pause together. */
+  apart: z.array(z.string()).optional(),
   /** Replaces `timeMs` for ordering, if the clock was behind the time of an earlier backup. */
   orderMs: z.number().optional(),
   /** True if the gap since the previous backup is so long that the clock may have jumped ahead. */
@@ -93,13 +95,14 @@ export function buildStateTags(
   claims: readonly SavedClaim[],
   {
     groups = [],
+    apart = [],
     orderMs,
     isAfterLeap,
     stateTimeMs,
     rekey,
     misdated = [],
     run,
-  }: Pick<Backup, "groups" | "orderMs" | "isAfterLeap" | "stateTimeMs" | "rekey" | "misdated" | "run"> = {},
+  }: Pick<Backup, "groups" | "apart" | "orderMs" | "isAfterLeap" | "stateTimeMs" | "rekey" | "misdated" | "run"> = {},
 ): string[] {
   return [
     ownerTag(owner),
@@ -110,6 +113,7 @@ export function buildStateTags(
     ...claims.flatMap(({ snapshot, origin }) => (origin === undefined ? [] : [`origin=${snapshot}:${origin}`])),
     ...claims.flatMap(({ snapshot, position }) => (position === undefined ? [] : [`position=${snapshot}:${position}`])),
     ...groups.map((group) => `together=${group.map(escapeTagValue).join("+")}`),
+    ...apart.map((key) => `apart=${escapeTagValue(key)}`),
     ...(orderMs === undefined ? [] : [`order=${orderMs}`]),
     ...(isAfterLeap === true ? ["leap"] : []),
     ...(stateTimeMs === undefined ? [] : [`state-of=${stateTimeMs}`]),
@@ -148,6 +152,7 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
       }))
       .filter(({ snapshot }) => present.has(snapshot));
     const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescapeTagValue));
+    const apart = matches(/^apart=(.+)$/).map(([, key = ""]) => unescapeTagValue(key));
     const [, order] = matches(/^order=(\d+)$/)[0] ?? [];
     const [, stateTime] = matches(/^state-of=(\d+)$/)[0] ?? [];
     const [, rekey] = matches(/^rekey=(\w+)$/)[0] ?? [];
@@ -157,6 +162,7 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
     return [
       {
         ...backup,
+        ...(apart.length > 0 && { apart }),
         ...(order !== undefined && { orderMs: Number(order) }),
         ...(tags.includes("leap") && { isAfterLeap: true }),
         ...(stateTime !== undefined && { stateTimeMs: Number(stateTime) }),
@@ -184,6 +190,12 @@ export function containsAllClaims(backup: Backup, keys: readonly string[]): bool
 /** The group of claims and paths in this backup that includes `key`. */
 export function findGroupInBackup({ groups = [] }: Backup, key: string): readonly string[] {
   return groups.find((group) => group.includes(key)) ?? [key];
+}
+
+/** Whether the backup has saved these claims and paths in one pause. Up to release 0.8.0, a group was that of one pod. */
+export function areSavedAtOneMoment(backup: Backup, keys: readonly string[]): boolean {
+  const group = findGroupInBackup(backup, keys[0] ?? "");
+  return keys.length < 2 || keys.every((key) => group.includes(key) && backup.apart?.includes(key) !== true);
 }
 
 export function isOwnedBy(owner: BackupOwner): (backup: Backup) => boolean {

@@ -74,6 +74,11 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     repository,
     members: z.array(groupMemberSchema),
     needsAll: z.boolean(),
+    /**
+     * Other boards save the rest of the application. Before and in its pause, the board writes a byte on channel 2, and the
+     * leader answers with one when all boards have come that far. Release 0.8.0 ignores this.
+     */
+    isJoint: z.boolean().optional(),
     pauseMsMax: z.number(),
   }),
   /** Restores paths. Their current data is kept under a name with the number `aside`. Since 0.7.0. */
@@ -121,7 +126,8 @@ export const jobResultSchemas = {
   list: snapshotListSchema,
   serve: z.object({ address: z.string() }),
   saveClaim: z.object({ ...taken, pausedMs: z.number() }),
-  saveGroup: z.object({ members: z.array(memberOutcome), pausedMs: z.number() }),
+  /** `hasMet`: the leader's last answer to a joint job has arrived during the pause. */
+  saveGroup: z.object({ members: z.array(memberOutcome), pausedMs: z.number(), hasMet: z.boolean().optional() }),
   restorePaths: z.object({ asides: z.array(z.string()) }),
   restoreClaim: z.object({ hadData: z.boolean(), isKept: z.boolean().optional() }),
   saveState: z.object({ snapshot }),
@@ -146,6 +152,9 @@ export class BackupError extends Error {
     this.reason = reason;
   }
 }
+
+/** Resolves when the other boards of a joint job have come as far. */
+export type Meet = () => Promise<void>;
 
 export const encodeJobLine: (value: BackupJob | JobOutcome) => Uint8Array = encodeJsonLine;
 

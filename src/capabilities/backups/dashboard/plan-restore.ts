@@ -5,6 +5,7 @@ import type { RequestSession } from "../../../api/typed-requests.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { formatCount } from "../../../dashboard/state/format-values.ts";
 import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
+import { areSavedAtOneMoment } from "../contract/backup-catalogue.ts";
 import { parsePathKey } from "../contract/path-key.ts";
 import { chooseRestore, type RestoreChoice, type ScheduleBackups } from "../contract/restore/choose-restore.ts";
 import { opensEarlierBackups } from "../contract/restore/open-earlier-backups.ts";
@@ -91,6 +92,9 @@ function listEffects(choice: RestoreChoice, { replacements, deleted, pods }: Pre
     keys.length === 1
       ? `${choice.key} gets ${describeData(choice)}.`
       : `${new Intl.ListFormat("en").format(keys)} are used together, so they all get ${describeData(choice)}.`,
+    ...(areSavedAtOneMoment(choice.backup, keys)
+      ? []
+      : ["This backup has not saved them at one moment, so check that their data fits together."]),
     ...replacements.map(describePresentData),
     ...deleted.map(({ metadata }) => `The claim ${metadata.name} was deleted, and is created again.`),
     ...paths.map(

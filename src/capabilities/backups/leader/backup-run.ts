@@ -7,6 +7,7 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition, withCondition } from "../../../api/meta/condition.ts";
 import { formatTime } from "../../../api/meta/time.ts";
+import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
@@ -51,9 +52,10 @@ import { isCheckDue, isDueByClock, isRetriableFailure, notPrunedReason, type Sco
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 import { snapshotsToForget } from "./retention.ts";
-import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
-import { type SaveOutcome, saveGroup } from "./save-claim.ts";
-import { planSaveGroups, type Source, toClaimSources } from "./sources.ts";
+import { describeApart, describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
+import type { GroupSave, SaveOutcome } from "./save-claim.ts";
+import { saveOnBoards } from "./save-on-boards.ts";
+import { planSaveGroups, type Source, splitOffBoardless, toClaimSources } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
 
@@ -64,6 +66,7 @@ export interface RunContext {
   readonly claims: ObjectCache<PersistentVolumeClaim>;
   readonly volumes: ObjectCache<PersistentVolume>;
   readonly pods: ObjectCache<Pod>;
+  readonly ties: ClaimTies;
   readonly nodes: ObjectCache<Node>;
   readonly namespaces: ObjectCache<Namespace>;
   /** Returns the current version of the schedule. */
@@ -154,6 +157,7 @@ export class BackupRun {
     const entries = new Map<string, BackedUpSource>();
     const saved: SavedClaim[] = [];
     const groups: string[][] = [];
+    const apart: string[] = [];
     // Read before the claims, so that a namespace which is created again meanwhile gets nothing of the deleted one.
     const misdated = Array.from(this.#context.namespaces.values())
       .filter(({ metadata }) => oldestAllowedMs(metadata) > this.#startMs)
@@ -161,7 +165,7 @@ export class BackupRun {
     for (const group of this.#readGroupsToSave()) {
       const keys = group.map(({ key }) => key);
       const isDue = this.#scope === "all" || keys.some((key) => isRetriableFailure(known.get(key)?.reason));
-      const outcomes = isDue ? await this.#saveGroup(session, group, earlier, known) : undefined;
+      const { outcomes, whyApart } = isDue ? await this.#saveGroup(session, group, earlier, known) : {};
       for (const key of keys) {
         const outcome = outcomes?.get(key);
         const entry =
@@ -169,7 +173,11 @@ export class BackupRun {
             ? known.get(key)
             : this.#buildStatusEntry(outcome, findNewestBackup(earlier, key), known.get(key));
         if (entry !== undefined) entries.set(key, entry);
-        if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
+        if (outcome === undefined || outcome instanceof BackupError) continue;
+        saved.push(outcome.saved);
+        if (whyApart === undefined) continue;
+        apart.push(key);
+        entries.set(key, { ...entry, message: describeApart(whyApart) });
       }
       if (isDue && keys.length > 1) groups.push(keys);
     }
@@ -180,6 +188,7 @@ export class BackupRun {
       const labels = this.#snapshotLabels(
         buildStateTags(this.#owner, saved, {
           groups,
+          apart,
           rekey,
           misdated,
           run: this.#classifyRun(earlier),
@@ -232,24 +241,22 @@ export class BackupRun {
 
   /** Yields the groups to save. Rereads each group's claims first, because the run may have begun hours ago. */
   *#readGroupsToSave(): Iterable<Source[]> {
-    const { claims, volumes, pods } = this.#context;
+    const { claims, volumes, pods, ties } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
-    const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()) };
+    const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()), ties };
     for (const planned of planSaveGroups(this.#schedule.spec, objects)) {
       const present = planned.flatMap((source): Source[] => {
         if (source.type === "path") return [source];
         const claim = claims.get(source.key);
         return claim === undefined ? [] : toClaimSources(claim, volumeNamed);
       });
-      yield* Map.groupBy(present, ({ board }) => board).values();
+      yield* splitOffBoardless(present);
     }
   }
 
   async #saveGroup(session: RepositorySession, group: readonly Source[], earlier: readonly Backup[], known: Entries) {
     const { spec, metadata } = this.#schedule;
     await this.#reportStep(`saving ${group.map(({ key }) => describeClaimOrPath(key)).join(", ")}`);
-    const node = this.#context.nodes.get(group[0]?.board ?? "");
-    const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
     const members = group.map((source) => {
       const last = findNewestBackup(earlier, source.key)?.saved;
       // Fall back on the schedule's status, because the last backup may be unreadable at the moment.
@@ -264,9 +271,17 @@ export class BackupRun {
     // A retry saves the whole group or nothing. Otherwise it would pause pods hourly and crowd out older backups.
     const failed = members.filter(({ source }) => isRetriableFailure(known.get(source.key)?.reason));
     const needsAll = this.#scope === "rest" && failed.length < members.length;
-    const due = needsAll && isOlderBoard ? failed : members;
     const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
-    return saveGroup(session, { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths });
+    const parts = Array.from(
+      Map.groupBy(members, ({ source }) => source.board ?? ""),
+      ([board, own]): GroupSave => {
+        const node = this.#context.nodes.get(board);
+        const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
+        const due = needsAll && isOlderBoard ? own.filter((member) => failed.includes(member)) : own;
+        return { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths };
+      },
+    );
+    return saveOnBoards(session, parts);
   }
 
   #buildStatusEntry(

@@ -8,6 +8,7 @@ import {
   type JobResult,
   jobOutcomeSchema,
   jobResultSchemas,
+  type Meet,
   readJobLine,
 } from "../contract/backup-jobs.ts";
 
@@ -18,8 +19,8 @@ export interface FinishedJob<Job extends BackupJob> extends Disposable {
   readonly ended: Promise<unknown>;
 }
 
-/** The bytes that a job reads. */
-export type JobInput = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+/** The bytes that a job reads, or the answer to each meeting of a joint job. */
+export type JobInput = Iterable<Uint8Array> | AsyncIterable<Uint8Array> | Meet;
 
 /** Runs a job on a board. Disposing of the result ends the stream. Throws `BackupError` or the abort reason. */
 export async function runJob<Job extends BackupJob>(
@@ -34,7 +35,7 @@ export async function runJob<Job extends BackupJob>(
     stream = await boards.open(node, { type: "backup" }, signal);
     // Ignores write errors: a board that refuses the job stops reading, and sends the cause in its answer.
     sendJob(stream, job, input).catch(() => {});
-    const [output, outcome] = await Promise.all([readJobOutput(stream), readJobOutcome(stream)]);
+    const [output, outcome] = await Promise.all([readJobOutput(stream, input), readJobOutcome(stream)]);
     if (outcome.type === "failed") throw new BackupError(outcome.reason, outcome.message);
     const result = jobResultSchemas[job.type].parse(outcome.result) as JobResult<Job["type"]>;
     return { result, output, ended: stream.ended, [Symbol.dispose]: () => stream?.close() };
@@ -57,13 +58,18 @@ export function boardOfflineError(node: string): BackupError {
 async function sendJob(stream: BoardStream, job: BackupJob, input: JobInput): Promise<void> {
   await stream.write(0, encodeJobLine(job));
   stream.finish(0);
+  if (typeof input === "function") return;
   for await (const part of input) await stream.write(2, part);
   stream.finish(2);
 }
 
-async function readJobOutput(stream: BoardStream): Promise<Uint8Array[]> {
+async function readJobOutput(stream: BoardStream, input: JobInput): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = [];
-  for await (const part of stream.read(2)) parts.push(part);
+  for await (const part of stream.read(2)) {
+    if (typeof input !== "function") parts.push(part);
+    // A board that has stopped waiting may have ended the stream. Its outcome says so.
+    else await input().then(() => stream.write(2, part).catch(() => {}));
+  }
   return parts;
 }
 

@@ -4,6 +4,7 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
+import { Lazy } from "../../../lib/lazy.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
 import type { SnapshotList } from "../contract/backup-catalogue.ts";
@@ -24,7 +25,7 @@ export class RepositorySession implements Disposable {
   readonly #opened = new DisposableStack();
   /** Aborts jobs when the repository board disconnects. Otherwise restic would retry for 15 minutes. */
   readonly #repositoryBoardLost = new AbortController();
-  #served: Repository | undefined;
+  #served: Lazy<Repository> | undefined;
 
   private constructor(repositoryBoard: string, repository: Repository, ports: JobPorts, signal: AbortSignal) {
     this.repositoryBoard = repositoryBoard;
@@ -77,12 +78,12 @@ export class RepositorySession implements Disposable {
   async #repositoryForOtherBoards(): Promise<Repository> {
     const repository = this.#repository;
     if (!repository.address.startsWith("/")) return repository;
-    if (this.#served === undefined) {
+    this.#served ??= new Lazy(async () => {
       const job = await runJob(this.#ports.boards, this.repositoryBoard, { type: "serve", repository }, this.#signal);
-      this.#served = { ...repository, address: this.#opened.use(job).result.address };
       void job.ended.then(() => this.#repositoryBoardLost.abort(boardOfflineError(this.repositoryBoard)));
-    }
-    return this.#served;
+      return { ...repository, address: this.#opened.use(job).result.address };
+    });
+    return this.#served.get();
   }
 
   async #runJobOnBoard<Type extends BackupJob["type"]>(

@@ -13,6 +13,10 @@ export function summarizeSaveFailures(entries: Entries): BackupError | undefined
   return new BackupError(claimsFailedReason, `${describeClaimOrPath(key)} was not saved${more}: ${message}`);
 }
 
+export function describeApart(cause: string): string {
+  return `its backup is not from one moment with the rest of its application, because ${cause}`;
+}
+
 export function describeSuccessfulRun(entries: Entries): string {
   const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined);
   const saved = Array.from(entries).filter(([, { reason }]) => reason === undefined);
@@ -24,6 +28,8 @@ export function describeSuccessfulRun(entries: Entries): string {
   const [first] = left;
   if (first !== undefined)
     parts.push(`${first[0]}${left.length > 1 ? ` and ${left.length - 1} more are` : " is"} not: ${first[1].message}`);
+  const apart = saved.find(([, { message }]) => message !== undefined);
+  if (apart !== undefined) parts.push(`${apart[0]}: ${apart[1].message}`);
   const [key, entry] = Array.from(entries).find(([, { formerBackups }]) => formerBackups !== undefined) ?? [];
   const [former] = entry?.formerBackups ?? [];
   if (former !== undefined)

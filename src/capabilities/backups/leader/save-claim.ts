@@ -5,7 +5,13 @@ import { isWithin } from "../../../lib/is-within.ts";
 import { copyEmptyAnnotation, getCopySettings } from "../../volumes/contract/copy-settings.ts";
 import { isDataBehind } from "../../volumes/contract/data-instances.ts";
 import type { SavedClaim } from "../contract/backup-catalogue.ts";
-import { BackupError, type GroupMember, type JobResult, type SnapshotLabels } from "../contract/backup-jobs.ts";
+import {
+  BackupError,
+  type GroupMember,
+  type JobResult,
+  type Meet,
+  type SnapshotLabels,
+} from "../contract/backup-jobs.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { formatPathRestoreCommand } from "../contract/saved-paths.ts";
@@ -32,9 +38,18 @@ export interface GroupSave {
   readonly isOlderBoard: boolean;
   /** True if empty paths may be saved. The schedule's `copyEmptyAnnotation` sets it: paths have no annotations. */
   readonly allowsEmptyPaths: boolean;
+  /** Set if other boards save the rest of the group in the same pause. */
+  readonly meet?: Meet;
 }
 
-export type SaveOutcome = { readonly saved: SavedClaim; readonly pausedMs: number } | BackupError;
+export interface SavedSource {
+  readonly saved: SavedClaim;
+  readonly pausedMs: number;
+  /** Whether the pause has lasted until the group's other boards had paused too. */
+  readonly hasMet: boolean;
+}
+
+export type SaveOutcome = SavedSource | BackupError;
 
 /** Saves a group, and returns the outcomes by key. With `needsAll`, skipped members have none. Rejects if aborted. */
 export async function saveGroup(session: RepositorySession, order: GroupSave): Promise<Map<string, SaveOutcome>> {
@@ -61,6 +76,7 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
       outcomes.set(source.key, {
         saved: { claim: source.key, snapshot, files, bytes, origin, position },
         pausedMs: result.pausedMs,
+        hasMet: result.hasMet === true,
       });
     }
   }
@@ -72,11 +88,13 @@ async function runSaveJob(
   session: RepositorySession,
   board: string,
   members: GroupMember[],
-  { spec, needsAll }: GroupSave,
+  { spec, needsAll, meet, isOlderBoard }: GroupSave,
 ): Promise<JobResult<"saveGroup">> {
   const pauseMsMax = spec.maxPauseSeconds * 1_000;
   const [first] = members;
   try {
+    if (meet !== undefined && !isOlderBoard)
+      return await session.runJob(board, { type: "saveGroup", members, needsAll, pauseMsMax, isJoint: true }, meet);
     if (members.length > 1 || first?.type !== "claim")
       return await session.runJob(board, { type: "saveGroup", members, needsAll, pauseMsMax });
     const { pausedMs, ...taken } = await session.runJob(board, { ...first, type: "saveClaim", pauseMsMax });

@@ -12,6 +12,7 @@ import { type Controller, done, type Outcome } from "../../../client/controller.
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
+import { cacheClaimTies } from "../../../controllers/cached-claim-ties.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
@@ -49,6 +50,7 @@ export function backupScheduleController(
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
   const pods = informers.for(podResource);
+  const ties = cacheClaimTies(informers);
   const nodes = informers.for(nodeResource);
   const namespaces = informers.for(namespaceResource);
   const secrets = informers.for(secretResource);
@@ -104,6 +106,7 @@ export function backupScheduleController(
     };
     const runContext = {
       ...caches,
+      ties,
       client,
       clock,
       ports,

@@ -1,9 +1,10 @@
-/** Groups a schedule's claims and paths. Those that pods use together are saved at the same moment. Pure. */
+/** Groups a schedule's claims and paths. Those of one application are saved at the same moment. Pure. */
 
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
+import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
@@ -37,13 +38,14 @@ export interface FleetObjects {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly volumeNamed: (name: string) => PersistentVolume | undefined;
   readonly pods: readonly Pod[];
+  readonly ties: ClaimTies;
 }
 
-/** Groups the claims and paths to save. Groups are sorted by board, so that they share restic's cache. */
+/** Groups the claims and paths to save. A group may lie on several boards. Groups are sorted by board, so that they share restic's cache. */
 export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects): Source[][] {
-  const { pods } = objects;
+  const { pods, ties } = objects;
   const [claims, paths] = selectClaimsAndPaths(spec, objects);
-  let groups: Source[][] = [...splitIntoClaimGroups(claims, namespacedClaimName, pods), ...paths.map((path) => [path])];
+  let groups: Source[][] = [...splitIntoClaimGroups(claims, namespacedClaimName, ties), ...paths.map((path) => [path])];
   // Merge each host path's group with the groups of the other data that its pods use.
   for (const pod of paths.length === 0 ? [] : pods) {
     const uses = listDataKeys(pod);
@@ -52,9 +54,14 @@ export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects):
   }
   const groupSortKey = ([first]: readonly Source[]) => `${first?.board ?? ""} ${first?.key}`;
   return groups
-    .flatMap((group) => Array.from(Map.groupBy(group, ({ board }) => board).values()))
+    .flatMap(splitOffBoardless)
     .map((group) => group.toSorted((one, other) => (one.key < other.key ? -1 : 1)))
     .sort((one, other) => (groupSortKey(one) < groupSortKey(other) ? -1 : 1));
+}
+
+/** Claims without a board cannot be saved, and must not hold the others back. */
+export function splitOffBoardless(group: readonly Source[]): Source[][] {
+  return Array.from(Map.groupBy(group, ({ board }) => board === undefined).values());
 }
 
 function selectClaimsAndPaths(

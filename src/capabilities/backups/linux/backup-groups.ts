@@ -9,7 +9,7 @@ import { isWithin } from "../../../lib/is-within.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { writableHostPath } from "../../volumes/contract/host-paths.ts";
 import type { DataToPause, VolumeAccess } from "../../volumes/contract/volume-access.ts";
-import { BackupError, type GroupMember, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
+import { BackupError, type GroupMember, type JobOf, type JobResult, type Meet } from "../contract/backup-jobs.ts";
 import { readPositionText, requireVolumeDirectory } from "./backup-volumes.ts";
 import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./restic/board-paths.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
@@ -26,6 +26,7 @@ export async function saveGroup(
   restic: Restic,
   job: JobOf<"saveGroup">,
   volumes: VolumeAccess,
+  meet?: Meet,
 ): Promise<JobResult<"saveGroup">> {
   const members: MemberOutcome[] = job.members.map(() => ({ type: "leftOut" }));
   const ready = [];
@@ -38,8 +39,9 @@ export async function saveGroup(
   }
   if (job.needsAll && ready.length < members.length) return { members, pausedMs: 0 };
   const toPause = ready.flatMap(listDataToPause);
-  const { outcomes, pausedMs } = await saveVolumes(restic, ready, {
+  const { outcomes, pausedMs, hasMet } = await saveVolumes(restic, ready, {
     ...job,
+    meet,
     whilePaused: (lastPass) => volumes.runWhilePaused(toPause, lastPass),
   });
   for (const [{ index, type, directory, origin, position }, outcome] of outcomes) {
@@ -51,7 +53,7 @@ export async function saveGroup(
     if (type === "claim" && hasChanges) await volumes.directories.countStep(directory);
     members[index] = { type: "saved", ...saved, origin, position };
   }
-  return { members, pausedMs };
+  return { members, pausedMs, hasMet };
 }
 
 /** Fetches all paths, then replaces them, keeping their old data aside. Throws `BackupError`. */

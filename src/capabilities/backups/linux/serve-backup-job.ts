@@ -16,6 +16,7 @@ import {
   encodeJobLine,
   type JobOutcome,
   type JobResult,
+  type Meet,
   readJobLine,
 } from "../contract/backup-jobs.ts";
 import { restorePaths, saveGroup } from "./backup-groups.ts";
@@ -81,6 +82,14 @@ async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: Abo
     await new Promise((resolve) => signal.addEventListener("abort", resolve));
 }
 
+function meetThrough(stream: JobStream): Meet {
+  const answers = stream.read(2)[Symbol.asyncIterator]();
+  return async () => {
+    await stream.write(2, Uint8Array.of(1));
+    if ((await answers.next()).done === true) throw new Error("the leader has ended the job");
+  };
+}
+
 async function executeJob(
   board: BackupBoard,
   job: BackupJob,
@@ -112,7 +121,7 @@ async function executeJob(
     case "saveClaim":
       return await saveClaim(restic, job, board.volumes);
     case "saveGroup":
-      return await saveGroup(restic, job, board.volumes);
+      return await saveGroup(restic, job, board.volumes, job.isJoint === true ? meetThrough(stream) : undefined);
     case "restorePaths":
       return await restorePaths(restic, job, board.volumes, signal);
     case "restoreClaim":

@@ -4,8 +4,10 @@ import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
+import { storageClassResource } from "../../../api/kinds/storage/storage-class.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../api/kinds/volume-move.ts";
 import { objectPath } from "../../../api/resource-path.ts";
+import { workloadResources } from "../../../api/rules/workload-kinds.ts";
 import { askEveryMs, list, patch, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -13,8 +15,9 @@ import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard, type VolumeFlags } from "../contract/claim-operations.ts";
-import { findSiblingClaims, joinClaimNames, type PlacedClaim } from "../contract/claim-siblings.ts";
-import type { FleetState } from "../contract/moves/fleet-state.ts";
+import { findTiedClaims, type PlacedClaim } from "../contract/claim-siblings.ts";
+import { type FleetState, type Member, nameOf } from "../contract/moves/fleet-state.ts";
+import { listMovingVolumes } from "../contract/moves/moving-volumes.ts";
 import { isStatusOf } from "../contract/moves/plan-move.ts";
 import { formatMoveReason } from "../contract/volume-names.ts";
 import { releaseClaim } from "../contract/without-pods.ts";
@@ -26,6 +29,8 @@ export interface MoveFlags extends VolumeFlags {
   readonly to: string;
   /** Sends the whole volume as an archive through a voter, while the pods are stopped. */
   readonly archive: boolean;
+  /** Leaves the claims of the application's other pods where they are. */
+  readonly only?: boolean;
 }
 
 /** The time for an election, and for the cleanup after an archive. */
@@ -56,8 +61,9 @@ export async function moveVolume(
     return moveVolume(session, name, flags, transfer);
   }
   await requireReady(session, to);
-  const group = [own, ...(await findSiblingClaims(session, claim))];
-  for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
+  const { siblings, companions } = await findTiedClaims(session, claim);
+  const group = [own, ...siblings];
+  for (const { claim: arrived } of [...group, ...companions].filter(({ board }) => board === to)) {
     // Releases a claim that is still held because a command that carried out the move itself was killed.
     if (arrived.metadata.annotations?.[holdAnnotation] === formatMoveReason(to)) await releaseClaim(session, arrived);
   }
@@ -66,10 +72,32 @@ export async function moveVolume(
   const online = (await list(session, nodeResource)).filter(isNodeReady).map(({ metadata }) => metadata.name);
   const moving = group.filter(({ board }) => board !== to && (board === own.board || online.includes(board)));
   const others = moving.filter((one) => one !== own);
-  if (others.length > 0) session.io.err(`also moving ${joinClaimNames(others)}, which the same pods use\n`);
-  // An order takes along the other claims on the same board.
-  for (const [first] of Map.groupBy(moving, ({ board }) => board).values())
-    if (first !== undefined) requireMoved(await moveGroup(session, first, flags, transfer));
+  if (others.length > 0) session.io.err(`also moving ${joinNames(others)}, which the same pods use\n`);
+  if (own.board !== to && companions.some(({ board }) => board === own.board))
+    await printCompanions(session, own, group, flags);
+  // An order takes along the other claims on the same board. From a further board, only those of the same pods come.
+  for (const [first] of Map.groupBy(moving, ({ board }) => board).values()) {
+    if (first === undefined) continue;
+    requireMoved(await moveGroup(session, first, first === own ? flags : { ...flags, only: true }, transfer));
+  }
+}
+
+async function printCompanions(session: ObjectSession, own: PlacedClaim, group: readonly Member[], flags: MoveFlags) {
+  const fleet = await readNamespace(session, own.claim.metadata.namespace);
+  const { moving, staying } = listMovingVolumes(fleet, own.volume, flags);
+  const along = moving.filter((member) => !group.some((one) => nameOf(one) === nameOf(member)));
+  if (along.length > 0)
+    session.io.err(
+      `also moving ${joinNames(along)}, which the same application uses; with --only, that stays on ${own.board}\n`,
+    );
+  if (staying.length > 0 && flags.only !== true)
+    session.io.err(
+      `Warning: ${joinNames(staying)} of the same application stays on ${own.board}, because ${flags.to} does not suit its pods or its volume\n`,
+    );
+}
+
+function joinNames(members: readonly Member[]): string {
+  return members.map(nameOf).join(", ");
 }
 
 /** Whether `volume` has an order that has not ended, and that moves the claim. */
@@ -94,7 +122,8 @@ function requireMoved(status: MoveStatus | undefined): void {
 async function moveGroup(session: ObjectSession, placed: PlacedClaim, flags: MoveFlags, transfer: TransferArchive) {
   const { name, resourceVersion: id = "" } = placed.volume.metadata;
   const { to, force } = flags;
-  const order: MoveOrder = { id, to, force, archive: flags.archive ? "Always" : "IfNeeded", paused: false };
+  const archive = flags.archive ? "Always" : "IfNeeded";
+  const order: MoveOrder = { id, to, force, archive, paused: false, ...(flags.only === true && { only: true }) };
   if (await orderMove(session, name, order).catch(ignoreForbidden)) return watchMove(session, placed, order);
   const local = new LocalOrders(session, transfer);
   const printer = new ProgressPrinter(session.io);
@@ -118,7 +147,7 @@ async function orderMove(session: ObjectSession, name: string, order: MoveOrder)
       path: objectPath(persistentVolumeResource, { name }),
       query: { fieldValidation: "Ignore" },
       contentType: "application/merge-patch+json",
-      body: { spec: { move: { ...order, drain: null } } },
+      body: { spec: { move: { only: null, ...order, drain: null } } },
     }),
   );
   return persistentVolumeResource.schema.parse(written).spec.move?.id === order.id;
@@ -142,12 +171,14 @@ function watchMove(session: ObjectSession, { claim, volume, board }: PlacedClaim
 }
 
 async function readNamespace(session: ObjectSession, namespace: string | undefined): Promise<FleetState> {
+  const listings = workloadResources.map((resource) => list(session, resource, {}, namespace).catch(ignoreForbidden));
+  const workloads = (await Promise.all(listings)).flatMap((each) => each || []);
   return {
     volumes: await list(session, persistentVolumeResource),
     nodes: await list(session, nodeResource),
     claims: await list(session, persistentVolumeClaimResource, {}, namespace),
     pods: await list(session, podResource, {}, namespace),
-    classes: [],
-    workloads: [],
+    classes: (await list(session, storageClassResource).catch(ignoreForbidden)) || [],
+    workloads,
   };
 }

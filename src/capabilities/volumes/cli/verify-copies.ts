@@ -7,7 +7,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
-import { type BoundClaim, findSiblingClaims } from "../contract/claim-siblings.ts";
+import { type BoundClaim, findTiedClaims } from "../contract/claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports, unreadableReportText } from "../contract/copy-report.ts";
 import { isTooOldToVerifyCopies } from "../contract/copy-verification.ts";
@@ -36,7 +36,8 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
   const keepers = getCopyPlan(volume)?.keepers ?? [];
   if (keepers.length === 0) throw new UsageError(`${name} has no copy: see \`bramble volume status\``);
   await requireReady(session, board);
-  const siblings = await findSiblingClaims(session, claim);
+  const tied = await findTiedClaims(session, claim);
+  const siblings = [...tied.siblings, ...tied.companions];
   const question = { claim: `${name} -n ${claim.metadata.namespace}`, volume, siblings, id: String(io.nowMs()) };
   io.err(`comparing ${name} on ${board} with ${keepers.join(" and ")}, while its pods run\n`);
   let areSound = true;

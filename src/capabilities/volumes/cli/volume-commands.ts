@@ -73,6 +73,7 @@ export function addVolumeCommands(
       "send it through a voter, with the pods stopped meanwhile; needs no tunnel between the boards",
       false,
     )
+    .option("--only", "leave the claims of the application's other services on their board", false)
     .option("--force", forceText, false)
     .action(async (claim: string, flags: Flags & MoveFlags) =>
       moveVolume(

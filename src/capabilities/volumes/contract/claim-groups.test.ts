@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { makePod } from "../../../../test/support/client/objects.ts";
-import { listClaimGroup, splitIntoClaimGroups } from "./claim-groups.ts";
+import { findClaimTies } from "../../../api/rules/applications/claim-ties.ts";
+import { splitIntoClaimGroups } from "./claim-groups.ts";
 
 function podWith(namespace: string, ...claims: string[]) {
   const volumes = claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
@@ -9,13 +10,8 @@ function podWith(namespace: string, ...claims: string[]) {
 
 const pods = [podWith("shop", "logs", "files"), podWith("shop", "db", "files"), podWith("farm", "db", "photos")];
 
-it("connects claims through a chain of pods, within one namespace", () => {
-  expect(listClaimGroup({ namespace: "shop", name: "db" }, pods)).toEqual(["db", "files", "logs"]);
-  expect(listClaimGroup({ namespace: "shop", name: "photos" }, pods)).toEqual(["photos"]);
-});
-
 it("splits claims into groups, also if the claim that connects them is left out", () => {
   const nameOf = (key: string) => ({ namespace: key.slice(0, 4), name: key.slice(5) });
-  const groups = splitIntoClaimGroups(["shop/logs", "farm/db", "shop/db", "shop/unused"], nameOf, pods);
+  const groups = splitIntoClaimGroups(["shop/logs", "farm/db", "shop/db", "shop/unused"], nameOf, findClaimTies(pods));
   expect(groups).toEqual([["shop/logs", "shop/db"], ["farm/db"], ["shop/unused"]]);
 });

@@ -1,10 +1,11 @@
 /**
- * Claims form a *group* if one pod uses them, or a chain of pods does. A group must be on one board, and its data is
- * consistent only if all of it is from the same moment.
+ * Groups claims by their ties (`api/rules/applications/claim-ties.ts`). A claim's *siblings* must be on its board, because
+ * the same pods use them. Its *companions* are the other claims of its application, whose data must be from the same moment.
  */
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
+import { type ClaimTies, findClaimTies } from "../../../api/rules/applications/claim-ties.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 
 export interface ClaimName {
@@ -12,51 +13,44 @@ export interface ClaimName {
   readonly name: string;
 }
 
-/**
- * Returns the sorted names of the claim's group: itself and all claims linked to it by shared pods. `pods` may be of
- * any namespace, and finished ones count too. The claim of an ephemeral volume is never grouped.
- */
-export function listClaimGroup({ namespace, name }: ClaimName, pods: readonly Pod[]): readonly string[] {
-  const uses = pods.filter(({ metadata }) => metadata.namespace === namespace).map(nonEphemeralClaimNames);
-  const group = new Set([name]);
-  // The loop also visits the names that it adds.
-  for (const member of group) {
-    for (const other of uses.filter((names) => names.includes(member)).flat()) group.add(other);
-  }
-  return [...group].sort();
-}
+/** Looks up the volume of a claim in the same namespace. */
+type VolumeOf = (claim: string) => PersistentVolume | undefined;
 
-/** Splits `claims` into groups that share pods, keeping their order. Unlisted claims can link groups too. */
-export function splitIntoClaimGroups<T>(
-  claims: readonly T[],
-  nameOf: (claim: T) => ClaimName,
-  pods: readonly Pod[],
-): T[][] {
-  const keyOf = (claim: ClaimName) => `${claim.namespace}/${listClaimGroup(claim, pods)[0]}`;
+const findTiesOfPods = memoize((pods: readonly Pod[]) => findClaimTies(pods));
+
+/** Splits `claims` into the groups that must be from one moment, keeping their order. Unlisted claims can link groups too. */
+export function splitIntoClaimGroups<T>(claims: readonly T[], nameOf: (claim: T) => ClaimName, ties: ClaimTies): T[][] {
+  const keyOf = (claim: ClaimName) => `${claim.namespace}/${ties.ofOneMoment(claim)[0]}`;
   return [...Map.groupBy(claims, (claim) => keyOf(nameOf(claim))).values()];
 }
 
+/** Lists the other claims that must be on the claim's board, whether or not a pod runs. */
+export function findSiblingClaimNames(claim: ClaimName, ties: ClaimTies, volumeOf: VolumeOf): readonly string[] {
+  if (ties.isUsed(claim)) return ties.onOneBoard(claim).filter((name) => name !== claim.name);
+  return listRecordedGroup(claim, ties, volumeOf);
+}
+
 /**
- * Lists the other claims of the same pods. A claim without pods stays in the group that its copy plan records, as the
- * pods may be restarting or belong to a CronJob. `volumeOf` looks up a claim of the same namespace.
+ * Lists the siblings that the present pods need. Only they can keep a copy from being promoted: a database does not wait
+ * for the claim of its nightly dump. A claim without pods keeps the siblings that its copy plan records.
  */
-export function findSiblingClaimNames(
+export function findNeededClaimNames(
   claim: ClaimName,
   pods: readonly Pod[],
-  volumeOf: (claim: string) => PersistentVolume | undefined,
+  ties: ClaimTies,
+  volumeOf: VolumeOf,
 ): readonly string[] {
-  const used = new Set(
-    pods.filter(({ metadata }) => metadata.namespace === claim.namespace).flatMap(nonEphemeralClaimNames),
-  );
-  if (used.has(claim.name)) return listClaimGroup(claim, pods).filter((name) => name !== claim.name);
+  const present = findTiesOfPods(pods);
+  const names = findSiblingClaimNames(claim, present, volumeOf);
+  return ties.isUsed(claim) ? names.filter((name) => ties.onOneBoard(claim).includes(name)) : names;
+}
+
+/** A claim that nothing uses stays with the unused claims of its copy plan, as pods without a workload may come again. */
+function listRecordedGroup(claim: ClaimName, ties: ClaimTies, volumeOf: VolumeOf): readonly string[] {
   const planOf = (name: string) => {
     const volume = volumeOf(name);
     return volume && getCopyPlan(volume);
   };
   const agrees = (name: string) => planOf(name) === undefined || planOf(name)?.group?.claims.includes(claim.name);
-  return planOf(claim.name)?.group?.claims.filter((name) => !used.has(name) && agrees(name)) ?? [];
-}
-
-function nonEphemeralClaimNames(pod: Pod): readonly string[] {
-  return claimsOfPod(pod).flatMap(({ name, isEphemeral }) => (isEphemeral ? [] : [name]));
+  return planOf(claim.name)?.group?.claims.filter((name) => !ties.isUsed({ ...claim, name }) && agrees(name)) ?? [];
 }

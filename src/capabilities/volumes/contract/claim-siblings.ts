@@ -1,4 +1,4 @@
-/** Finds the other claims of a claim's pods, which are promoted and moved with it. */
+/** Finds the other claims of a claim's pods and of its application, which are promoted and moved with it. */
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -6,6 +6,7 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { readClaimTies } from "../../../api/rules/applications/read-claim-ties.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { list, type RequestSession } from "../../../api/typed-requests.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
@@ -20,11 +21,18 @@ export interface PlacedClaim extends BoundClaim {
   readonly board: string;
 }
 
-/** Returns the other claims of the same pods, but only those whose volumes Bramble has created. */
-export async function findSiblingClaims(
+/** Only claims whose volumes Bramble has created, on any board. */
+export interface TiedClaims {
+  /** The other claims of the same pods, which must be on the same board. */
+  readonly siblings: readonly PlacedClaim[];
+  /** The application's remaining claims, whose data must be from the same moment. */
+  readonly companions: readonly PlacedClaim[];
+}
+
+export async function findTiedClaims(
   session: RequestSession,
   { metadata }: PersistentVolumeClaim,
-): Promise<PlacedClaim[]> {
+): Promise<TiedClaims> {
   const { name, namespace = "default" } = metadata;
   const pods = (await list(session, podResource, {}, namespace)).filter((pod) => !isPodFinished(pod));
   const claims = await list(session, persistentVolumeClaimResource, {}, namespace);
@@ -35,9 +43,11 @@ export async function findSiblingClaims(
     const board = volume?.metadata.labels?.[boardLabel];
     return claim && volume && board !== undefined ? { claim, volume, board } : undefined;
   };
-  return findSiblingClaimNames({ namespace, name }, pods, (other) => findPlacedClaim(other)?.volume).flatMap(
-    (one) => findPlacedClaim(one) ?? [],
-  );
+  const ties = await readClaimTies(session.request, namespace, [...pods, ...claims, ...volumes]);
+  const siblings = findSiblingClaimNames({ namespace, name }, ties, (other) => findPlacedClaim(other)?.volume);
+  const companions = ties.ofOneMoment({ namespace, name }).filter((one) => one !== name && !siblings.includes(one));
+  const place = (names: readonly string[]) => names.flatMap((one) => findPlacedClaim(one) ?? []);
+  return { siblings: place(siblings), companions: place(companions) };
 }
 
 /** Returns a warning if the claim gets its data on `board`, while its pods need a claim on another board. */
@@ -46,7 +56,7 @@ export async function describeSplitClaimGroup(
   claim: PersistentVolumeClaim,
   board: string,
 ): Promise<string | undefined> {
-  const siblings = await findSiblingClaims(session, claim);
+  const { siblings } = await findTiedClaims(session, claim);
   const other = siblings.find((sibling) => sibling.board !== board)?.board;
   if (other === undefined) return undefined;
   const names = joinClaimNames(siblings.filter((sibling) => sibling.board === other));

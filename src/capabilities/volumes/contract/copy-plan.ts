@@ -47,7 +47,7 @@ const copyPlanSchema = z.object({
   takeover: z
     .object({ from: z.string().optional(), along: names.optional(), epochs: z.record(z.string(), z.int()).optional() })
     .optional(),
-  /** The other claims of the same pods, and the boards that receive all these volumes together. */
+  /** The other claims of the same pods and application, and the boards that receive all these volumes together. */
   group: z.object({ claims: names, keepers: names }).optional(),
   /**
    * The current stage. `held`: a command replaces or reads the data, so nothing is copied. `lastPass`: the pods have

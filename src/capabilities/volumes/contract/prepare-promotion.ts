@@ -1,4 +1,4 @@
-/** Promotes the copies of a pod's claims, for `bramble volume promote` and for the dashboard. */
+/** Promotes the copies of an application's claims, for `bramble volume promote` and for the dashboard. */
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -13,7 +13,7 @@ import { poll } from "../../../lib/poll.ts";
 import { describeLostChanges, listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
 import { OptionNeededError, readVolumeAndBoard } from "./claim-operations.ts";
-import { type BoundClaim, findSiblingClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
+import { type BoundClaim, findTiedClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "./copy-plan.ts";
 import { areFromSameMoment, hasUnreadableReport, readCopyReports, unreadableReportText } from "./copy-report.ts";
 import { isDataBehind, isPositionUnknown } from "./data-instances.ts";
@@ -78,8 +78,12 @@ export async function preparePromotion(
   requireUnblocked({ claim, volume });
   const overview = (await readOverview(session)).claims ?? [];
   const own = await readGroupMember(session, { claim, volume, board }, overview);
-  const placed = (await findSiblingClaims(session, claim)).filter((sibling) => sibling.board === board);
-  const siblings = await Promise.all(placed.map((sibling) => readGroupMember(session, sibling, overview)));
+  const tied = await findTiedClaims(session, claim);
+  const readMembers = (placed: readonly PlacedClaim[]) =>
+    Promise.all(placed.filter((one) => one.board === board).map((one) => readGroupMember(session, one, overview)));
+  const needed = await readMembers(tied.siblings);
+  const companions = await readMembers(tied.companions);
+  const siblings = [...needed, ...companions.filter((one) => getCopyPlan(one.volume) !== undefined)];
   const isLost = [own, ...siblings].some((member) => member.isLost);
   const hasArrived = !isLost && siblings.length > 0 && (getCopyPlan(volume)?.epoch ?? 1) > 1;
   const asksForNoOther = flags.to === undefined ? !flags.force || own.copies.length === 0 : flags.to === board;
@@ -104,10 +108,12 @@ export async function preparePromotion(
   }
   await checkUnseenStandby(session, volume, flags);
   const along = siblings.filter((sibling) => findCopyOnBoard(sibling, to) !== undefined);
-  const left = siblings.filter((sibling) => !along.includes(sibling));
+  const left = needed.filter((sibling) => !along.includes(sibling));
   const members = [own, ...along];
   for (const member of members) requirePromotable(session, member, to, flags);
   await printSiblingClaims(session, own, along, left, to);
+  for (const companion of companions.filter((one) => !along.includes(one)))
+    io.err(describeCompanionLeft(companion, to));
   io.out(
     isDataBehind(claim) ? describeDataBehind(claim, board) : describePromotionLoss(own.known, copy, board, io.nowMs()),
   );
@@ -210,7 +216,9 @@ async function printSiblingClaims(
     const moment = areFromSameMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
       ? "The copies show one moment."
       : "The copies may be from different moments, so check that their data fits together.";
-    io.out(`${own.name} is promoted together with ${joinClaimNames(along)}, which the same pods use. ${moment}\n`);
+    io.out(
+      `${own.name} is promoted together with ${joinClaimNames(along)}, which the same application uses. ${moment}\n`,
+    );
   }
   for (const { name, claim, volume, isLost } of left) {
     if (getCopyPlan(volume)?.takeover?.from === to && !reports.get(volume.metadata.name)?.isMissing) {
@@ -224,6 +232,14 @@ async function printSiblingClaims(
       `Warning: the same pods use ${name}, which has no copy on ${to}. They start when it is there, too: \`${command} -n ${claim.metadata.namespace}\`\n`,
     );
   }
+}
+
+function describeCompanionLeft({ name, claim, board, copies: [copy], isLost }: Member, to: string): string {
+  const warning = `Warning: the same application uses ${name}, which has no copy on ${to}. It stays on ${board}, so its data is from another moment`;
+  const named = `${name} -n ${claim.metadata.namespace}`;
+  const command =
+    copy === undefined ? `backup restore claim ${named} --to ${to} --only --force` : `volume promote ${named}`;
+  return isLost ? `${warning}. To go on without ${board}: \`bramble ${command}\`\n` : `${warning}\n`;
 }
 
 /** Requests the promotion of each volume separately, as a leader of release 0.6.0 needs, and waits. */

@@ -10,8 +10,11 @@ import {
   persistentVolumeClaimResource,
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import type { ClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
+import { readClaimTies } from "../../../../api/rules/applications/read-claim-ties.ts";
 import { type PlainObject, plainObjectSchema } from "../../../../api/rules/manifests/manifest-object.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
+import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
 import {
   createUnlessExists,
   find,
@@ -20,7 +23,7 @@ import {
   retryUntilVoterAnswers,
 } from "../../../../api/typed-requests.ts";
 import { UsageError } from "../../../../lib/errors.ts";
-import { type ClaimName, listClaimGroup } from "../../../volumes/contract/claim-groups.ts";
+import type { ClaimName } from "../../../volumes/contract/claim-groups.ts";
 import { findManualVolumePaths } from "../../../volumes/contract/host-paths.ts";
 import { backupObjectsPath } from "../backup-catalogue.ts";
 import { parsePathKey } from "../path-key.ts";
@@ -54,7 +57,7 @@ export interface PreparedRestore {
 
 const objectsSchema = z.object({ items: z.array(plainObjectSchema) });
 
-/** Lists the keys of the claims that pods use with this one. Throws `UsageError` if its volume was created by hand. */
+/** Lists the keys of the claims of this one's application. Throws `UsageError` if its volume was created by hand. */
 export async function listClaimsUsedWith(session: RequestSession, wanted: ClaimName): Promise<string[]> {
   const { namespace, name } = wanted;
   const claim = await findClaim(session, wanted);
@@ -67,7 +70,14 @@ export async function listClaimsUsedWith(session: RequestSession, wanted: ClaimN
     throw new UsageError(
       `the volume of ${name} was created by hand: run \`bramble backup restore path ${place.path} --board ${place.board}\`, or delete the claim and run this again`,
     );
-  return listClaimGroup(wanted, pods).map((each) => `${namespace}/${each}`);
+  return (await readTiesOfNamespace(session, namespace)).ofOneMoment(wanted).map((each) => `${namespace}/${each}`);
+}
+
+export async function readTiesOfNamespace(session: RequestSession, namespace: string): Promise<ClaimTies> {
+  const pods = await list(session, podResource, {}, namespace);
+  const claims = await list(session, persistentVolumeClaimResource, {}, namespace);
+  const volumes = await list(session, persistentVolumeResource).catch(ignoreStatus(httpStatus.forbidden));
+  return readClaimTies(session.request, namespace, [...pods, ...claims, ...(volumes ?? [])]);
 }
 
 /** Checks that the restore is possible, and finds what it affects. Changes nothing. Throws `UsageError`. */

@@ -14,7 +14,7 @@ import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import { runCommand, runLongCommand } from "../../../../platform/host/run-command.ts";
 import type { WhilePaused } from "../../../volumes/contract/volume-access.ts";
-import { BackupError, type JobOf } from "../../contract/backup-jobs.ts";
+import { BackupError, type JobOf, type Meet } from "../../contract/backup-jobs.ts";
 import type { Restic, ResticRun } from "./restic.ts";
 import { incompleteStatus } from "./restic-failure.ts";
 import { parentFlags, type TakenSnapshot, takeSnapshot } from "./take-snapshot.ts";
@@ -22,6 +22,8 @@ import { parentFlags, type TakenSnapshot, takeSnapshot } from "./take-snapshot.t
 /** Some file systems round times to seconds, and a write gets its time before it is carried out. */
 const marginMs = 2_000;
 const gateCheckMs = 20;
+/** A board ends every pause after 60 s, and its data is then void. */
+const jointPauseMsMax = 50_000;
 
 /** How many restic processes may start before the pause. Each uses about 70 MB; the others start during it. */
 const waitingMax = Math.max(1, Math.floor(totalmem() / (256 * 1024 * 1024)));
@@ -34,6 +36,8 @@ interface SavedVolume extends Pick<JobOf<"saveClaim">, "labels" | "parent" | "ma
 interface Pause {
   readonly pauseMsMax: number;
   readonly whilePaused: WhilePaused;
+  /** Set if other boards save the rest of the application. */
+  readonly meet?: Meet | undefined;
 }
 
 type SavedSnapshot = Omit<TakenSnapshot, "isComplete">;
@@ -67,7 +71,7 @@ export async function saveVolumes<Volume extends SavedVolume>(
   restic: Restic,
   volumes: readonly Volume[],
   request: Pause & { readonly needsAll: boolean },
-): Promise<{ outcomes: Map<Volume, SavedSnapshot | BackupError>; pausedMs: number }> {
+): Promise<{ outcomes: Map<Volume, SavedSnapshot | BackupError>; pausedMs: number; hasMet?: boolean | undefined }> {
   const outcomes = new Map<Volume, SavedSnapshot | BackupError>();
   const begun = new Map<Volume, VolumeAfterFirstPass>();
   for (const volume of volumes) {
@@ -79,12 +83,12 @@ export async function saveVolumes<Volume extends SavedVolume>(
       if (request.needsAll) return { outcomes, pausedMs: 0 };
     }
   }
-  const { seconds, pausedMs } = await runSecondPasses(restic, Array.from(begun.values()), request);
+  const { seconds, pausedMs, hasMet } = await runSecondPasses(restic, Array.from(begun.values()), request);
   for (const [volume, each] of begun) {
     const { snapshot, files, bytes, hasChanges } = seconds.get(each) ?? each.first;
     outcomes.set(volume, { snapshot, files, bytes, hasChanges: hasChanges || each.first.hasChanges });
   }
-  return { outcomes, pausedMs };
+  return { outcomes, pausedMs, hasMet };
 }
 
 async function runFirstPass(
@@ -115,10 +119,12 @@ async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPas
     for (const each of all) if (!each.first.isComplete) seconds.set(each, await each.second([]));
     return { seconds, pausedMs: 0 };
   }
+  const { meet } = request;
+  await meet?.();
   // Checks for changes only after all first passes, so that the snapshots of unchanged volumes show one moment.
   const changed: VolumeAfterFirstPass[] = [];
   for (const each of all) if (await each.needsSecond()) changed.push(each);
-  if (changed.length === 0) return { seconds, pausedMs: 0 };
+  if (changed.length === 0 && meet === undefined) return { seconds, pausedMs: 0 };
 
   const ending = new AbortController();
   const running: Promise<unknown>[] = [];
@@ -139,14 +145,16 @@ async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPas
       const opened = gates.use(await openPipeWhenRead(gate, pass));
       waiting.set(each, () => opened.close().then(() => pass));
     }
-    const pausedMs = await runWhilePaused(request, async () => {
+    // No board pauses before all are ready to.
+    await meet?.();
+    const paused = await runWhilePaused(request, async () => {
       for (const each of all) {
         if (!changed.includes(each) && !(await each.needsSecond())) continue;
         await each.mark();
         seconds.set(each, await (waiting.get(each)?.() ?? start(each, [])));
       }
     });
-    return { seconds, pausedMs };
+    return { seconds, ...paused };
   } finally {
     ending.abort(new Error("the pass is over"));
     await gates.disposeAsync();
@@ -154,16 +162,26 @@ async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPas
   }
 }
 
-/** Runs `pass` while the writers are paused, and returns the length of the pause in milliseconds. */
-async function runWhilePaused({ whilePaused, pauseMsMax }: Pause, pass: () => Promise<void>): Promise<number> {
+/** Runs `pass` while the writers are paused. They stay paused until those of the other boards are, if there is time. */
+async function runWhilePaused(
+  { whilePaused, pauseMsMax, meet }: Pause,
+  pass: () => Promise<void>,
+): Promise<{ readonly pausedMs: number; readonly hasMet?: boolean | undefined }> {
   try {
     return await whilePaused(async () => {
       const startMs = performance.now();
       const late = AbortSignal.timeout(pauseMsMax);
+      const meeting =
+        meet &&
+        untilAborted(meet(), AbortSignal.timeout(Math.min(pauseMsMax, jointPauseMsMax))).then(
+          () => true,
+          () => false,
+        );
       await untilAborted(pass(), late).catch((thrown: unknown) => {
         throw late.aborted ? pauseTooLongError(pauseMsMax) : thrown;
       });
-      return Math.round(performance.now() - startMs);
+      const hasMet = await meeting;
+      return { pausedMs: Math.round(performance.now() - startMs), hasMet };
     });
   } catch (thrown) {
     if (thrown instanceof BackupError) throw thrown;

@@ -1,10 +1,20 @@
 /** Chooses the volumes that leave a drained board, and the boards that take them. Pure. */
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards, sortByPenalties } from "../suited-boards.ts";
-import { boardOf, type FleetState, findClaim, findVolume, listPodsOf, type Member, withClaim } from "./fleet-state.ts";
+import {
+  boardOf,
+  type FleetState,
+  findClaim,
+  findVolume,
+  listApplicationGroups,
+  listPodsOf,
+  type Member,
+  withClaim,
+} from "./fleet-state.ts";
 import { type FuturePod, listFuturePods } from "./future-pods.ts";
 
 export function listVolumesOn(fleet: FleetState, board: string): readonly Member[] {
@@ -21,11 +31,33 @@ export function isTakenAlong({ volume: { spec }, claim }: Member): boolean {
   return claim.metadata.deletionTimestamp === undefined && controllerOf(claim)?.kind !== "Pod";
 }
 
-export type Destination = { readonly to: string } | { readonly whyNot: string };
+export type Destination = { readonly to: string; readonly only?: true } | { readonly whyNot: string };
 
 /**
- * Chooses one board for volumes of the same pods. Claims without pods move one by one, so it prefers the board to which
- * the others have gone, and then one with copies, which needs only the last changes.
+ * Chooses a board for as much of the volume's application as can go to one. The members of a StatefulSet move one by one:
+ * a disruption budget would let the second one stop only when the first runs again.
+ */
+export function chooseMove(fleet: FleetState, source: Node, volume: PersistentVolume): Destination {
+  const [own = [], ...others] = listApplicationGroups(fleet, volume);
+  let group = own;
+  let destination = chooseDestination(fleet, source, own);
+  if (!("to" in destination)) return destination;
+  const sets = listPodsOf(fleet, [...own, ...others.flat()])
+    .flatMap((pod) => controllerOf(pod) ?? [])
+    .filter(({ kind }) => kind === "StatefulSet");
+  if (new Set(sets.map(({ uid }) => uid)).size < sets.length) return { ...destination, only: true };
+  for (const other of others) {
+    const common = chooseDestination(fleet, source, [...group, ...other]);
+    if (!("to" in common)) continue;
+    group = [...group, ...other];
+    destination = common;
+  }
+  return destination;
+}
+
+/**
+ * Chooses one board for the volumes. It prefers the board that has other claims of the same
+ * pods, and then one with copies, which needs only the last changes.
  */
 export function chooseDestination(fleet: FleetState, source: Node, group: readonly Member[]): Destination {
   if (!isNodeReady(source)) return { whyNot: `${source.metadata.name} is not connected. Start it, and drain it again` };

@@ -1,4 +1,5 @@
 /** The objects from which drains and moves are planned, and how they belong together. */
+import type { Job } from "../../../../api/kinds/batch/job.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -6,9 +7,11 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { findClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import type { Workload } from "../../../../api/rules/workload-template.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
+import { memoize } from "../../../../lib/memoize.ts";
 import { findSiblingClaimNames } from "../claim-groups.ts";
 
 export interface FleetState {
@@ -17,8 +20,9 @@ export interface FleetState {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly pods: readonly Pod[];
   readonly classes: readonly StorageClass[];
-  /** They tell a drain where the pods of a claim may run, also while it has none. */
+  /** They tell which claims belong together, and where their pods may run, also while there are none. */
   readonly workloads: readonly Workload[];
+  readonly jobs?: readonly Job[];
 }
 
 /** A volume, and the claim that it serves. A retained volume has none. */
@@ -51,19 +55,41 @@ export function nameOf({ volume, claim }: Member): string {
   return (claim ?? volume).metadata.name;
 }
 
+const tiesOf = memoize(({ workloads, jobs = [], pods, claims, volumes }: FleetState) =>
+  findClaimTies([...workloads, ...jobs, ...pods.filter((pod) => !isPodFinished(pod)), ...claims, ...volumes]),
+);
+
 /** Lists the volume first, and then the other volumes of the same pods that are on the same board. */
 export function listGroup(fleet: FleetState, volume: PersistentVolume): readonly Member[] {
   const own = withClaim(fleet, volume);
   if (own.claim === undefined) return [own];
   const { namespace = "", name } = own.claim.metadata;
-  const volumeOf = (claim: string) =>
-    volumeOfClaim(findClaim(fleet, namespace, claim), (named) => findVolume(fleet, named));
-  const pods = fleet.pods.filter((pod) => !isPodFinished(pod));
-  const siblings = findSiblingClaimNames({ namespace, name }, pods, volumeOf)
-    .flatMap((sibling) => volumeOf(sibling) ?? [])
-    .filter((sibling) => boardOf(sibling) === boardOf(volume))
-    .map((sibling) => withClaim(fleet, sibling));
-  return [own, ...siblings.filter(({ claim }) => claim?.metadata.deletionTimestamp === undefined)];
+  const volumeOf = (claim: string) => findVolumeOfClaim(fleet, namespace, claim);
+  return [own, ...listBeside(fleet, volume, findSiblingClaimNames({ namespace, name }, tiesOf(fleet), volumeOf))];
+}
+
+/** Lists the volume's group first, and then the other groups of its application that are on the same board. */
+export function listApplicationGroups(fleet: FleetState, volume: PersistentVolume): readonly (readonly Member[])[] {
+  const groups = [listGroup(fleet, volume)];
+  const { namespace = "", name } = withClaim(fleet, volume).claim?.metadata ?? {};
+  const names = name === undefined ? [] : tiesOf(fleet).ofOneMoment({ namespace, name });
+  const isNew = (member: Member) =>
+    !groups.flat().some((one) => one.volume.metadata.name === member.volume.metadata.name);
+  for (const member of listBeside(fleet, volume, names))
+    if (isNew(member)) groups.push(listGroup(fleet, member.volume).filter(isNew));
+  return groups;
+}
+
+function listBeside(fleet: FleetState, volume: PersistentVolume, claims: readonly string[]): readonly Member[] {
+  return claims
+    .flatMap((claim) => findVolumeOfClaim(fleet, volume.spec.claimRef?.namespace ?? "", claim) ?? [])
+    .filter((other) => boardOf(other) === boardOf(volume))
+    .map((other) => withClaim(fleet, other))
+    .filter(({ claim }) => claim?.metadata.deletionTimestamp === undefined);
+}
+
+function findVolumeOfClaim(fleet: FleetState, namespace: string, claim: string): PersistentVolume | undefined {
+  return volumeOfClaim(findClaim(fleet, namespace, claim), (named) => findVolume(fleet, named));
 }
 
 export function listPodsOf({ pods }: FleetState, members: readonly Member[]): readonly Pod[] {

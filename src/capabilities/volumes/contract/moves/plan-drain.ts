@@ -8,9 +8,9 @@ import type { DataLeft, DrainOrder, DrainStatus, EvictedPod } from "../../../../
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
-import { chooseDestination, isTakenAlong, listVolumesOn } from "./board-volumes.ts";
+import { chooseMove, isTakenAlong, listVolumesOn } from "./board-volumes.ts";
 import { describeVolumeLeft, listDataLeft, listPathsLeft, listPendingAsides } from "./data-left.ts";
-import { boardOf, type FleetState, listGroup, usesClaim } from "./fleet-state.ts";
+import { boardOf, type FleetState, usesClaim } from "./fleet-state.ts";
 import { isStatusOf } from "./plan-move.ts";
 
 export interface DrainFacts {
@@ -131,7 +131,7 @@ function planVolumes(drain: Drain): DrainStep | undefined {
   for (const member of listVolumesOn(fleet, board).filter(isTakenAlong)) {
     const { volume } = member;
     if (settled.includes(volume.metadata.name)) continue;
-    const destination = chooseDestination(fleet, node, listGroup(fleet, volume));
+    const destination = chooseMove(fleet, node, volume);
     if (!("to" in destination)) {
       // Notes this before any eviction: once its pods are gone, nothing shows that they are tied to the board.
       const left = [...status.left, describeVolumeLeft(fleet, node, order, member)];
@@ -140,7 +140,7 @@ function planVolumes(drain: Drain): DrainStep | undefined {
     // A whole drain has checked the pods already, and evicts them itself, so that their disruption budgets count.
     const isWhole = order.scope === "All";
     const { archive } = order;
-    const move = { id: moveIdOf(order), to: destination.to, archive, force: isWhole, paused: isWhole, drain: board };
+    const move = { ...destination, id: moveIdOf(order), archive, force: isWhole, paused: isWhole, drain: board };
     return { moves: [{ volume, order: move }], evict: [], status };
   }
   return undefined;

@@ -11,7 +11,7 @@ import { holdAnnotation } from "../../../../api/volume-names.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { forMove, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
 import { dataSearchCondition, formatMoveReason } from "../volume-names.ts";
-import { boardOf, type FleetState, findNode, listGroup, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
+import { boardOf, type FleetState, findNode, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
 import {
   findMoveObstacle,
   isConnected,
@@ -21,6 +21,7 @@ import {
   readMove,
   reportOn,
 } from "./move-obstacles.ts";
+import { listMovingVolumes } from "./moving-volumes.ts";
 
 export interface MoveFacts {
   readonly fleet: FleetState;
@@ -82,7 +83,7 @@ export function isStatusOf(order: MoveOrder, status: MoveStatus | undefined): bo
 }
 
 function planStart({ fleet, volume, isStored }: MoveFacts, order: MoveOrder): MoveStep {
-  const members = listGroup(fleet, volume);
+  const members = listMovingVolumes(fleet, volume, order).moving;
   const from = boardOf(volume) ?? "";
   const note = order.archive === "Always" ? undefined : findNeedForArchive(fleet, from, order.to, members, isStored);
   const status: MoveStatus = {

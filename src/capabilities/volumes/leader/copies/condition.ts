@@ -5,7 +5,7 @@ import { shortDuration } from "../../../../api/printing.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
 import { unreadableReportText } from "../../contract/copy-report.ts";
-import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-settings.ts";
+import { copiesAnnotation, copyBoardsAnnotation, promoteAfterAnnotation } from "../../contract/copy-settings.ts";
 import { describeRejoining, describeUse } from "../../contract/data-instances.ts";
 import { describeRemedyWithoutCopy } from "../../contract/lost-data.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
@@ -25,7 +25,9 @@ import {
   findPreviousBoard,
   hasPlan,
   listClaimsWithoutWayBack,
+  listCopiedCompanions,
   listCopiedSiblings,
+  listTiedVolumes,
   type Member,
   siblingsWithCopyOn,
 } from "./group.ts";
@@ -100,7 +102,7 @@ function describeUseOfCopies(facts: CopyFacts, plan: CopyPlan, claim: ClaimName)
 /** During a takeover, says when the volume returns to its previous board. */
 function describeWayBack(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): string | undefined {
   const from = findPreviousBoard({ ...facts, plan });
-  const others = listClaimsWithoutWayBack(plan, facts.siblings.filter(hasPlan));
+  const others = listClaimsWithoutWayBack(plan, listTiedVolumes(facts).filter(hasPlan));
   if (from === undefined || !facts.boards.has(from)) return undefined;
   if (others.length === 0)
     return `${from} still has this claim's data. If ${from} is online, the claim returns there within a minute`;
@@ -134,7 +136,7 @@ function adjustForGroup(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): C
   const together = `it is copied together with ${claimNames(copied)}`;
   if (own.reason === "Stale" && copied.length > 0)
     return adding(`${together}, and is not updated while one of them cannot be copied`);
-  if (own.status === "False" || facts.siblings.length === 0) return own;
+  if (own.status === "False" || facts.siblings.length + copied.length === 0) return own;
   const elsewhere = facts.siblings.find(({ board }) => board !== plan.source);
   if (elsewhere !== undefined)
     return falseCondition(
@@ -146,14 +148,18 @@ function adjustForGroup(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): C
     const text = `its pods also need ${claimNames(uncopied)}, without copies, and cannot run with this copy alone: add ${copiesAnnotation}=1 there`;
     return facts.settings.promoteAfterMs === undefined ? adding(text) : falseCondition("Apart", text);
   }
-  if (plan.keepers.some((keeper) => areCopiesFromSameMoment([facts, ...copied], keeper))) return adding(together);
+  if (plan.keepers.some((keeper) => areCopiesFromSameMoment([facts, ...copied], keeper)))
+    return adding(`${together}${describeCompanionsLeft(facts)}`);
   const isShared = (keeper: string) => copied.every((one) => !hasPlan(one) || one.plan.keepers.includes(keeper));
   const shared = plan.keepers.find(isShared);
-  if (shared === undefined)
-    return falseCondition(
-      "Apart",
-      `no board keeps the copies of this claim and of ${claimNames(copied)}, which the same pods use: give all the same ${copyBoardsAnnotation}, and see their conditions`,
+  if (shared === undefined) {
+    const isNeeded = facts.siblings.some(
+      (one) => hasPlan(one) && !plan.keepers.some((keeper) => one.plan.keepers.includes(keeper)),
     );
+    const tie = isNeeded ? "which the same pods use" : "which the same application uses";
+    const text = `no board keeps the copies of this claim and of ${claimNames(copied)}, ${tie}: give all the same ${copyBoardsAnnotation}, and see their conditions`;
+    return listCopiedCompanions(facts).length === 0 || isNeeded ? falseCondition("Apart", text) : adding(text);
+  }
   const earlier =
     siblingsWithCopyOn(facts, shared).length === copied.length
       ? findBoardWithoutGroupSupport(facts, shared)
@@ -166,6 +172,12 @@ function adjustForGroup(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): C
     "Copying",
     `the copy on ${shared} is not yet from the same point in time as those of ${claimNames(copied)}`,
   );
+}
+
+function describeCompanionsLeft(facts: CopyFacts): string {
+  const left = listCopiedCompanions(facts).filter(({ settings }) => settings.promoteAfterMs === undefined);
+  if (facts.settings.promoteAfterMs === undefined || left.length === 0) return "";
+  return `, but an automatic promotion leaves ${claimNames(left)} behind: add ${promoteAfterAnnotation} there`;
 }
 
 function computeKeepersCondition(facts: CopyFacts, plan: CopyPlan): CopyCondition {

@@ -55,6 +55,11 @@ export interface CopyFacts {
   readonly standbys?: readonly StandbyRoles[];
   /** The other volumes of the same pods, which must be on the same board. Their own `siblings` are empty. */
   readonly siblings: readonly CopyFacts[];
+  /**
+   * The application's other volumes that are copied from the same board at the same moment, and those that change their
+   * board with this one. Each has its `siblings`, and no `companions`.
+   */
+  readonly companions?: readonly CopyFacts[];
   /** The time since this leader first saw the plan's current stage, or the loss of the volume's directory. */
   readonly roundMs: number;
 }

@@ -8,10 +8,11 @@ import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import type { ClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
-import { findSiblingClaimNames } from "../../contract/claim-groups.ts";
+import { findNeededClaimNames } from "../../contract/claim-groups.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../../contract/copy-report.ts";
 import { effectiveCopySettings } from "../../contract/copy-settings.ts";
@@ -28,12 +29,14 @@ import {
 } from "../../contract/volume-names.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
+import { isCopiedWithApplication } from "./group.ts";
 
 export interface FleetObjects {
   /** All Nodes, sorted by name so that every leader chooses the same boards. */
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
   readonly classes: readonly StorageClass[];
+  readonly ties: ClaimTies;
   readonly awayMs: ReadonlyMap<string, number>;
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
   /** Returns undefined if the pod has no standby. */
@@ -59,20 +62,40 @@ export function gatherCopyFacts(claimed: ClaimedVolume, fleet: FleetObjects): Co
   const namespace = claimed.claim?.metadata.namespace;
   if (namespace === undefined) return own;
   const { pods } = claimed;
-  const volumeOf = (name: string) =>
-    volumeOfClaim(fleet.claim(namespace, name), (named) =>
-      fleet.volumes.find(({ metadata }) => metadata.name === named),
-    );
-  // Add the claims that move with this one. Their pods stop one by one, and then no longer show the group.
-  const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
-  const names = new Set([...findSiblingClaimNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
-  names.delete(own.claim);
-  const siblings = [...names].sort().flatMap((name) => {
+  const volumes = new Map(fleet.volumes.map((volume) => [volume.metadata.name, volume]));
+  const volumeOf = (name: string) => volumeOfClaim(fleet.claim(namespace, name), (named) => volumes.get(named));
+  const gathered = new Map([[own.claim, own]]);
+  const gather = (name: string): readonly CopyFacts[] => {
     const volume = volumeOf(name);
     if (volume?.metadata.labels?.[boardLabel] === undefined) return [];
-    return gatherVolumeFacts({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
-  });
-  return { ...own, siblings };
+    const facts = gathered.get(name) ?? gatherVolumeFacts({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
+    gathered.set(name, facts);
+    return [facts];
+  };
+  const withSiblings = (facts: CopyFacts): CopyFacts => {
+    const names = findNeededClaimNames({ namespace, name: facts.claim }, pods, fleet.ties, volumeOf);
+    return { ...facts, siblings: names.flatMap(gather) };
+  };
+  const whole = withSiblings(own);
+  const application = fleet.ties.ofOneMoment({ namespace, name: own.claim });
+  const hasTakenOwnAlong = (name: string) => {
+    const volume = volumeOf(name);
+    return volume !== undefined && getCopyPlan(volume)?.takeover?.along?.includes(own.claim) === true;
+  };
+  // The claims that change their board with this one. Their pods stop one by one, and then no longer show the group.
+  const changing = [
+    ...(own.moveWith ?? []),
+    ...(own.plan?.takeover?.along ?? []),
+    ...application.filter(hasTakenOwnAlong),
+  ];
+  const beside = application.filter((name) => volumeOf(name)?.metadata.labels?.[boardLabel] === own.board);
+  const companions = [...new Set([...changing, ...(isCopiedWithApplication(whole) ? beside : [])])]
+    .filter((name) => ![own, ...whole.siblings].some(({ claim }) => claim === name))
+    .sort()
+    .flatMap(gather)
+    .map(withSiblings)
+    .filter((companion) => changing.includes(companion.claim) || isCopiedWithApplication(companion));
+  return { ...whole, companions };
 }
 
 function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: FleetObjects): CopyFacts {

@@ -1,4 +1,4 @@
-/** Plans for a volume together with the other volumes of its pods. Pure. */
+/** Plans for a volume together with the other volumes of its pods and of its application. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { areFromSameMoment } from "../../contract/copy-report.ts";
 import { type CopyFacts, getReport, keepersWithCompleteCopy } from "./facts.ts";
@@ -10,22 +10,55 @@ export function hasPlan(facts: CopyFacts): facts is Member {
   return facts.plan !== undefined;
 }
 
-/** Lists the other volumes of the same pods that are copied together with this one. */
-export function listCopiedSiblings({ siblings, board }: CopyFacts): readonly CopyFacts[] {
-  return siblings.filter((sibling) => sibling.board === board && sibling.settings.copies > 0);
+/** A standby takes over one pod without the leader, so the claims of that pod must not depend on any others. */
+export function isCopiedWithApplication(facts: CopyFacts): boolean {
+  return [facts, ...facts.siblings].every(
+    ({ settings, standbys = [], plan }) => settings.copies > 0 && standbys.length === 0 && plan?.standby === undefined,
+  );
 }
 
-/** Lists the other volumes of the same pods that have a complete copy on `keeper`, and so are promoted too. */
-export function siblingsWithCopyOn({ siblings, board }: CopyFacts, keeper: string): readonly Member[] {
-  return siblings
+export function listTiedVolumes({ siblings, companions = [] }: CopyFacts): readonly CopyFacts[] {
+  return [...siblings, ...companions];
+}
+
+export function listCopiedCompanions(facts: CopyFacts): readonly CopyFacts[] {
+  const { companions = [], board } = facts;
+  if (!isCopiedWithApplication(facts)) return [];
+  return companions.filter((companion) => companion.board === board && isCopiedWithApplication(companion));
+}
+
+/** Lists the other volumes that are copied together with this one. */
+export function listCopiedSiblings(facts: CopyFacts): readonly CopyFacts[] {
+  const siblings = facts.siblings.filter(({ board, settings }) => board === facts.board && settings.copies > 0);
+  return [...siblings, ...listCopiedCompanions(facts)];
+}
+
+/** Lists the other volumes of the pods and of the application that have a complete copy on `keeper`. */
+export function siblingsWithCopyOn(facts: CopyFacts, keeper: string): readonly Member[] {
+  return [...facts.siblings, ...listCopiedCompanions(facts)]
     .filter(hasPlan)
-    .filter(
-      (sibling) => sibling.plan.source === board && keepersWithCompleteCopy(sibling, sibling.plan).includes(keeper),
-    );
+    .filter((one) => one.plan.source === facts.board && keepersWithCompleteCopy(one, one.plan).includes(keeper));
 }
 
-export function listSiblingsNamed({ siblings }: CopyFacts, claims: readonly string[]): readonly Member[] {
-  return siblings.filter(hasPlan).filter(({ claim }) => claims.includes(claim));
+/**
+ * Lists the volumes that are promoted to `keeper` with this one. Unless a person has asked, a companion follows only if
+ * it allows that, and its pods can run there. Otherwise it stays, and holds nothing back.
+ */
+export function listPromotedAlong(facts: CopyFacts, keeper: string): readonly Member[] {
+  const withCopy = siblingsWithCopyOn(facts, keeper);
+  if ([facts, ...withCopy].some(({ promoteTo }) => promoteTo === keeper)) return withCopy;
+  const canFollow = ({ volume, settings, boards, hold }: CopyFacts) =>
+    settings.promoteAfterMs !== undefined &&
+    hold === undefined &&
+    boards.get(keeper)?.runsPods === true &&
+    withCopy.some((one) => one.volume === volume);
+  return withCopy.filter((one) => facts.siblings.includes(one) || [one, ...one.siblings].every(canFollow));
+}
+
+export function listSiblingsNamed(facts: CopyFacts, claims: readonly string[]): readonly Member[] {
+  return listTiedVolumes(facts)
+    .filter(hasPlan)
+    .filter(({ claim }) => claims.includes(claim));
 }
 
 /** During a takeover, returns the volume's previous board, unless that has lost the directory. */
@@ -52,10 +85,11 @@ export function groupIntervalMs(facts: CopyFacts): number {
 
 /** Plans the volume's group. The volume is sent with the group only after its first copy, which may take hours. */
 export function planCopyGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
-  if (facts.siblings.length === 0) return undefined;
+  const others = [...facts.siblings, ...listCopiedCompanions(facts)];
+  if (others.length === 0) return undefined;
   const joined = [...keepersWithCompleteCopy(facts, plan), ...(plan.group?.keepers ?? [])];
   return {
-    claims: facts.siblings.map(({ claim }) => claim).sort(),
+    claims: others.map(({ claim }) => claim).sort(),
     keepers: plan.keepers.filter((keeper) => joined.includes(keeper)),
   };
 }

@@ -8,6 +8,7 @@ import {
   makeVolume,
 } from "../../../../../test/support/client/objects.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
+import { findClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
 import { type CopyPlan, copyPlanAnnotation } from "../../contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../contract/copy-report.ts";
 import { copyReportsAnnotation } from "../../contract/volume-names.ts";
@@ -129,6 +130,7 @@ function decide({
       awayMs: new Map(
         Object.entries(boards).flatMap(([name, { awayMs }]) => (awayMs ? [[name, awayMs] as const] : [])),
       ),
+      ties: findClaimTies([user]),
       roundMs: () => roundMs,
       standby: () => undefined,
       claim: (_, name) => all.find(({ claim }) => claim.metadata.name === name)?.claim,

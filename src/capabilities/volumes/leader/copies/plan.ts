@@ -24,10 +24,11 @@ import {
   findBoardToGoBackTo,
   groupIntervalMs,
   hasPlan,
+  listPromotedAlong,
   listSiblingsNamed,
+  listTiedVolumes,
   type Member,
   planCopyGroup,
-  siblingsWithCopyOn,
 } from "./group.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
 import { answerMsMax, findBoardWithNewestCopy, findPromotionCandidates, msUntilPromotion } from "./promotion.ts";
@@ -108,7 +109,9 @@ function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
 function planMoveWithGroup(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const isAhead = ({ source, takeover }: CopyPlan) =>
     takeover?.along?.includes(facts.claim) === true && keepersWithCompleteCopy(facts, plan).includes(source);
-  const first = facts.siblings.filter(hasPlan).find((sibling) => isAhead(sibling.plan));
+  const first = listTiedVolumes(facts)
+    .filter(hasPlan)
+    .find((sibling) => isAhead(sibling.plan));
   if (first === undefined) return undefined;
   const { source, takeover } = first.plan;
   const along = [first.claim, ...(takeover?.along ?? [])].filter((claim) => claim !== facts.claim);
@@ -125,7 +128,12 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   // Follow a volume that has gone back. Otherwise the pod could later start with data from two moments.
   const goneBack = siblings.find((one) => one.plan.source === from && one.plan.epoch > (epochs[one.claim] ?? Infinity));
   if (from !== undefined && goneBack !== undefined)
-    return buildGoingBackStep(facts, plan, from, `${goneBack.claim}, a claim of the same pods, is on ${from} again`);
+    return buildGoingBackStep(
+      facts,
+      plan,
+      from,
+      `${goneBack.claim}, a claim of the same application, is on ${from} again`,
+    );
   const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
@@ -202,7 +210,7 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     facts,
     plan,
     board,
-    siblingsWithCopyOn(facts, board).map(({ claim }) => claim),
+    listPromotedAlong(facts, board).map(({ claim }) => claim),
   );
 }
 
@@ -238,7 +246,7 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
   const refusal = moveRefusalReason(facts, plan, moveTo);
   if (refusal !== undefined) return refuseMove(facts, plan, refusal);
-  const siblings = facts.siblings.filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
+  const siblings = listTiedVolumes(facts).filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
   if (![own, ...siblings].every((member) => hasPlan(member) && hasReceivedLastPass(member, moveTo))) return { plan };
   return buildMoveStep(
     facts,

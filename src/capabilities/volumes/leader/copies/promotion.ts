@@ -17,6 +17,8 @@ import {
   findBoardToGoBackTo,
   findBoardWithoutGroupSupport,
   hasPlan,
+  listCopiedCompanions,
+  listPromotedAlong,
   type Member,
   siblingsWithCopyOn,
 } from "./group.ts";
@@ -48,13 +50,13 @@ function findRequestedBoard(own: Member): string | undefined {
 
 function checkRequestedCandidate(own: Member, board: string): Candidates {
   if (!keepersWithCompleteCopy(own, own.plan).includes(board) || !isReady(own, board)) return { boards: [] };
-  for (const member of [own, ...siblingsWithCopyOn(own, board)]) {
+  for (const member of [own, ...listPromotedAlong(own, board)]) {
     const damage = member.promotesDamaged === board ? undefined : getCopyDamage(member, board);
-    const copy = member === own ? "it" : `the copy of ${member.claim}, a claim of the same pods,`;
+    const copy = member === own ? "it" : `the copy of ${member.claim}, a claim of the same application,`;
     if (damage !== undefined)
       return { boards: [], obstacle: `${copy} is damaged (${damage}). To take it as it is, use --force` };
     if (member.hold !== undefined)
-      return { boards: [], obstacle: `${member.claim}, a claim of the same pods, is held (${member.hold})` };
+      return { boards: [], obstacle: `${member.claim}, a claim of the same application, is held (${member.hold})` };
   }
   return { boards: [board] };
 }
@@ -71,7 +73,7 @@ function findAutomaticCandidates(own: Member): Candidates {
   if (previousBoards.some((board) => isReady(own, board))) return { boards: [] };
   if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
   const all = (test: (member: Member, board: string) => boolean) => (board: string) =>
-    members.every((member) => test(member, board));
+    [...members, ...listPromotedAlong(own, board)].every((member) => test(member, board));
   const tests: readonly (readonly [string, (board: string) => boolean])[] = [
     ["no board with a copy is online", (board) => isReady(own, board)],
     [
@@ -87,9 +89,10 @@ function findAutomaticCandidates(own: Member): Candidates {
       all((member, board) => member.boards.get(board)?.runsPods === true),
     ],
     [
-      "the copies of its pods' claims are from different moments",
+      "the copies of its application's claims are from different moments",
       (board) =>
-        areCopiesFromSameMoment([own, ...siblings], board) || findBoardWithoutGroupSupport(own, board) !== undefined,
+        areCopiesFromSameMoment([own, ...siblings, ...listPromotedAlong(own, board)], board) ||
+        findBoardWithoutGroupSupport(own, board) !== undefined,
     ],
   ];
   let left = keepersWithCompleteCopy(own, plan);
@@ -97,7 +100,8 @@ function findAutomaticCandidates(own: Member): Candidates {
     left = left.filter(passes);
     if (left.length === 0) return { boards: [], obstacle };
   }
-  return { boards: left };
+  const most = Math.max(...left.map((board) => listPromotedAlong(own, board).length));
+  return { boards: left.filter((board) => listPromotedAlong(own, board).length === most) };
 }
 
 function isStrayAhead(facts: CopyFacts, keeper: string): boolean {
@@ -117,7 +121,9 @@ function canPromoteTogether(sibling: CopyFacts, own: Member, board: string): boo
  * of its volumes. Undefined while no volume is lost, or if the claim has no such setting.
  */
 export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | undefined {
-  const members = [{ ...facts, plan }, ...facts.siblings.filter(hasPlan).filter(({ board }) => board === plan.source)];
+  const companions = listCopiedCompanions(facts).filter(({ settings }) => settings.promoteAfterMs !== undefined);
+  const others = [...facts.siblings, ...companions].filter(hasPlan).filter(({ board }) => board === plan.source);
+  const members = [{ ...facts, plan }, ...others];
   const lostMs = members.flatMap((member) => volumeUnreachableMs(member) ?? []);
   if (facts.settings.promoteAfterMs === undefined || lostMs.length === 0) return undefined;
   return Math.max(...members.map(({ settings }) => settings.promoteAfterMs ?? 0)) - Math.max(...lostMs);
@@ -140,7 +146,7 @@ export function findBoardWithNewestCopy(
     member.plan.stage === "choosing" && getReport(member, board).copy?.round === member.plan.round;
   const answers = candidates.flatMap((board) => {
     const { copy } = getReport(facts, board);
-    const isComplete = [{ ...facts, plan }, ...siblingsWithCopyOn(facts, board)].every((one) => hasAnswer(one, board));
+    const isComplete = [{ ...facts, plan }, ...listPromotedAlong(facts, board)].every((one) => hasAnswer(one, board));
     return copy !== undefined && isComplete ? [{ board, ...copy }] : [];
   });
   if (answers.length < candidates.length && facts.roundMs < answerMsMax) return undefined;

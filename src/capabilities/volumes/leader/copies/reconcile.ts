@@ -11,6 +11,7 @@ import { storageClassResource } from "../../../../api/kinds/storage/storage-clas
 import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { mayTieClaims } from "../../../../api/rules/applications/claim-ties.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
@@ -20,6 +21,7 @@ import { endPod } from "../../../../client/end-pod.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { AwayBoards } from "../../../../controllers/away-boards.ts";
+import { cacheClaimTies, templateResources } from "../../../../controllers/cached-claim-ties.ts";
 import { indexByClaimKey } from "../../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { canonicalJson } from "../../../../lib/canonical-json.ts";
@@ -55,6 +57,13 @@ import { type CopyDecision, planCopies } from "./plan.ts";
 
 const again: Outcome = { kind: "after", delayMs: 0 };
 
+function listTiedClaimKeys(volume: PersistentVolume): readonly string[] {
+  const { group, takeover } = getCopyPlan(volume) ?? {};
+  const moving = volume.metadata.annotations?.[moveWithAnnotation]?.split(",") ?? [];
+  const names = [...(group?.claims ?? []), ...(takeover?.along ?? []), ...moving];
+  return names.map((name) => `${volume.spec.claimRef?.namespace}/${name}`);
+}
+
 export function volumeCopiesController<T extends ApiObject>(
   context: ControllerContext,
   standbyReader: StandbyReader<T>,
@@ -70,11 +79,13 @@ export function volumeCopiesController<T extends ApiObject>(
   const claimUsers = pods.cache.indexBy((pod) =>
     indexByClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : [],
   );
-  /** Given a claim's key, finds the volumes of the other claims that the same pods use. */
-  const bySibling = volumes.cache.indexBy((volume) =>
-    (getCopyPlan(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
+  const ties = cacheClaimTies(informers);
+  /** Given a claim's key, finds the volumes that are copied or change their board with it. */
+  const bySibling = volumes.cache.indexBy(listTiedClaimKeys);
+  /** The volumes with a plan: all of them, and those of each namespace. */
+  const planned = volumes.cache.indexBy((volume) =>
+    getCopyPlan(volume) === undefined ? [] : ["", volume.spec.claimRef?.namespace ?? ""],
   );
-  const planned = volumes.cache.indexBy((volume) => (getCopyPlan(volume) === undefined ? [] : [""]));
   const recorder = new EventRecorder(context, "volume-copies");
   const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
   const away = new AwayBoards();
@@ -154,6 +165,7 @@ export function volumeCopiesController<T extends ApiObject>(
       nodes: Array.from(nodes.cache.values()).sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1)),
       volumes: Array.from(volumes.cache.values()),
       classes: Array.from(classes.cache.values()),
+      ties,
       awayMs: away.awayMs(clock.monotonicMs()),
       claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
       standby(pod) {
@@ -246,6 +258,16 @@ export function volumeCopiesController<T extends ApiObject>(
       watch(claims, ({ key }) => bySibling.get(key).map(objectKey)),
       watch(volumes, ({ object: { spec } }) =>
         bySibling.get(`${spec.claimRef?.namespace}/${spec.claimRef?.name}`).map(objectKey),
+      ),
+      watch(volumes, ({ object }) =>
+        listTiedClaimKeys(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? []),
+      ),
+      ...templateResources.map((resource) =>
+        watch(informers.for(resource), (change) => {
+          const { generation, namespace = "" } = change.object.metadata;
+          const isSame = change.type === "updated" && change.old.metadata.generation === generation;
+          return isSame || !mayTieClaims(change.object) ? [] : planned.get(namespace).map(objectKey);
+        }),
       ),
       watch(classes, () => Array.from(volumes.cache.values(), objectKey)),
       watch(nodes, () => planned.get("").map(objectKey)),

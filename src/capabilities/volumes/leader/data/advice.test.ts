@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { makeClaim, makeNode, makeVolume } from "../../../../../test/support/client/objects.ts";
 import type { Position } from "../../../../api/kinds/data-position.ts";
+import { findClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
 import { copyPlanOrder, createInitialPlan } from "../../contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../contract/copy-report.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
@@ -54,7 +55,7 @@ function decide(position: Position, boards: Record<string, Board>, asked: Record
   const lookups = { claim: () => claim, standby: () => undefined, roundMs: () => 3_600_000 };
   const copyFacts = gatherCopyFacts(
     { volume, claim, pods: [] },
-    { ...fleet, ...lookups, classes: [], awayMs: new Map() },
+    { ...fleet, ...lookups, classes: [], ties: findClaimTies([]), awayMs: new Map() },
   );
   return {
     facts,

@@ -1,4 +1,5 @@
 /** The leader's view of the objects from which drains and moves are planned. */
+import { jobResource } from "../../../../api/kinds/batch/job.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -27,6 +28,7 @@ export function watchFleet({ client, informers }: ControllerContext): CachedFlee
   const pods = informers.for(podResource).cache;
   const classes = informers.for(storageClassResource).cache;
   const workloads = workloadResources.map((resource) => informers.for(resource).cache);
+  const jobs = informers.for(jobResource).cache;
 
   async function awaitKind<T extends ApiObject>(resource: Resource<T>, options: ListOptions, signal: AbortSignal) {
     const { items } = await client.list(resource, options, signal);
@@ -41,6 +43,7 @@ export function watchFleet({ client, informers }: ControllerContext): CachedFlee
       pods: [...pods.values()],
       classes: [...classes.values()],
       workloads: workloads.flatMap((cache) => [...cache.values()]),
+      jobs: jobs.list(),
     }),
     async catchUp(ofPods, signal) {
       await awaitKind(podResource, ofPods, signal);
