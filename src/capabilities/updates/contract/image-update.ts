@@ -74,15 +74,35 @@ const requestSchema = define(
 );
 export type UpdateRequest = z.infer<typeof requestSchema>;
 
+const keptSchema = define(
+  `${prefix}.KeptApplicationData`,
+  "The claims of several services that were kept before the last update.",
+  { update: requiredText, claims: z.array(z.string()), from: z.array(z.string()), wasOffered: z.boolean().optional() },
+  {
+    update: "The ID that their entries in the trash have.",
+    from: "The images that the update has replaced.",
+    wasOffered: "The trash had all of them when the update was undone.",
+  },
+);
+
 const dataSchema = define(
   `${prefix}.UpdateDataStatus`,
   "What updates and their undos mean for the workload's data.",
-  { request: requestSchema.optional(), waits: text, command: text, unkept: text, undo: text, undoCommand: text },
+  {
+    request: requestSchema.optional(),
+    waits: text,
+    command: text,
+    unkept: text,
+    undo: text,
+    undoCommand: text,
+    kept: keptSchema.optional(),
+  },
   {
     request: "The `spec.request` that `waits` answers.",
     waits: "Why the next update is not taken yet.",
     command: "Present if the update needs a person: the command that lets it go on.",
     unkept: "The data that no board can keep before an update.",
+    kept: "The data that an undo offers, if the application's other services have claims.",
     undo: "What has happened to the data when the last update was undone.",
     undoCommand: "The command that returns to the data from before that update.",
   },

@@ -1,4 +1,5 @@
 /** How the command and the dashboard take an update: by changing the workload, or by asking the leader to. Pure. */
+import { findGroup } from "../../../api/rules/applications/application-ref.ts";
 import { listWrittenData, listWrittenMounts } from "../../../api/rules/one-writer.ts";
 import type { Workload } from "../../../api/rules/workload-template.ts";
 import type { UpdateRequest } from "./image-update.ts";
@@ -8,6 +9,8 @@ import type { ChosenUpdate } from "./workload-images.ts";
 /** Whether only the leader may change the workload's image, because its data must be looked after first. */
 export function needsLeader(workload: Workload): boolean {
   if (workload.kind === "CronJob") return false;
+  // Another service of the project or release may have a database.
+  if (findGroup(workload.metadata) !== undefined) return true;
   const hasClaims = listWrittenData(workload.spec.template).some((volume) => volume.persistentVolumeClaim);
   return hasClaims || listWrittenClaimTemplates(workload).length > 0 || overlapsWriters(workload);
 }

@@ -1,9 +1,11 @@
-/** Reads from the leader's caches which data a workload writes, and which of it the boards can keep before an update. */
-import { lacksFeature, programLacks, programOf } from "../../../api/declared-features.ts";
+/** Reads from the leader's caches which data a workload and its application write, and which of it the boards can keep before an update. */
+import { type FeatureName, lacksFeature, programLacks, programOf } from "../../../api/declared-features.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { applicationKey, findGroup } from "../../../api/rules/applications/application-ref.ts";
 import { listWrittenData } from "../../../api/rules/one-writer.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { parseVoterOnlyRecord, voterOnlyRecordName } from "../../../api/rules/voter-only.ts";
@@ -11,63 +13,121 @@ import { getTemplate, type Workload } from "../../../api/rules/workload-template
 import { boardLabel, localProvisioner } from "../../../api/volume-names.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import type { SharedInformers } from "../../../client/shared-informers.ts";
+import { templateResources } from "../../../controllers/cached-claim-ties.ts";
 import { type KeepOrder, readKeepOrder } from "../../volumes/contract/keep-order.ts";
 import { trashRetentionMs } from "../../volumes/contract/trash-time.ts";
 import { hadDirectory } from "../../volumes/contract/volume-creation.ts";
 import { provisionedByAnnotation } from "../../volumes/contract/volume-names.ts";
-import { type KeptReport, volumeReportOf } from "../../volumes/contract/volume-report.ts";
+import { type KeptReport, type Trashed, volumeReportOf } from "../../volumes/contract/volume-report.ts";
+import { imageUpdateKey, imageUpdateResource } from "../contract/image-update.ts";
 import { listWrittenClaimTemplates } from "../contract/update-request.ts";
 
 export interface KeptVolume {
   readonly name: string;
   readonly claim: string;
   readonly board: string;
+  /** False if only other services of the application write it. */
+  readonly isOwn: boolean;
   readonly isOnline: boolean;
   readonly isBoardTooOld: boolean;
   readonly order: KeepOrder | undefined;
   readonly reports: readonly KeptReport[];
+  /** What its board's trash has of it from before updates. */
+  readonly entries: readonly Trashed[];
 }
 
 export interface DataFacts {
   readonly volumes: readonly KeptVolume[];
   /** Names the data that no board can keep, such as `the host path /srv/db`. */
   readonly unkept: readonly string[];
+  /** Whether other services of the application write some of `volumes`. */
+  readonly isTogether: boolean;
+  /** The claims of those services that no board can keep. */
+  readonly unkeptClaims: readonly string[];
+  /** One of those services whose own update has not proved itself yet, as `deployment/web`. */
+  readonly unsettled: string | undefined;
 }
 
 export function readDataFacts(informers: SharedInformers, workload: Workload): DataFacts {
-  const { namespace } = workload.metadata;
-  const written = listWrittenData(getTemplate(workload));
-  const named = written.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
-  const volumes: KeptVolume[] = [];
-  const unkept = written.flatMap(({ nfs, hostPath }) => {
-    if (nfs !== undefined) return `${nfs.server}:${nfs.path}`;
-    return hostPath === undefined ? [] : `the host path ${hostPath.path}`;
-  });
-  for (const name of new Set([...named, ...listMemberClaims(informers, workload)])) {
-    const claim = informers.for(persistentVolumeClaimResource).cache.get(`${namespace}/${name}`);
-    const volume = volumeOfClaim(claim, (key) => informers.for(persistentVolumeResource).cache.get(key));
-    if (volume === undefined) continue;
-    if (workload.kind === "CronJob" || !canBeKept(volume)) unkept.push(`the claim ${name}`);
-    else if (hadDirectory(volume)) volumes.push(describeVolume(informers, volume, name));
-  }
-  return { volumes, unkept };
+  const others = listOtherServices(informers, workload);
+  const listVolumes = (writers: readonly Workload[]) =>
+    [...new Set(writers.flatMap((writer) => listWrittenClaims(informers, writer)))].flatMap((name) => {
+      const claim = informers.for(persistentVolumeClaimResource).cache.get(`${workload.metadata.namespace}/${name}`);
+      const volume = volumeOfClaim(claim, (key) => informers.for(persistentVolumeResource).cache.get(key));
+      return volume === undefined ? [] : { name, volume, isKept: workload.kind !== "CronJob" && canBeKept(volume) };
+    });
+  const own = listVolumes([workload]);
+  const beside = listVolumes(others).filter(({ name }) => !own.some((each) => each.name === name));
+  const all = [...own, ...beside];
+  const isTogether = beside.some(({ volume, isKept }) => isKept && hadDirectory(volume));
+  const paths = [workload, ...others]
+    .flatMap((writer) => listWrittenData(getTemplate(writer)))
+    .flatMap(({ nfs, hostPath }) => {
+      if (nfs !== undefined) return `${nfs.server}:${nfs.path}`;
+      return hostPath === undefined ? [] : `the host path ${hostPath.path}`;
+    });
+  return {
+    volumes: all
+      .filter(({ volume, isKept }) => isKept && hadDirectory(volume))
+      .map((each) => ({
+        ...describeVolume(informers, each.volume, each.name, chooseFeature(isTogether)),
+        isOwn: own.includes(each),
+      })),
+    unkept: [...new Set(paths), ...all.flatMap(({ name, isKept }) => (isKept ? [] : `the claim ${name}`))],
+    isTogether,
+    unkeptClaims: beside.flatMap(({ name, volume, isKept }) => (isKept || volume.spec.nfs !== undefined ? [] : name)),
+    unsettled: others
+      .filter((other) => isUpdateOnTrial(informers, other))
+      .map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`)
+      .sort()[0],
+  };
 }
 
-/** Lists the claims that a StatefulSet's present members got from its templates. */
-function listMemberClaims(informers: SharedInformers, workload: Workload): readonly string[] {
-  if (workload.kind !== "StatefulSet") return [];
+/** The feature that boards and voters need for the update. */
+export function chooseFeature(isTogether: boolean): FeatureName {
+  return isTogether ? "KeptApplicationData" : "KeptUpdateData";
+}
+
+function indexByApplication({ metadata }: ApiObject): readonly string[] {
+  const group = findGroup(metadata);
+  return group === undefined ? [] : [applicationKey({ ...group, namespace: metadata.namespace ?? "" })];
+}
+
+/** Lists the other workloads and Jobs of the project or release. No data is kept for the update of a CronJob. */
+function listOtherServices(informers: SharedInformers, workload: Workload): readonly Workload[] {
+  const [application] = indexByApplication(workload);
+  if (application === undefined || workload.kind === "CronJob") return [];
+  const all = templateResources.flatMap((kind) =>
+    informers.for(kind).cache.indexBy(indexByApplication).get(application),
+  );
+  // A Job has its template where a Deployment has it.
+  return (all as readonly Workload[])
+    .filter(({ metadata }) => metadata.uid !== workload.metadata.uid)
+    .sort((one, other) => (imageUpdateKey(one) < imageUpdateKey(other) ? -1 : 1));
+}
+
+/** Includes the claims that a StatefulSet's present members get from its templates. */
+function listWrittenClaims(informers: SharedInformers, workload: Workload): readonly string[] {
+  const written = listWrittenData(getTemplate(workload));
+  const named = written.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+  if (workload.kind !== "StatefulSet") return named;
   const { metadata, spec } = workload;
-  const first = spec.ordinals?.start ?? 0;
-  const prefixes = listWrittenClaimTemplates(workload).map((template) => `${template}-${metadata.name}`);
-  const isOfMember = (name: string) => {
-    const [, prefix = "", ordinal] = /^(.*)-(\d+)$/.exec(name) ?? [];
-    return prefixes.includes(prefix) && Number(ordinal) >= first && Number(ordinal) < first + spec.replicas;
-  };
-  const claims = informers.for(persistentVolumeClaimResource).cache.list();
-  return claims
-    .filter((claim) => claim.metadata.namespace === metadata.namespace && isOfMember(claim.metadata.name))
-    .map((claim) => claim.metadata.name)
-    .sort();
+  const length = Math.min(spec.replicas, informers.for(persistentVolumeClaimResource).cache.size);
+  const members = Array.from({ length }, (_, place) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + place}`);
+  const templates = listWrittenClaimTemplates(workload);
+  return [...named, ...templates.flatMap((template) => members.map((member) => `${template}-${member}`)).sort()];
+}
+
+/** The trash has the data of few updates, so those of further services would push out what an undo needs. */
+function isUpdateOnTrial(informers: SharedInformers, workload: Workload): boolean {
+  if (workload.kind !== "Deployment" && workload.kind !== "StatefulSet") return false;
+  if (informers.for(imageUpdateResource).cache.get(imageUpdateKey(workload))?.status.data?.kept === undefined)
+    return false;
+  const { observedGeneration = 0, replicas = 0, availableReplicas = 0 } = workload.status;
+  return (
+    observedGeneration < (workload.metadata.generation ?? 0) ||
+    availableReplicas < Math.max(replicas, workload.spec.replicas)
+  );
 }
 
 function canBeKept(volume: PersistentVolume): boolean {
@@ -75,7 +135,12 @@ function canBeKept(volume: PersistentVolume): boolean {
   return isOwn && volume.spec.local !== undefined && trashRetentionMs(volume) > 0;
 }
 
-function describeVolume(informers: SharedInformers, volume: PersistentVolume, claim: string): KeptVolume {
+function describeVolume(
+  informers: SharedInformers,
+  volume: PersistentVolume,
+  claim: string,
+  needs: FeatureName,
+): Omit<KeptVolume, "isOwn"> {
   const { name, labels } = volume.metadata;
   const board = labels?.[boardLabel] ?? "";
   const node = informers.for(nodeResource).cache.get(board);
@@ -84,9 +149,10 @@ function describeVolume(informers: SharedInformers, volume: PersistentVolume, cl
     claim,
     board,
     isOnline: node !== undefined && isNodeReady(node),
-    isBoardTooOld: node !== undefined && lacksFeature(node, "KeptUpdateData"),
+    isBoardTooOld: node !== undefined && lacksFeature(node, needs),
     order: readKeepOrder(volume),
     reports: (node && volumeReportOf(node))?.kept?.filter((report) => report.volume === name) ?? [],
+    entries: (node && volumeReportOf(node))?.trash.filter((entry) => entry.name === name && entry.update) ?? [],
   };
 }
 
@@ -94,6 +160,7 @@ function describeVolume(informers: SharedInformers, volume: PersistentVolume, cl
 export async function listOlderVoters(
   { client, informers }: ControllerContext,
   voters: readonly string[],
+  needs: FeatureName,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const older: string[] = [];
@@ -102,7 +169,7 @@ export async function listOlderVoters(
     const record =
       node === undefined ? await client.find(configMapResource, voterOnlyRecordName(voter), signal) : undefined;
     const program = node === undefined ? record && parseVoterOnlyRecord(record) : programOf(node);
-    if (programLacks(program ?? {}, "KeptUpdateData")) older.push(voter);
+    if (programLacks(program ?? {}, needs)) older.push(voter);
   }
   return older;
 }

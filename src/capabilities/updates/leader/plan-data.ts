@@ -1,6 +1,6 @@
 /** Decides which volumes are ordered to keep their data, why an update waits for that, and what an undo reports. Pure. */
 import { firstReleases } from "../../../api/declared-features.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
+import { getTemplate } from "../../../api/rules/workload-template.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
 import {
@@ -13,10 +13,10 @@ import type { DataStatus } from "../contract/image-update.ts";
 import { withoutDataFlag } from "../contract/newer-image.ts";
 import { overlapsWriters } from "../contract/second-writer.ts";
 import { type ChosenUpdate, listImages } from "../contract/workload-images.ts";
-import type { DataFacts, KeptVolume } from "./data-facts.ts";
+import { chooseFeature, type DataFacts, type KeptVolume } from "./data-facts.ts";
+import { planKeeping, planOffer, type TogetherSnapshot } from "./plan-together.ts";
 
-export interface DataSnapshot extends DataFacts {
-  readonly workload: Workload;
+export interface DataSnapshot extends DataFacts, TogetherSnapshot {
   /** The updates that are taken as soon as the data allows it. */
   readonly updates: readonly ChosenUpdate[];
   readonly withoutData: boolean;
@@ -35,27 +35,33 @@ export interface DataPlan {
 
 type Wait = Pick<DataStatus, "waits" | "command">;
 
-const release = `release ${firstReleases.KeptUpdateData} or newer`;
-
 export function planData(snapshot: DataSnapshot): DataPlan {
   const { workload, updates, volumes, withoutData, unkept } = snapshot;
   const owner = rolloutStateName(workload.kind, workload.metadata.name);
   const taken = listImages(workload).flatMap((image) => image.taken?.kept?.update ?? []);
+  const keeping = planKeeping(snapshot, owner);
+  const known = {
+    ...describeUndo(volumes, taken),
+    ...planOffer({ ...snapshot, kept: keeping?.status.kept ?? snapshot.kept }),
+    unkept: unkept.length === 0 ? undefined : `an undo cannot return to the earlier data in ${unkept.join(" and ")}`,
+  };
+  if (keeping !== undefined && (keeping.hasBegun || updates.length === 0)) {
+    const wait = updates.length === 0 ? {} : { waits: "the update before it is just beginning" };
+    return { orders: keeping.orders, update: undefined, status: { ...known, ...wait, ...keeping.status } };
+  }
   const keeps = updates.length > 0 && volumes.length > 0 && !withoutData;
   const update = keeps ? chooseAttemptId(snapshot, owner) : undefined;
   const obstacle = updates.length === 0 ? undefined : findObstacle(snapshot, owner);
+  const status = { ...(obstacle ?? (update === undefined ? undefined : findUnprepared(snapshot, update))), ...known };
+  if (update === undefined) return { orders: listUnfinishedOrders(volumes, owner, taken), update, status };
+  if (keeping !== undefined && obstacle !== undefined) return { orders: keeping.orders, update: undefined, status };
+  const claims = volumes.map(({ claim }) => claim).sort();
+  const together = snapshot.isTogether ? ({ round: 1, stage: "prepare", claims } as const) : undefined;
+  // Two services that have each ordered a part of the volumes would wait for one another.
+  const givesWay = volumes.some(({ order }) => order !== undefined && order.owner < owner);
   // A board that is offline for a moment keeps the copy that it has begun.
-  const ordered = volumes.filter(({ order }) => obstacle === undefined || order?.owner === owner);
-  const orders =
-    update === undefined
-      ? listUnfinishedOrders(volumes, owner, taken)
-      : new Map(ordered.map(({ name }) => [name, { owner, update }]));
-  const status = {
-    ...(obstacle ?? (update === undefined ? undefined : findUnprepared(snapshot, update))),
-    ...describeUndo(volumes, taken),
-    unkept: unkept.length === 0 ? undefined : `an undo cannot return to the earlier data in ${unkept.join(" and ")}`,
-  };
-  return { orders, update, status };
+  const ordered = volumes.filter(({ order }) => obstacle === undefined || (order?.owner === owner && !givesWay));
+  return { orders: new Map(ordered.map(({ name }) => [name, { owner, update, together }])), update, status };
 }
 
 /**
@@ -90,6 +96,7 @@ function listUnfinishedOrders(
 function findObstacle(snapshot: DataSnapshot, owner: string): Wait | undefined {
   const { workload, olderVoters, offlineWriter, withoutData } = snapshot;
   const volumes = withoutData ? [] : snapshot.volumes;
+  const release = `release ${firstReleases[chooseFeature(snapshot.isTogether)]} or newer`;
   if (olderVoters.length > 0 && (volumes.length > 0 || overlapsWriters(workload))) {
     const command = "bramble upgrade";
     return {
@@ -98,6 +105,8 @@ function findObstacle(snapshot: DataSnapshot, owner: string): Wait | undefined {
     };
   }
   if (offlineWriter !== undefined) return { waits: `its pod cannot be ended while ${offlineWriter} is offline` };
+  const ofApplication = withoutData ? undefined : findObstacleInApplication(snapshot);
+  if (ofApplication !== undefined) return ofApplication;
   for (const { claim, board, isOnline, isBoardTooOld, order } of volumes) {
     const failure = `the data of the claim ${claim} cannot be kept`;
     if (!isOnline) return { waits: `${failure} while ${board} is offline` };
@@ -106,6 +115,22 @@ function findObstacle(snapshot: DataSnapshot, owner: string): Wait | undefined {
       return { waits: `the claim ${claim} is being kept for the update of ${order.owner.replace(".", "/")}` };
   }
   return undefined;
+}
+
+function findObstacleInApplication(snapshot: DataSnapshot): Wait | undefined {
+  const { workload, isTogether, unkeptClaims, unsettled } = snapshot;
+  if (unkeptClaims.length > 0)
+    return withWayOut(
+      `the data of ${unkeptClaims.join(", ")}, which another service of its application writes, cannot be kept, because that volume was created by hand or has no trash`,
+      snapshot,
+    );
+  if (isTogether && getTemplate(workload).spec.nodeName !== undefined)
+    return withWayOut(
+      "its pods would not wait until the application's data is kept, because they have a nodeName. Use a nodeSelector",
+      snapshot,
+    );
+  if (unsettled === undefined) return undefined;
+  return { waits: `${unsettled} of the same application is not available yet after its own update` };
 }
 
 function findUnprepared(snapshot: DataSnapshot, update: string): Wait | undefined {
@@ -136,7 +161,9 @@ function describeUndo(
   volumes: readonly KeptVolume[],
   taken: readonly string[],
 ): Pick<DataStatus, "undo" | "undoCommand"> {
-  const undone = volumes.flatMap(({ reports }) => reports).filter(({ update }) => !taken.includes(update));
+  const undone = volumes
+    .flatMap(({ reports, isOwn }) => (isOwn ? reports : []))
+    .filter(({ update }) => !taken.includes(update));
   const entry = undone.find(({ state }) => state === "offered")?.entry;
   if (entry !== undefined) {
     const { message, command } = describeKeptOffer(entry);

@@ -8,18 +8,19 @@ import { contentVersion } from "../../../lib/content-version.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { autoRollbackAnnotation, rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
-import { imageUpdateKey, type UpdateRequest } from "../contract/image-update.ts";
+import { type ImageUpdate, imageUpdateKey } from "../contract/image-update.ts";
 import { isFromSource } from "../contract/is-from-source.ts";
 import { isLookPending } from "../contract/newer-image.ts";
 import { needsLeader } from "../contract/update-request.ts";
 import type { UpdateSettings } from "../contract/update-settings.ts";
 import type { ChosenUpdate } from "../contract/workload-images.ts";
-import { listOlderVoters, readDataFacts } from "./data-facts.ts";
+import { chooseFeature, listOlderVoters, readDataFacts } from "./data-facts.ts";
 import { writeKeepOrders } from "./keep-orders.ts";
 import { computeLookDelayMs } from "./look-schedule.ts";
 import { findRequested, planContainer, withWait } from "./plan.ts";
 import { type DataPlan, planData } from "./plan-data.ts";
 import { UpdateWriter } from "./update-writer.ts";
+import { readPodsOfUpdates } from "./waiting-pods.ts";
 import { readWorkloadFacts, type WorkloadFacts } from "./workload-facts.ts";
 import { type LookOrder, type OpenRegistry, WorkloadLooks } from "./workload-looks.ts";
 
@@ -84,7 +85,7 @@ export class ImageUpdater {
       return done;
     }
     const updates = requested ?? plans.flatMap((plan) => plan.due ?? []);
-    const data = await this.#prepareData(workload, facts, updates, request, signal);
+    const data = await this.#prepareData(workload, facts, updates, before, signal);
     const refusal = requested && looks.refusal;
     const wait = refusal === undefined ? undefined : { waits: refusal, command: formatCheckCommand(workload) };
     const dataStatus = { ...data.status, ...wait, request };
@@ -113,15 +114,21 @@ export class ImageUpdater {
     workload: Workload,
     { offlineWriter }: WorkloadFacts,
     updates: readonly ChosenUpdate[],
-    request: UpdateRequest | undefined,
+    state: ImageUpdate,
     signal: AbortSignal,
   ): Promise<DataPlan> {
     const options = this.#options;
+    const { informers } = options;
+    const withoutData = state.spec.request?.withoutData === true;
     const voters = updates.length > 0 && needsLeader(workload) ? options.listVoters() : [];
-    const olderVoters = await listOlderVoters(options, voters, signal);
-    const facts = readDataFacts(options.informers, workload);
-    const withoutData = request?.withoutData === true;
-    const plan = planData({ ...facts, workload, updates, withoutData, olderVoters, offlineWriter });
+    const facts = readDataFacts(informers, workload);
+    const olderVoters = await listOlderVoters(options, voters, chooseFeature(facts.isTogether && !withoutData), signal);
+    const ordered = facts.volumes.flatMap(({ order }) => (order?.together === undefined ? [] : order.update));
+    const pods = readPodsOfUpdates(informers, workload.metadata.namespace ?? "", ordered);
+    const kept = state.status.data?.kept;
+    const plan = planData({ ...facts, workload, updates, withoutData, olderVoters, offlineWriter, pods, kept });
+    // An order ends only when the status has its result, which a new leader could not find again.
+    if (plan.status.kept?.update !== kept?.update && plan.status.kept !== undefined) return plan;
     await writeKeepOrders(options, imageUpdateKey(workload), plan.orders, signal);
     return plan;
   }

@@ -1,4 +1,5 @@
 /** Finds the workloads that want updates. The code that looks for them is loaded when the first one appears. */
+import { jobResource } from "../../../api/kinds/batch/job.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -13,6 +14,7 @@ import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
+import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { imagePinResource } from "../../images/contract/image-pin.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
@@ -22,16 +24,17 @@ import { isSwitchedOff } from "../contract/newer-image.ts";
 import { readUpdateSettings } from "../contract/update-settings.ts";
 import { findOrderingKey, writeKeepOrders } from "./keep-orders.ts";
 import type { ImageUpdater } from "./reconcile.ts";
+import { explainWait, findAwaitedOrder } from "./waiting-pods.ts";
 import type { OpenRegistry } from "./workload-looks.ts";
 
 export function updatesLeader(
   context: ControllerContext & Pick<LeaderContext, "timeMs">,
   openRegistry: OpenRegistry,
   listVoters: () => readonly string[] = () => [],
-): ControllerExtension {
+): ControllerExtension & SchedulerExtension {
   const { client, informers, clock } = context;
   // Informers must be requested before they start, also those that only the reconciler reads.
-  for (const resource of [persistentVolumeClaimResource, podResource, imagePinResource, loadedImageResource] as const)
+  for (const resource of [persistentVolumeClaimResource, jobResource, imagePinResource, loadedImageResource] as const)
     informers.for<ApiObject>(resource);
   const namespaces = informers.for(namespaceResource);
   const states = informers.for(imageUpdateResource);
@@ -83,11 +86,22 @@ export function updatesLeader(
   }
 
   const listAllKeys = () => Array.from(states.cache.values(), objectKey);
+  const waiting = states.cache.indexBy(({ metadata, status }) =>
+    status.data?.waits === undefined ? [] : [metadata.namespace ?? ""],
+  );
   const controller = defineController(context, {
     name: "image-update",
     watches: [
       watch(states),
       ...kinds.map(({ informer }) => watch(informer, ({ object }) => listKeysToWake(object))),
+      // An update may wait for another service of its application.
+      ...kinds.map(({ informer }) =>
+        watch(informer, ({ object }) => waiting.get(object.metadata.namespace ?? "").map(objectKey)),
+      ),
+      watch(informers.for(podResource), ({ object }) => {
+        const order = findAwaitedOrder(informers, object);
+        return order === undefined ? [] : [`${object.metadata.namespace}/${order.owner}`];
+      }),
       watch(informers.for(rolloutStateResource), ({ key }) => (states.cache.get(key) === undefined ? [] : [key])),
       watch(informers.for(nodeResource), (change) =>
         change.type === "updated" && summarizeBoard(change.old) === summarizeBoard(change.object) ? [] : listAllKeys(),
@@ -104,7 +118,7 @@ export function updatesLeader(
     ],
     reconcile,
   });
-  return { controllers: [controller] };
+  return { controllers: [controller], scheduling: { whyWaits: (pod) => explainWait(informers, pod) } };
 }
 
 /** The facts of a Node for which the update of a workload with data may wait. */

@@ -273,8 +273,8 @@ export class BoardVolumes {
   }
 
   #toTrashReportEntry({ id, disk, note }: TrashEntry): Trashed {
-    const { reason, timeMs, keepMs, update } = note;
-    return { ...this.#toLooseDirectory({ ...note, id, disk }), reason, timeMs, keepMs, update };
+    const { reason, timeMs, keepMs, update, keptClaims } = note;
+    return { ...this.#toLooseDirectory({ ...note, id, disk }), reason, timeMs, keepMs, update, keptClaims };
   }
 
   #toLooseDirectory({ id, name, disk, isCopy, origin, position, bytes }: LooseDirectory): LooseDirectory {

@@ -23,7 +23,7 @@ import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts"
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import { buildVolumeOrigin } from "../contract/volume-origin.ts";
-import type { TrashReason } from "../contract/volume-report.ts";
+import type { Trashed, TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
@@ -202,9 +202,9 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Puts `path`, which has the present data of the volume at `directory`, into the trash. Returns the entry's ID. */
-  keepInTrash(path: string, directory: string, update: string): Promise<string> {
+  keepInTrash(path: string, directory: string, update: string, keptClaims?: readonly string[]): Promise<string> {
     return this.#turns.run(directory, async () => {
-      await this.#putInTrash(path, directory, "updated", update);
+      await this.#putInTrash(path, directory, "updated", { update, keptClaims });
       const entry = this.trash.entries.find(({ note }) => note.name === basename(directory) && note.update === update);
       if (entry === undefined) throw new Error("the trash has no room for it");
       return entry.id;
@@ -314,7 +314,12 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Moves `path` to the trash. `directory` is the directory of the volume to which `path` belongs. */
-  async #putInTrash(path: string, directory: string, reason: TrashReason, update?: string): Promise<void> {
+  async #putInTrash(
+    path: string,
+    directory: string,
+    reason: TrashReason,
+    kept?: Pick<Trashed, "update" | "keptClaims">,
+  ): Promise<void> {
     const volume = this.#findVolume(directory);
     const isCopy = basename(path).startsWith(copyPrefix);
     const isReplaced = basename(path).startsWith(replacedPrefix);
@@ -329,7 +334,7 @@ export class VolumeDirectories implements DirectoryAccess {
       position,
       origin: (volume && buildVolumeOrigin(volume)) ?? (await readValidMarker(directory))?.origin,
       reason,
-      update,
+      ...kept,
       keepMs: volume === undefined ? defaultTrashMs : trashRetentionMs(volume),
     });
   }

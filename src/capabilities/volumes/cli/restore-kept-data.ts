@@ -6,6 +6,7 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { find, requireReady } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../lib/errors.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
@@ -34,6 +35,7 @@ export async function restoreKeptTogether(
   const namespace = chosen.origin?.namespace;
   const isInPlace = flags.replace && flags.as === undefined && (flags.namespace ?? namespace) === namespace;
   const restores = isInPlace && chosen.update !== undefined ? await listRestores(session, chosen) : [];
+  if (isInPlace) requireAllKept(chosen, restores);
   if (restores.length < 2 || !restores.some(({ entry }) => entry.id === chosen.id)) return false;
   for (const { entry, volume } of restores) {
     requireReadablePlan(volume);
@@ -44,7 +46,9 @@ export async function restoreKeptTogether(
     restores.flatMap(({ volume }) => listDataOfVolume(volume)),
   );
   const claims = restores.map(({ claim }) => claim);
-  const reason = { why: "returning to the data from before an update", board: chosen.board };
+  // The pods of several services may be on several boards.
+  const isOneBoard = restores.every(({ entry }) => entry.board === chosen.board);
+  const reason = { why: "returning to the data from before an update", ...(isOneBoard && { board: chosen.board }) };
   await withPodsOfClaimsStopped(session, claims, reason, flags, async (signal) => {
     const orders = restores.map(({ entry, volume }) => assignVolumeWithData(session, volume, entry, signal));
     // No pod may start while a board still works on another claim.
@@ -56,6 +60,15 @@ export async function restoreKeptTogether(
     session.io.out(`The claim ${claim.metadata.name} in the namespace ${namespace} has its data, on ${entry.board}.\n`);
   }
   return true;
+}
+
+/** Throws `UsageError` if the trash lacks a part of the application's data. */
+function requireAllKept({ id, keptClaims = [] }: Trashed, restores: readonly Restore[]): void {
+  const lacking = keptClaims.filter((name) => !restores.some(({ claim }) => claim.metadata.name === name));
+  if (lacking.length === 0) return;
+  throw new UsageError(
+    `${keptClaims.join(", ")} were kept together, but ${lacking.join(", ")} cannot return: no board's trash has that data, or the claim has another volume. The rest would not fit it. Restore a backup, or get this part as a new claim: \`bramble volume trash restore ${id} --as NAME\``,
+  );
 }
 
 /** Lists the entries of the same update whose claims still have the volumes from which they were kept. */

@@ -48,6 +48,8 @@ export const trashedSchema = looseDirectorySchema.extend({
   keepMs: z.number(),
   /** The ID of the update before which the data was kept. The entries of one update belong together. */
   update: z.string().optional(),
+  /** All claims that were kept before that update, on any board, if they are of several services. */
+  keptClaims: z.array(z.string()).readonly().optional(),
 });
 export type Trashed = z.infer<typeof trashedSchema>;
 
@@ -68,10 +70,12 @@ const keptReportSchema = z.object({
   volume: z.string(),
   update: z.string(),
   /**
-   * `prepared`, `failed`, `kept` or `lost` answer an order. `returned`, `offered` or `stayed` follow an undo. With `lost`
+   * `prepared`, `failed`, `paused`, `kept` or `lost` answer an order. `returned`, `offered` or `stayed` follow an undo. With `lost`
    * and `stayed`, the trash no longer has the data from before the update.
    */
   state: z.string(),
+  /** The round of the order, if that has one. */
+  round: z.int().optional(),
   problem: z.string().optional(),
   /** The ID in the trash of the data that is offered. */
   entry: z.string().optional(),

@@ -16,6 +16,7 @@ import { type VolumeUser, waitingError } from "../predecessors.ts";
 import type { TrashEntry } from "../trash/plan.ts";
 import { readInode } from "../volume-directories.ts";
 import { KeptRecords } from "./kept-records.ts";
+import { KeptTogether } from "./kept-together.ts";
 import { answersOrder, computeSteadyMs, type KeptRecord, planStart, readReplacedImages, runsUpdate } from "./plan.ts";
 import type { KeptDataOptions, OwnVolume } from "./ports.ts";
 import { TrialRuns } from "./trial-runs.ts";
@@ -26,6 +27,7 @@ export class KeptData {
   readonly #options: KeptDataOptions;
   readonly #records: KeptRecords;
   readonly #copies: UpdateCopies;
+  readonly #together: KeptTogether;
   /** The updates whose copies are on their way to the trash, and have no record yet. */
   readonly #keeping = new Set<string>();
   /** For each Ready pod on trial, by its uid: cancels the timer that ends the trial. */
@@ -36,6 +38,7 @@ export class KeptData {
     this.#records = records;
     this.runs = new TrialRuns(records, options.findVolume);
     this.#copies = new UpdateCopies(options);
+    this.#together = new KeptTogether(options, records, this.#copies);
   }
 
   static async open(options: KeptDataOptions): Promise<KeptData> {
@@ -56,8 +59,9 @@ export class KeptData {
     const record = this.#records.find(name);
     if (record !== undefined && planStart(record, pod) !== undefined)
       await this.#copies.turns.run(record.update, () => this.#settle(name, pod, this.#toOwn(listVolumes())));
-    const update = readKeepOrder(volume)?.update;
-    if (update === undefined || !runsUpdate(pod, update)) return;
+    const { update, together } = readKeepOrder(volume) ?? {};
+    // The scheduler has kept the pod back until the claims of several services were kept.
+    if (update === undefined || together !== undefined || !runsUpdate(pod, update)) return;
     await this.#copies.turns.run(update, async () => {
       const orders = this.#listOrders(listVolumes()).filter((order) => order.update === update);
       if (orders.every((order) => this.#isKept(order))) return;
@@ -108,6 +112,7 @@ export class KeptData {
     const orders = this.#listOrders(here);
     const open = orders.filter((order) => !this.#isKept(order));
     this.#copies.follow(open);
+    this.#together.follow(open);
     // The check of the board's volumes reports a disk that cannot be read.
     for (const disk of await directories.disks.all()) await this.#copies.removeUnwanted(disk).catch(() => {});
     // On another board, the new version may become Ready.
@@ -120,6 +125,7 @@ export class KeptData {
 
   stop(): void {
     this.#copies.follow([]);
+    this.#together.follow([]);
     for (const cancel of this.#steadyTimers.values()) cancel();
   }
 
@@ -220,9 +226,11 @@ export class KeptData {
   }
 
   #answer(order: OrderedVolume): KeptReport | undefined {
-    const answer = { volume: order.volume.metadata.name, update: order.update };
+    const answer = { volume: order.volume.metadata.name, update: order.update, round: order.together?.round };
     const record = this.#records.find(answer.volume);
-    if (answersOrder(record, order.update)) return { ...answer, state: this.#findEntries(record) ? "kept" : "lost" };
+    if (record && this.#isKept(order)) return { ...answer, state: this.#findEntries(record) ? "kept" : "lost" };
+    const ofAttempt = this.#together.answer(order);
+    if (ofAttempt !== undefined) return { ...answer, ...ofAttempt };
     const result = this.#copies.resultOf(order);
     return result && { ...answer, ...result, state: result.problem === undefined ? "prepared" : "failed" };
   }
@@ -248,14 +256,15 @@ export class KeptData {
     return entries.length === volumes.length ? entries : undefined;
   }
 
-  #isKept({ volume, update }: OrderedVolume): boolean {
-    return answersOrder(this.#records.find(volume.metadata.name), update);
+  #isKept({ volume, update, together }: OrderedVolume): boolean {
+    const record = this.#records.find(volume.metadata.name);
+    return answersOrder(record, update) && record.round === together?.round;
   }
 
   #listOrders(volumes: readonly PersistentVolume[]): readonly OrderedVolume[] {
     return this.#toOwn(volumes).flatMap((own) => {
-      const update = readKeepOrder(own.volume)?.update;
-      return update === undefined ? [] : { ...own, update };
+      const { update, together } = readKeepOrder(own.volume) ?? {};
+      return update === undefined ? [] : { ...own, update, together };
     });
   }
 

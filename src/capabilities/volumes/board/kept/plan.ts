@@ -17,6 +17,8 @@ export const keptRecordSchema = z.object({
   state: z.enum(["trial", "kept", "returning", "returned", "offered"]),
   /** Each writer of the trial was seen to end by itself soon after its start. False while one runs; 0.8.0 wrote none. */
   hasOnlyCrashed: z.boolean().optional(),
+  /** Set for the claims of several services: the round of the leader's order. No pod's start changes their data. */
+  round: z.int().optional(),
   /** The trash had lost the data when the undo began. */
   wasLost: z.boolean().optional(),
   /** `entry` is the ID in the trash. `inode` is that of the volume's directory, which a restore or a move changes. */
@@ -44,6 +46,7 @@ export function answersOrder(record: KeptRecord | undefined, update: string): re
 /** What must happen before the pod gets one of the record's volumes. */
 export function planStart(record: KeptRecord, pod: Pod): "return" | "offer" | "endTrial" | "forget" | undefined {
   const { update, state, beside } = record;
+  if (record.round !== undefined) return undefined;
   if (state === "returning") return "return";
   if (state === "returned" && runsUpdate(pod, update)) return "forget";
   if (runsUpdate(pod, update) || beside.includes(pod.metadata.uid ?? "")) return undefined;

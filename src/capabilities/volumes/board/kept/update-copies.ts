@@ -12,6 +12,7 @@ import { lifetimes } from "../../../../lib/lifetimes.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { incomingPrefix, keptPrefix } from "../../contract/directory-names.ts";
+import type { KeepTogether } from "../../contract/keep-order.ts";
 import type { WhilePaused } from "../../contract/volume-access.ts";
 import { trashSpaceBytes } from "../trash/plan.ts";
 import type { KeptDataOptions, LocalCopier, OwnVolume } from "./ports.ts";
@@ -26,6 +27,7 @@ const keptCountMax = lifetimes.trash.updatesMax;
 
 export interface OrderedVolume extends OwnVolume {
   readonly update: string;
+  readonly together?: KeepTogether | undefined;
 }
 
 interface EarlyCopy {
@@ -65,6 +67,14 @@ export class UpdateCopies {
     }
   }
 
+  /** Lets the next `follow` bring these copies up to date again. */
+  renewSoon(orders: readonly OrderedVolume[]): void {
+    for (const place of orders.map(placeOf)) {
+      this.#early.get(place)?.withdrawal.abort(new Error("the copy begins again"));
+      this.#early.delete(place);
+    }
+  }
+
   /** Undefined until the first pass has ended. */
   resultOf(order: OrderedVolume): EarlyCopy["result"] {
     return this.#early.get(placeOf(order))?.result;
@@ -88,12 +98,14 @@ export class UpdateCopies {
 
   /**
    * Puts the volumes' data, as of one moment, into the trash, and returns the entries' IDs by volume. Call it in the
-   * update's turn. `recorded` are the IDs of the entries that earlier attempts have completed.
+   * update's turn. `recorded` are the IDs of the entries that earlier attempts have completed. The writers stay
+   * paused until `beforeResume` resolves.
    */
   async finish(
     orders: readonly OrderedVolume[],
     recorded: readonly string[],
     signal: AbortSignal,
+    beforeResume?: () => Promise<void>,
   ): Promise<ReadonlyMap<string, string>> {
     const copier = await this.#copier.get();
     const ended = new AbortController();
@@ -101,6 +113,7 @@ export class UpdateCopies {
     const options = { whilePaused, pauseMsMax: lastPassMsMax, signal: AbortSignal.any([signal, ended.signal]) };
     const runLastPasses = async () => {
       for (const order of orders) await copier.copy(order.directory, placeOf(order), options);
+      await beforeResume?.();
     };
     // Pods of other workloads may share the volumes.
     await this.#options.runWhilePaused(orders.map(claimOf), runLastPasses).finally(() => ended.abort());
@@ -117,7 +130,7 @@ export class UpdateCopies {
     const files = siblingPath(directory, `${incomingPrefix}kept-`);
     await directories.removeIncoming(files);
     await copier.promote(placeOf(order), files);
-    const id = await directories.keepInTrash(files, directory, update);
+    const id = await directories.keepInTrash(files, directory, update, order.together?.claims);
     // What the new version writes is newer than the kept data.
     await directories.countStep(directory);
     const earlier = directories.trash.entries.filter(
