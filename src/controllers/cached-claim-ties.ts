@@ -1,5 +1,5 @@
 /** The leader's view of the claims that belong together. It reads a namespace again only after a change in it. */
-import { jobResource } from "../api/kinds/batch/job.ts";
+import { type Job, jobResource } from "../api/kinds/batch/job.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
@@ -8,10 +8,11 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { Resource } from "../api/resource.ts";
 import { type ClaimTies, findClaimTies, mayTieClaims } from "../api/rules/applications/claim-ties.ts";
 import { workloadResources } from "../api/rules/workload-kinds.ts";
+import type { Workload } from "../api/rules/workload-template.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 
 /** The kinds whose templates name claims. */
-export const templateResources = [...workloadResources, jobResource] as readonly Resource<ApiObject>[];
+export const templateResources = [...workloadResources, jobResource] as readonly Resource<Workload | Job>[];
 
 const byNamespace = (object: ApiObject) => (mayTieClaims(object) ? [object.metadata.namespace ?? ""] : []);
 const unfinishedByNamespace = (pod: Pod) => (isPodFinished(pod) ? [] : byNamespace(pod));

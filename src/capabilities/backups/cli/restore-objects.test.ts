@@ -116,6 +116,17 @@ it("restores the claims of one pod from the newest backup that has both, and say
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
 });
 
+it("takes the claim of another service along, also without pods, and says if a release has saved them apart", async () => {
+  for (const { metadata } of (await api.get("/api/v1/pods")).body.items)
+    await api.send("DELETE", `/api/v1/namespaces/default/pods/${metadata.name}?gracePeriodSeconds=0`);
+  for (const name of names)
+    await send("PATCH", `${claimsPath}/${name}`, { metadata: { labels: { "bramble.io/compose-project": "shop" } } });
+  list = { backups: [{ ...backupOf("0000000a", names), groups: [] }] };
+  const { code, asked, err } = await restore("");
+  expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+  expect(err).toContain("the backup 0000000a has not saved them at one moment");
+});
+
 describe("a restore says when the trash has newer data than the backup, and not when it has older data", () => {
   const newer = "the trash of b1 has newer data of default/db than the backup. To use it:";
   const command = "bramble volume trash restore 77a5b1";

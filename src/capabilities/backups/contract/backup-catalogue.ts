@@ -195,7 +195,12 @@ export function findGroupInBackup({ groups = [] }: Backup, key: string): readonl
 /** Whether the backup has saved these claims and paths in one pause. Up to release 0.8.0, a group was that of one pod. */
 export function areSavedAtOneMoment(backup: Backup, keys: readonly string[]): boolean {
   const group = findGroupInBackup(backup, keys[0] ?? "");
-  return keys.length < 2 || keys.every((key) => group.includes(key) && backup.apart?.includes(key) !== true);
+  // A leader of 0.6.0 lists no groups.
+  return (
+    keys.length < 2 ||
+    backup.groups === undefined ||
+    keys.every((key) => group.includes(key) && backup.apart?.includes(key) !== true)
+  );
 }
 
 export function isOwnedBy(owner: BackupOwner): (backup: Backup) => boolean {

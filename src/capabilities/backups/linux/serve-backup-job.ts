@@ -28,7 +28,7 @@ import { Restic, removeScratchDirectories } from "./restic/restic.ts";
 import { serveRepository } from "./restic/serve-repository.ts";
 import { SharedCache } from "./restic/shared-cache.ts";
 
-interface BackupBoard {
+export interface BackupBoard {
   readonly node: string;
   readonly volumes: VolumeAccess;
   readonly dataDirectory: string;
@@ -65,7 +65,7 @@ export async function openBackupJobs(
 }
 
 /** Reads a job from the stream, runs it and sends its outcome. Resolves when the job is over. */
-async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
+export async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
   const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
   using served = new DisposableStack();
   const outcome = await executeJob(board, job, { stream, served, signal }).then(

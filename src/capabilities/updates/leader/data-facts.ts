@@ -66,18 +66,19 @@ export function readDataFacts(informers: SharedInformers, workload: Workload): D
       if (nfs !== undefined) return `${nfs.server}:${nfs.path}`;
       return hostPath === undefined ? [] : `the host path ${hostPath.path}`;
     });
+  const volumes = all
+    .filter(({ volume, isKept }) => isKept && hadDirectory(volume))
+    .map((each) => ({
+      ...describeVolume(informers, each.volume, each.name, chooseFeature(isTogether)),
+      isOwn: own.includes(each),
+    }));
   return {
-    volumes: all
-      .filter(({ volume, isKept }) => isKept && hadDirectory(volume))
-      .map((each) => ({
-        ...describeVolume(informers, each.volume, each.name, chooseFeature(isTogether)),
-        isOwn: own.includes(each),
-      })),
+    volumes,
     unkept: [...new Set(paths), ...all.flatMap(({ name, isKept }) => (isKept ? [] : `the claim ${name}`))],
     isTogether,
     unkeptClaims: beside.flatMap(({ name, volume, isKept }) => (isKept || volume.spec.nfs !== undefined ? [] : name)),
     unsettled: others
-      .filter((other) => isUpdateOnTrial(informers, other))
+      .filter((other) => isUpdateOnTrial(informers, other, volumes))
       .map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`)
       .sort()[0],
   };
@@ -119,10 +120,10 @@ function listWrittenClaims(informers: SharedInformers, workload: Workload): read
 }
 
 /** The trash has the data of few updates, so those of further services would push out what an undo needs. */
-function isUpdateOnTrial(informers: SharedInformers, workload: Workload): boolean {
+function isUpdateOnTrial(informers: SharedInformers, workload: Workload, volumes: readonly KeptVolume[]): boolean {
   if (workload.kind !== "Deployment" && workload.kind !== "StatefulSet") return false;
-  if (informers.for(imageUpdateResource).cache.get(imageUpdateKey(workload))?.status.data?.kept === undefined)
-    return false;
+  const kept = informers.for(imageUpdateResource).cache.get(imageUpdateKey(workload))?.status.data?.kept;
+  if (!volumes.some(({ entries }) => entries.some(({ update }) => update === kept?.update))) return false;
   const { observedGeneration = 0, replicas = 0, availableReplicas = 0 } = workload.status;
   return (
     observedGeneration < (workload.metadata.generation ?? 0) ||

@@ -130,7 +130,10 @@ function findObstacleInApplication(snapshot: DataSnapshot): Wait | undefined {
       snapshot,
     );
   if (unsettled === undefined) return undefined;
-  return { waits: `${unsettled} of the same application is not available yet after its own update` };
+  // It has no `command`, which would raise an alert for a wait that usually ends by itself.
+  return {
+    waits: withWayOut(`${unsettled} of the same application is not available after its own update`, snapshot).waits,
+  };
 }
 
 function findUnprepared(snapshot: DataSnapshot, update: string): Wait | undefined {

@@ -243,6 +243,7 @@ export class SimulatedVoter {
       timeMs: () => epochMs(environment.clock.now()),
     };
     const rollouts = this.#hasRollouts ? rolloutsLeader(leader, createTheftFinder(leader.informers)) : undefined;
+    const updates = updatesLeader(leader, this.registry.open);
     // Those that pods and volumes depend on. The others would only cost time.
     const controllers = [
       deploymentController(context, rollouts?.hooks),
@@ -263,9 +264,9 @@ export class SimulatedVoter {
       splitClaimsController(context),
       dataSearchController(context),
       ...(rollouts?.controllers ?? []),
-      ...updatesLeader(leader, this.registry.open).controllers,
+      ...updates.controllers,
       ...(this.#additions.controllers?.(context) ?? []),
-      schedulerController(context, [{ scheduling: backupScheduling }]),
+      schedulerController(context, [{ scheduling: backupScheduling }, updates]),
     ];
     void runControllers(context, controllers, signal);
   }

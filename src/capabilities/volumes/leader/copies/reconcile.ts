@@ -11,12 +11,13 @@ import { storageClassResource } from "../../../../api/kinds/storage/storage-clas
 import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
 import { mayTieClaims } from "../../../../api/rules/applications/claim-ties.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, watch } from "../../../../client/define-controller.ts";
 import { endPod } from "../../../../client/end-pod.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
@@ -62,6 +63,11 @@ function listTiedClaimKeys(volume: PersistentVolume): readonly string[] {
   const moving = volume.metadata.annotations?.[moveWithAnnotation]?.split(",") ?? [];
   const names = [...(group?.claims ?? []), ...(takeover?.along ?? []), ...moving];
   return names.map((name) => `${volume.spec.claimRef?.namespace}/${name}`);
+}
+
+/** Changes whenever a workload may tie other claims. */
+function summarizeTies({ metadata }: ApiObject): string {
+  return JSON.stringify([metadata.generation, findGroup(metadata)]);
 }
 
 export function volumeCopiesController<T extends ApiObject>(
@@ -264,9 +270,9 @@ export function volumeCopiesController<T extends ApiObject>(
       ),
       ...templateResources.map((resource) =>
         watch(informers.for(resource), (change) => {
-          const { generation, namespace = "" } = change.object.metadata;
-          const isSame = change.type === "updated" && change.old.metadata.generation === generation;
-          return isSame || !mayTieClaims(change.object) ? [] : planned.get(namespace).map(objectKey);
+          const isSame = change.type === "updated" && summarizeTies(change.old) === summarizeTies(change.object);
+          if (isSame || !oldAndNewObjects(change).some(mayTieClaims)) return [];
+          return planned.get(change.object.metadata.namespace ?? "").map(objectKey);
         }),
       ),
       watch(classes, () => Array.from(volumes.cache.values(), objectKey)),

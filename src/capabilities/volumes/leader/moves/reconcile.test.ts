@@ -63,6 +63,36 @@ async function addStoppedWorkload(plural: string, more: object): Promise<void> {
   await fleet.create(`/apis/apps/v1/namespaces/default/${plural}`, { metadata: { name: "idle" }, spec });
 }
 
+describe("a drain of an application", () => {
+  const addToProject = async (...claims: string[]) => {
+    const metadata = { labels: { "bramble.io/compose-project": "shop" } };
+    for (const claim of claims) await fleet.patch(`${claimsPath}/${claim}`, { metadata });
+  };
+  const drainAndListMoves = async () => {
+    expect(await fleet.bramble("drain b1")).toMatchObject({ code: 0 });
+    const { moves } = (await fleet.read(b1)).status.drain;
+    return moves.map(({ volumes }: Loose) => volumes.map(({ claim }: Loose) => claim).sort()).sort();
+  };
+
+  it("takes the claims of all its services in one move", async () => {
+    await fleet.addVolume("queue");
+    await fleet.addPod("worker", ["queue"]);
+    await addToProject("db", "queue");
+    expect(await drainAndListMoves()).toEqual([["db", "files", "queue"]]);
+  });
+
+  it("moves the members of a StatefulSet one by one, so that a budget can let them stop", async () => {
+    const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "set", uid: "set", controller: true };
+    for (const name of ["set-0", "set-1"]) {
+      await fleet.addVolume(`data-${name}`);
+      await fleet.addPod(name, [`data-${name}`]);
+      await fleet.patch(`${podsPath}/${name}`, { metadata: { ownerReferences: [owner] } });
+    }
+    await addToProject("data-set-0", "data-set-1");
+    expect(await drainAndListMoves()).toEqual([["data-set-0"], ["data-set-1"], ["db", "files"]]);
+  });
+});
+
 describe("a move", () => {
   it("takes the claims of a pod along, and prints its steps", async () => {
     expect(await fleet.bramble("volume move db --to b2")).toEqual({
