@@ -1,11 +1,13 @@
 /** `rollout restart`, `rollout undo`, `suspend`, `resume` and `backup now` for applications. */
 
 import { resourceOfKind } from "../../../api/api-path.ts";
+import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { revisionResource } from "../../../api/rules/workload-revisions.ts";
 import type { ApplicationData, NamedApplications } from "../../../cli/objects/application-words.ts";
 import { findNamed } from "../../../cli/objects/find-named-applications.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { readTiesOfNamespace } from "../../backups/contract/restore/restore-group.ts";
 import { backUpApplication, listDataClaims, listDataFolders, locateDataFolders } from "../contract/backup.ts";
 import {
   listRestartWarnings,
@@ -65,7 +67,9 @@ export async function listApplicationData(named: NamedApplications): Promise<rea
   const found: ApplicationData[] = [];
   for await (const application of readNamed(named)) {
     const { namespace, name } = application;
-    const claims = listDataClaims(application).map(({ metadata }) => metadata.name ?? "");
+    // A template may use a claim that was deleted, which a restore creates again.
+    const used = (await readTiesOfNamespace(named.session, namespace)).ofApplication(application);
+    const claims = used.filter((claim) => !isBoardClaim(claim));
     found.push({ namespace, name, claims, folders: await locateDataFolders(named.session, application) });
   }
   return found;

@@ -3,7 +3,13 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { ApplicationData } from "../../../cli/objects/application-words.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type Backup, containsAllClaims, findSavedClaim, listBackupsUpTo } from "../contract/backup-catalogue.ts";
+import {
+  areSavedAtOneMoment,
+  type Backup,
+  containsAllClaims,
+  findSavedClaim,
+  listBackupsUpTo,
+} from "../contract/backup-catalogue.ts";
 import { parsePathKey, pathKey } from "../contract/path-key.ts";
 import {
   chooseRestore,
@@ -48,6 +54,10 @@ export async function restoreApplication(
     steps.push(await prepareRestore(session, choice, { ...flags, ...(to !== undefined && { to }) }));
   }
   io.err(`Restoring ${keys.join(", ")} from the backup ${backup.id} of ${formatTime(backup.timeMs)}.\n`);
+  if (!areSavedAtOneMoment(backup, keys))
+    io.err(
+      `Warning: the backup ${backup.id} has not saved them at one moment, so check that their data fits together\n`,
+    );
   for (const newer of steps.flatMap(({ newerData }) => newerData)) io.err(`Warning: ${newer}\n`);
   for (const step of steps) await step.run();
   io.out(`application/${name} restored\n`);

@@ -126,6 +126,7 @@ it("asks which data is meant if the claim began anew beside another fleet's back
   const { err, asked } = await restore("");
   expect(err).toMatch(/default\/files began anew .* --backup 0000000f .* this fleet's with --backup 0000000a/);
   expect(asked).toEqual({});
+  expect((await run("backup restore namespace default")).err).toContain("default/files began anew");
   expect((await restore("--backup 0000000f")).asked).toEqual({ db: "0000000f", files: "0000000f" });
   expect((await run("backup list")).out).toMatch(
     /0000000f .* home \(another fleet, ee\) .*\n0000000b .* home \(this fleet\)/,

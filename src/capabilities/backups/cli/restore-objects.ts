@@ -22,6 +22,7 @@ import {
   chooseRestore,
   chooseScheduleBackup,
   type RestoreChoice,
+  refuseNewBeginning,
   type ScheduleBackups,
 } from "../contract/restore/choose-restore.ts";
 import { findNewerData } from "../contract/restore/find-newer-data.ts";
@@ -48,7 +49,7 @@ import {
   readTiesOfNamespace,
 } from "../contract/restore/restore-group.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
-import { parseClaimKey } from "../contract/source-entries.ts";
+import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { restorePodSecurity } from "./restore-pod-security.ts";
 import { findSchedule, listBackups } from "./schedule-requests.ts";
 
@@ -128,7 +129,10 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
   const { namespace = "", io } = session;
   const source = await readScheduleBackups(session, flags);
   const { backups, authority } = source;
-  const backup = chooseScheduleBackup(source, flags.backup, (claim) => claim.startsWith(`${namespace}/`));
+  const isWanted = (claim: string) => claim.startsWith(`${namespace}/`);
+  if (flags.backup === undefined)
+    refuseNewBeginning(source, Array.from(statusEntriesByKey(source.schedule.status).keys()).filter(isWanted));
+  const backup = chooseScheduleBackup(source, flags.backup, isWanted);
   const request = { schedule: source.schedule.metadata.name, backup: backup.id };
   const [itself, ...objects] = await fetchBackupObjects(session, request, namespace);
   if (itself === undefined) throw missingNamespaceError(backup, namespace);
