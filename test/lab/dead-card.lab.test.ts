@@ -121,6 +121,7 @@ it("brings the application back with its claim, its folder and the board's label
   await install("shed");
   await kubectl("label node shed shop=north");
   await applyFiles({ shop: "north", "kubernetes.io/hostname": "shed" }, "old");
+  expect(await restoreFleet(`--repository ${repository} --yes`)).toMatch(/has made these backups.*status [^0]/s);
   await install("kitchen");
   await applyFiles({}, "new");
   await expect.poll(readStatus, patiently).toContain("has found older data");
@@ -129,6 +130,9 @@ it("brings the application back with its claim, its folder and the board's label
 
   expect(await restoreFleet(`--repository ${home}/usb/backups --yes`)).toMatch(/lsblk -f.*status [^0]/s);
   expect(await restoreFleet(`--repository ${repository}`)).toMatch(/gets the name shed.*nothing was changed/s);
+  await kubectl("apply -f -", { apiVersion: "v1", kind: "Node", metadata: { name: "attic" } });
+  expect(await restoreFleet(`--repository ${repository} --yes`)).toMatch(/already holds kitchen.*status [^0]/s);
+  await kubectl("delete node attic");
   expect([existsSync(calls), await readNotes()]).toEqual([false, "start\nnew\nstart\nnew\n"]);
 
   const printed = await restoreFleet(`--repository ${repository} --yes`);
