@@ -1,7 +1,7 @@
 /** Reads from the leader's caches which data a workload and its application write, and which of it the boards can keep before an update. */
 import { type FeatureName, lacksFeature, programLacks, programOf } from "../../../api/declared-features.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -14,6 +14,7 @@ import { boardLabel, localProvisioner } from "../../../api/volume-names.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import type { SharedInformers } from "../../../client/shared-informers.ts";
 import { templateResources } from "../../../controllers/cached-claim-ties.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { type KeepOrder, readKeepOrder } from "../../volumes/contract/keep-order.ts";
 import { trashRetentionMs } from "../../volumes/contract/trash-time.ts";
 import { hadDirectory } from "../../volumes/contract/volume-creation.ts";
@@ -32,7 +33,7 @@ export interface KeptVolume {
   readonly isBoardTooOld: boolean;
   readonly order: KeepOrder | undefined;
   readonly reports: readonly KeptReport[];
-  /** What its board's trash has of it from before updates. */
+  /** What the boards' trashes have of it from before updates. */
   readonly entries: readonly Trashed[];
 }
 
@@ -131,6 +132,14 @@ function isUpdateOnTrial(informers: SharedInformers, workload: Workload, volumes
   );
 }
 
+/** By volume. The entries stay on their board when the volume moves. */
+const indexKeptEntries = memoize((nodes: readonly Node[]) => {
+  const entries = nodes
+    .flatMap((node) => volumeReportOf(node)?.trash ?? [])
+    .filter(({ update }) => update !== undefined);
+  return Map.groupBy(entries, ({ name }) => name);
+});
+
 function canBeKept(volume: PersistentVolume): boolean {
   const isOwn = volume.metadata.annotations?.[provisionedByAnnotation] === localProvisioner;
   return isOwn && volume.spec.local !== undefined && trashRetentionMs(volume) > 0;
@@ -153,7 +162,7 @@ function describeVolume(
     isBoardTooOld: node !== undefined && lacksFeature(node, needs),
     order: readKeepOrder(volume),
     reports: (node && volumeReportOf(node))?.kept?.filter((report) => report.volume === name) ?? [],
-    entries: (node && volumeReportOf(node))?.trash.filter((entry) => entry.name === name && entry.update) ?? [],
+    entries: indexKeptEntries(informers.for(nodeResource).cache.list()).get(name) ?? [],
   };
 }
 

@@ -40,11 +40,10 @@ export function planData(snapshot: DataSnapshot): DataPlan {
   const owner = rolloutStateName(workload.kind, workload.metadata.name);
   const taken = listImages(workload).flatMap((image) => image.taken?.kept?.update ?? []);
   const keeping = planKeeping(snapshot, owner);
-  const known = {
+  const known = withUnkept(unkept, {
     ...describeUndo(volumes, taken),
     ...planOffer({ ...snapshot, kept: keeping?.status.kept ?? snapshot.kept }),
-    unkept: unkept.length === 0 ? undefined : `an undo cannot return to the earlier data in ${unkept.join(" and ")}`,
-  };
+  });
   if (keeping !== undefined && (keeping.hasBegun || updates.length === 0)) {
     const wait = updates.length === 0 ? {} : { waits: "the update before it is just beginning" };
     return { orders: keeping.orders, update: undefined, status: { ...known, ...wait, ...keeping.status } };
@@ -62,6 +61,14 @@ export function planData(snapshot: DataSnapshot): DataPlan {
   // A board that is offline for a moment keeps the copy that it has begun.
   const ordered = volumes.filter(({ order }) => obstacle === undefined || (order?.owner === owner && !givesWay));
   return { orders: new Map(ordered.map(({ name }) => [name, { owner, update, together }])), update, status };
+}
+
+/** The report of an undo must not sound as if it were about all of the application's data. */
+function withUnkept(unkept: readonly string[], status: DataStatus): DataStatus {
+  if (unkept.length === 0) return status;
+  const places = unkept.join(" and ");
+  const undo = status.undo && `${status.undo}. Nothing was kept of ${places}`;
+  return { ...status, undo, unkept: `an undo cannot return to the earlier data in ${places}` };
 }
 
 /**

@@ -45,7 +45,7 @@ export function planKeeping(snapshot: TogetherSnapshot, owner: string): Keeping 
     const report = volume.reports.find((each) => each.update === update && each.round === present.round);
     return { ...volume, state: report?.state, problem: report?.problem };
   });
-  if (answers.every(({ state }) => state === "kept" || state === "lost"))
+  if (answers.every(({ state }) => state === "kept"))
     return { orders: new Map(), hasBegun: true, status: from.length > 0 ? { kept: { update, claims, from } } : {} };
   if (pods.bound.includes(update)) return { orders: new Map(), hasBegun: true, status: {} };
   const step = planStep(present, answers, isWaiting && from.length > 0);
@@ -76,7 +76,8 @@ function planStep({ round, stage }: Step, answers: readonly Answer[], isDue: boo
     const isOneBoard = new Set(answers.map(({ board }) => board)).size === 1;
     return isDue && areAll("prepared") ? { round, stage: isOneBoard ? "keep" : "pause" } : { round, stage };
   }
-  const hasFailed = ({ state, isOnline }: Answer) => state === "failed" || (!isOnline && state !== "kept");
+  const hasFailed = ({ state, isOnline }: Answer) =>
+    state === "failed" || state === "lost" || (!isOnline && state !== "kept");
   if (answers.some(hasFailed)) return { round: round + 1, stage: "prepare" };
   return { round, stage: stage === "pause" && areAll("paused") ? "resume" : stage };
 }

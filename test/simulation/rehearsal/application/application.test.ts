@@ -14,7 +14,7 @@ const expected = {
   "update-on-two-boards": returned,
   "update-with-cut-cable": returned,
   "update-without-claim": { undone: [["rows", "schema-1"]], undo: offer("pgdata"), returned: [["rows"]] },
-  "update-with-lost-half": { said: expect.stringContaining("but pgdata cannot return"), returned: migrated },
+  "update-with-lost-half": { said: expect.stringContaining("but uploads cannot return"), returned: migrated },
   "update-while-database-is-away": {
     held: { starts: [0], waits: "the data of the claim pgdata cannot be kept while b2 is offline" },
     starts: [0, 1],
@@ -38,6 +38,7 @@ const expected = {
   "promotion-by-itself": { ...together, condition: "it is copied together with uploads" },
   "promotion-beside-unwilling-claim": { hasLeft: true, condition: expect.stringContaining("leaves uploads behind") },
   "promotion-beside-uncopied-claim": { hasLeft: true },
+  "lost-directory-of-pinned-service": { boards: ["b1", "b1"] },
   "narrower-plans": { before: [["b2"], ["b3"]], after: [["b3"], ["b3"]], copiesMin: 2, starts: 2, isIdle: true },
 };
 let results: Record<string, unknown>;

@@ -1,4 +1,5 @@
 /** Stories of an application of several services. Each returns what its user finds. */
+import { rmSync } from "node:fs";
 import { assert } from "../../../../src/lib/assert.ts";
 import type { SimulatedStage } from "../fleet/simulated-stage.ts";
 import { volumesPath } from "../manifests.ts";
@@ -53,8 +54,8 @@ async function cutDuringPause(stage: SimulatedStage): Promise<void> {
   await stage.setCable("b2", true);
 }
 
-async function emptyDatabaseEntry(shop: Shop): Promise<void> {
-  const [id] = /^\w+(?= +default +pgdata)/m.exec(await shop.run("volume trash list")) ?? [];
+async function emptyEntryOfUploads(shop: Shop): Promise<void> {
+  const [id] = /^\w+(?= +default +uploads)/m.exec(await shop.run("volume trash list")) ?? [];
   await shop.run(`volume trash empty ${id} --yes`);
   await shop.stage.pass(shop.stage.times.reactMs);
 }
@@ -80,7 +81,7 @@ export const stories: Readonly<Record<string, (stage: SimulatedStage) => Promise
   "update-with-cut-cable": (stage) =>
     undoMigration(stage, { uploads: ["uploads"], boardOfDatabase: "b2", disturb: () => cutDuringPause(stage) }),
   "update-with-lost-half": (stage) =>
-    undoMigration(stage, { uploads: ["uploads"], boardOfDatabase: "b2", beforeReturn: emptyDatabaseEntry }),
+    undoMigration(stage, { uploads: ["uploads"], boardOfDatabase: "b2", beforeReturn: emptyEntryOfUploads }),
 
   async "update-while-database-is-away"(stage) {
     const shop = await Shop.open(stage, { web: { claims: [], board: "b1" }, db: { claims: ["pgdata"], board: "b2" } });
@@ -130,6 +131,20 @@ export const stories: Readonly<Record<string, (stage: SimulatedStage) => Promise
   "promotion-by-itself": (stage) => loseBoard(stage, promoting, promoting),
   "promotion-beside-unwilling-claim": (stage) => loseBoard(stage, copied, promoting),
   "promotion-beside-uncopied-claim": (stage) => loseBoard(stage, {}, promoting),
+
+  async "lost-directory-of-pinned-service"(stage) {
+    const shop = await Shop.open(stage, {
+      radio: { claims: ["keys"], board: "b1", isPinned: true, claimAnnotations: promoting },
+      db: { claims: ["pgdata"], board: "b1", claimAnnotations: promoting },
+    });
+    await stage.pass(2 * stage.times.copyIntervalMs);
+    const { path } = await shop.locate("keys");
+    await stage.cutPower("b1");
+    rmSync(path, { recursive: true });
+    await stage.powerOn("b1", true);
+    await stage.pass(300_000);
+    return { boards: await shop.boardsOf("keys", "pgdata") };
+  },
 
   /** The services get their project only when each has its keeper, as in the plans of an earlier release. */
   async "narrower-plans"(stage) {

@@ -80,6 +80,10 @@ function findAutomaticCandidates(own: Member): Candidates {
       "another claim of its pods would not follow",
       (board) => siblings.every((one) => canPromoteTogether(one, own, board)),
     ],
+    [
+      "the application's lost claim would not follow",
+      (board) => [...members, ...listPromotedAlong(own, board)].some((one) => volumeUnreachableMs(one) !== undefined),
+    ],
     ["a stray directory has newer data", all((member, board) => !isStrayAhead(member, board))],
     ["the copy is damaged", all((member, board) => getCopyDamage(member, board) === undefined)],
     ["the copy was stale already", all((member, board) => !member.plan.behind.includes(board))],
