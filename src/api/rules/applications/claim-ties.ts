@@ -77,7 +77,7 @@ export function findClaimTies(objects: Iterable<TyingObject>): ClaimTies {
 }
 
 /** Returns the application of a workload, or the project or release of a claim. */
-export function findApplicationRef({ kind, metadata }: TyingObject): ApplicationRef | undefined {
+function findApplicationRef({ kind, metadata }: TyingObject): ApplicationRef | undefined {
   const application = findGroup(metadata);
   const isWorkload = kind !== "Pod" && podSpecPaths.has(kind);
   if (!isWorkload && (kind !== "PersistentVolumeClaim" || application === undefined)) return undefined;
