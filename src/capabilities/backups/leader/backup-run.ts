@@ -6,7 +6,8 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition, withCondition } from "../../../api/meta/condition.ts";
-import { formatTime } from "../../../api/meta/time.ts";
+import { formatTime, parseTime } from "../../../api/meta/time.ts";
+import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
@@ -36,6 +37,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { isSelectedForBackup } from "../contract/claim-backup.ts";
+import { findOlderBackup } from "../contract/older-backups.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
 import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
 import {
@@ -51,9 +53,10 @@ import { isCheckDue, isDueByClock, isRetriableFailure, notPrunedReason, type Sco
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 import { snapshotsToForget } from "./retention.ts";
-import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
-import { type SaveOutcome, saveGroup } from "./save-claim.ts";
-import { planSaveGroups, type Source, toClaimSources } from "./sources.ts";
+import { describeApart, describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
+import type { GroupSave, SaveOutcome } from "./save-claim.ts";
+import { saveOnBoards } from "./save-on-boards.ts";
+import { planSaveGroups, type Source, splitOffBoardless, toClaimSources } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
 
@@ -64,6 +67,7 @@ export interface RunContext {
   readonly claims: ObjectCache<PersistentVolumeClaim>;
   readonly volumes: ObjectCache<PersistentVolume>;
   readonly pods: ObjectCache<Pod>;
+  readonly ties: ClaimTies;
   readonly nodes: ObjectCache<Node>;
   readonly namespaces: ObjectCache<Namespace>;
   /** Returns the current version of the schedule. */
@@ -93,6 +97,8 @@ export class BackupRun {
   #stateTimeMs: number | undefined;
   /** The chosen paths that have backups, but no pod. They stay in the status, so that their next pod waits for them. */
   #unusedPaths: Entries = new Map();
+  /** All backups in the repository before this run, also those of other fleets. */
+  #found: readonly Backup[] = [];
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -146,7 +152,8 @@ export class BackupRun {
       repository: place,
       board: session.repositoryBoard,
     };
-    return parseBackups(snapshots).filter(isOwnedBy(this.#owner));
+    this.#found = parseBackups(snapshots);
+    return this.#found.filter(isOwnedBy(this.#owner));
   }
 
   async #saveClaimsAndState(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
@@ -154,6 +161,7 @@ export class BackupRun {
     const entries = new Map<string, BackedUpSource>();
     const saved: SavedClaim[] = [];
     const groups: string[][] = [];
+    const apart: string[] = [];
     // Read before the claims, so that a namespace which is created again meanwhile gets nothing of the deleted one.
     const misdated = Array.from(this.#context.namespaces.values())
       .filter(({ metadata }) => oldestAllowedMs(metadata) > this.#startMs)
@@ -161,15 +169,20 @@ export class BackupRun {
     for (const group of this.#readGroupsToSave()) {
       const keys = group.map(({ key }) => key);
       const isDue = this.#scope === "all" || keys.some((key) => isRetriableFailure(known.get(key)?.reason));
-      const outcomes = isDue ? await this.#saveGroup(session, group, earlier, known) : undefined;
+      const { outcomes, whyApart } = isDue ? await this.#saveGroup(session, group, earlier, known) : {};
       for (const key of keys) {
         const outcome = outcomes?.get(key);
         const entry =
           outcome === undefined
             ? known.get(key)
             : this.#buildStatusEntry(outcome, findNewestBackup(earlier, key), known.get(key));
-        if (entry !== undefined) entries.set(key, entry);
-        if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
+        const olderBackup = this.#findOlderBackup(key, known.get(key));
+        if (entry !== undefined) entries.set(key, { ...entry, olderBackup });
+        if (outcome === undefined || outcome instanceof BackupError) continue;
+        saved.push(outcome.saved);
+        if (whyApart === undefined) continue;
+        apart.push(key);
+        entries.set(key, { ...entry, olderBackup, message: describeApart(whyApart) });
       }
       if (isDue && keys.length > 1) groups.push(keys);
     }
@@ -180,6 +193,7 @@ export class BackupRun {
       const labels = this.#snapshotLabels(
         buildStateTags(this.#owner, saved, {
           groups,
+          apart,
           rekey,
           misdated,
           run: this.#classifyRun(earlier),
@@ -203,6 +217,13 @@ export class BackupRun {
         .filter(([key]) => !entries.has(key))
         .map(([key, entry]) => [key, { ...entry, message }]),
     );
+  }
+
+  /** Looks only until the first backup of the claim or path, so that a person is asked once. */
+  #findOlderBackup(key: string, known: BackedUpSource | undefined): string | undefined {
+    if (known?.time !== undefined) return known.olderBackup;
+    const { creationTimestamp = "" } = (this.#context.claims.get(key) ?? this.#schedule).metadata;
+    return findOlderBackup(this.#found, this.#owner.authority, key, parseTime(creationTimestamp) ?? 0)?.id;
   }
 
   /** A retry for some claims counts as the run that it completes. */
@@ -232,24 +253,22 @@ export class BackupRun {
 
   /** Yields the groups to save. Rereads each group's claims first, because the run may have begun hours ago. */
   *#readGroupsToSave(): Iterable<Source[]> {
-    const { claims, volumes, pods } = this.#context;
+    const { claims, volumes, pods, ties } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
-    const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()) };
+    const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()), ties };
     for (const planned of planSaveGroups(this.#schedule.spec, objects)) {
       const present = planned.flatMap((source): Source[] => {
         if (source.type === "path") return [source];
         const claim = claims.get(source.key);
         return claim === undefined ? [] : toClaimSources(claim, volumeNamed);
       });
-      yield* Map.groupBy(present, ({ board }) => board).values();
+      yield* splitOffBoardless(present);
     }
   }
 
   async #saveGroup(session: RepositorySession, group: readonly Source[], earlier: readonly Backup[], known: Entries) {
     const { spec, metadata } = this.#schedule;
     await this.#reportStep(`saving ${group.map(({ key }) => describeClaimOrPath(key)).join(", ")}`);
-    const node = this.#context.nodes.get(group[0]?.board ?? "");
-    const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
     const members = group.map((source) => {
       const last = findNewestBackup(earlier, source.key)?.saved;
       // Fall back on the schedule's status, because the last backup may be unreadable at the moment.
@@ -264,9 +283,17 @@ export class BackupRun {
     // A retry saves the whole group or nothing. Otherwise it would pause pods hourly and crowd out older backups.
     const failed = members.filter(({ source }) => isRetriableFailure(known.get(source.key)?.reason));
     const needsAll = this.#scope === "rest" && failed.length < members.length;
-    const due = needsAll && isOlderBoard ? failed : members;
     const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
-    return saveGroup(session, { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths });
+    const parts = Array.from(
+      Map.groupBy(members, ({ source }) => source.board ?? ""),
+      ([board, own]): GroupSave => {
+        const node = this.#context.nodes.get(board);
+        const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
+        const due = needsAll && isOlderBoard ? own.filter((member) => failed.includes(member)) : own;
+        return { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths };
+      },
+    );
+    return saveOnBoards(session, parts);
   }
 
   #buildStatusEntry(

@@ -74,13 +74,13 @@ it("keeps a lost board's paths in the schedule, also from an earlier backup, so 
   const earlier = { ...fleet.backup, id: "00000009", timeMs: 1_000, claims: [savedPath("/srv/app/logs")] };
   const schedules = [objectOf("BackupSchedule", "nightly", { spec: { hostPaths: ["/srv/app"] } })];
   const sameName = { ...fleet, node: "lost", backup, backups: [backup, earlier] };
-  const { put, paths } = planLostBoardRemoval({ ...objects, schedules }, sameName);
-  const schedule: Loose = put.at(-1);
+  const { put, folders } = planLostBoardRemoval({ ...objects, schedules }, sameName);
+  const schedule: Loose = put.find(({ kind }) => kind === "BackupSchedule");
   expect(schedule.status.hostPaths).toMatchObject([
     { board: "lost", path: "/srv/app/data", time: "1970-01-01T00:00:02Z", bytes: 7 },
     { board: "lost", path: "/srv/app/logs", time: "1970-01-01T00:00:01Z", bytes: 7 },
   ]);
-  expect(paths).toEqual([
+  expect(folders).toMatchObject([
     { board: "lost", path: "/srv/app/logs", backup: "00000009" },
     { board: "lost", path: "/srv/app/data", backup: "0000000a" },
   ]);
@@ -197,4 +197,17 @@ it("restores a pod without the containers of kubectl debug", () => {
   const { put } = planLostBoardRemoval({ ...objects, pods }, fleet);
   const restored: readonly Loose[] = [...manifests, ...put].filter(({ kind }) => kind === "Pod");
   expect(restored.map(({ spec }) => spec)).toEqual([{}, {}]);
+});
+
+it("gives a board of another name the labels and the folders of the only one", () => {
+  const labels = { shop: "north", "kubernetes.io/hostname": "lost", "bramble.io/board-model": "pi-3" };
+  const saved = ["lost:/srv/a", "lost:/srv/a/b"].map((claim) => ({ claim, snapshot: "0000000c", files: 1, bytes: 1 }));
+  const backup = { ...fleet.backup, claims: saved };
+  const schedules = [objectOf("BackupSchedule", "nightly", { spec: { hostPaths: ["lost:/srv"] } })];
+  const alone = { nodes: [objectOf("Node", "lost", {}, { labels })], volumes: [], claims: [], pods: [], schedules };
+  const { put, folders, paths } = planLostBoardRemoval(alone, { ...fleet, backup, backups: [backup], keptBoards: [] });
+  const [schedule, node]: readonly Loose[] = put;
+  expect([node.metadata.name, node.metadata.labels]).toEqual(["new", { shop: "north" }]);
+  expect(schedule.spec.hostPaths).toEqual(["new:/srv"]);
+  expect([folders, paths]).toMatchObject([[{ path: "/srv/a", root: "/srv" }], []]);
 });

@@ -12,6 +12,7 @@ import { type Controller, done, type Outcome } from "../../../client/controller.
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
+import { cacheClaimTies } from "../../../controllers/cached-claim-ties.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
@@ -25,6 +26,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isSearching } from "../contract/data-search.ts";
 import { Cancellations } from "./cancellations.ts";
+import { withOlderBackupsCondition } from "./older-backups-condition.ts";
 import { backupStaleAtMs, type Failures, planRun, type Scope } from "./plan.ts";
 import type { BackupPorts, FindExposure } from "./ports.ts";
 
@@ -49,6 +51,7 @@ export function backupScheduleController(
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
   const pods = informers.for(podResource);
+  const ties = cacheClaimTies(informers);
   const nodes = informers.for(nodeResource);
   const namespaces = informers.for(namespaceResource);
   const secrets = informers.for(secretResource);
@@ -104,6 +107,7 @@ export function backupScheduleController(
     };
     const runContext = {
       ...caches,
+      ties,
       client,
       clock,
       ports,
@@ -124,8 +128,10 @@ export function backupScheduleController(
     recorder.record(schedule, { type: isSaved === "True" ? "Normal" : "Warning", reason, message });
   }
 
-  async function writeStatus(schedule: BackupSchedule, wanted: Status, signal: AbortSignal): Promise<void> {
+  async function writeStatus(schedule: BackupSchedule, given: Status, signal: AbortSignal): Promise<void> {
     const { name, uid } = schedule.metadata;
+    const current = { ...(schedules.cache.get(name) ?? schedule), status: given };
+    const wanted = withOlderBackupsCondition(current, (key) => claims.cache.get(key), formatTime(clock.now()));
     const fromMs = backupStaleAtMs({ ...schedule, status: wanted }, scheduleTimeZone(schedule));
     const status = Object.entries({ ...wanted, staleTime: fromMs === undefined ? undefined : formatTime(fromMs) });
     const present = Object.fromEntries(status.filter(([, value]) => value !== undefined));

@@ -48,7 +48,7 @@ const copyPlanSchema = z.object({
   takeover: z
     .object({ from: z.string().optional(), along: names.optional(), epochs: z.record(z.string(), z.int()).optional() })
     .optional(),
-  /** The other claims of the same pods, and the boards that receive all these volumes together. */
+  /** The other claims of the same pods and application, and the boards that receive all these volumes together. */
   group: z.object({ claims: names, keepers: names }).optional(),
   /** Read this, `takeover` and `moveTo` with `stateOf`. */
   stage: z.enum(["held", "lastPass", "choosing"]).optional(),

@@ -35,10 +35,11 @@ import {
   findBoardToGoBackTo,
   groupIntervalMs,
   hasPlan,
+  listPromotedAlong,
   listSiblingsNamed,
+  listTiedVolumes,
   type Member,
   planCopyGroup,
-  siblingsWithCopyOn,
 } from "./group.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
 import { findBoardWithNewestCopy, findPromotionCandidates, msUntilPromotion } from "./promotion.ts";
@@ -131,7 +132,9 @@ function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
 function planMoveWithGroup(facts: CopyFacts, plan: CopyPlan, state: CopyingState): CopyStep | undefined {
   const isAhead = ({ source, takeover }: CopyPlan) =>
     takeover?.along?.includes(facts.claim) === true && keepersWithCompleteCopy(facts, plan).includes(source);
-  const first = facts.siblings.filter(hasPlan).find((sibling) => isAhead(sibling.plan));
+  const first = listTiedVolumes(facts)
+    .filter(hasPlan)
+    .find((sibling) => isAhead(sibling.plan));
   if (first === undefined) return undefined;
   const { source, takeover } = first.plan;
   const along = [first.claim, ...(takeover?.along ?? [])].filter((claim) => claim !== facts.claim);
@@ -147,7 +150,12 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan, takeover: Takeover): Cop
   // Follow a volume that has gone back. Otherwise the pod could later start with data from two moments.
   const goneBack = siblings.find((one) => one.plan.source === from && one.plan.epoch > (epochs[one.claim] ?? Infinity));
   if (from !== undefined && goneBack !== undefined)
-    return buildGoingBackStep(facts, plan, from, `${goneBack.claim}, a claim of the same pods, is on ${from} again`);
+    return buildGoingBackStep(
+      facts,
+      plan,
+      from,
+      `${goneBack.claim}, a claim of the same application, is on ${from} again`,
+    );
   const hasEnded = (member: Member) => member.plan.source === source && !isTakingOver(member.plan);
   const hasTaken = (member: Member) =>
     hasEnded(member) || (member.plan.source === source && getReport(member, source).took === member.plan.epoch);
@@ -228,7 +236,7 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     facts,
     plan,
     board,
-    siblingsWithCopyOn(facts, board).map(({ claim }) => claim),
+    listPromotedAlong(facts, board).map(({ claim }) => claim),
   );
 }
 
@@ -264,7 +272,7 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
   const refusal = moveRefusalReason(facts, plan, moveTo);
   if (refusal !== undefined) return refuseMove(facts, plan, refusal);
-  const siblings = facts.siblings.filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
+  const siblings = listTiedVolumes(facts).filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
   // The standby may have newer data. An offline one holds up no move: its pod has ended on the source.
   if (plan.standby !== undefined && isReady(facts, plan.standby.board)) return { plan };
   if (![own, ...siblings].every((member) => hasPlan(member) && hasReceivedLastPass(member, moveTo))) return { plan };
