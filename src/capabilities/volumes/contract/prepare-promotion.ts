@@ -145,12 +145,13 @@ async function prepareOverruling(
   { force }: PromotionOptions,
 ): Promise<PreparedPromotion> {
   const { board } = own;
-  const standby = getCopyPlan(own.volume)?.standby?.board;
+  const { board: standby, pod } = getCopyPlan(own.volume)?.standby ?? {};
   const risk = `the standby ${standby} has not answered, and may be running the pod with newer data`;
   if (!force) throw new OptionNeededError("force", risk, "wait until it is back; if it is lost, use --force");
   session.io.err(`Warning: ${risk}. When it returns, it puts that data aside in a claim of its own.\n`);
-  const members = [own, ...(await findSiblingClaims(session, own.claim))].filter(
-    (member) => member.board === board && getCopyPlan(member.volume)?.standby !== undefined,
+  const { siblings, companions } = await findTiedClaims(session, own.claim);
+  const members = [own, ...siblings, ...companions].filter(
+    (member) => member.board === board && getCopyPlan(member.volume)?.standby?.pod === pod,
   );
   const claims = members.map(({ claim }) => claim.metadata.name);
   const see = `see \`bramble describe pvc ${claims[0]} -n ${own.claim.metadata.namespace}\``;
