@@ -11,6 +11,7 @@ import { type Cause, forbidden, invalid, required } from "../validation/cause.ts
 import { validateText } from "../validation/checks.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
 import { dnsSubdomain } from "../validation/names.ts";
+import { holdOwnerSchema, operationOrderSchema } from "./claim-operation.ts";
 import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "./references.ts";
 import { volumeResourceRequirementsSchema } from "./resource-requirements.ts";
 
@@ -38,6 +39,8 @@ export const claimSpecSchema = define(
     dataSource: z.preprocess(dropEmptySource, typedLocalObjectReferenceSchema.optional()).optional(),
     dataSourceRef: typedObjectReferenceSchema.optional(),
     volumeAttributesClassName: pointerText,
+    hold: holdOwnerSchema.optional(),
+    operation: operationOrderSchema.optional(),
   },
   {
     accessModes: "How boards may mount the volume: ReadWriteOnce, ReadOnlyMany, ReadWriteMany or ReadWriteOncePod.",

@@ -11,6 +11,7 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
+import { operationStatusSchema } from "./claim-operation.ts";
 import {
   accessModeSchema,
   attributesClassColumn,
@@ -46,6 +47,7 @@ export const claimStatusSchema = define(
       targetVolumeAttributesClassName: text,
       status: z.enum(["InProgress", "Infeasible", "Pending"]),
     }).optional(),
+    operation: operationStatusSchema.optional(),
   },
 );
 
@@ -107,7 +109,7 @@ function validateClaimUpdate(next: PersistentVolumeClaim, current: PersistentVol
   const mutable = isBound ? { resources: undefined, volumeAttributesClassName: undefined } : {};
   const bindable = current.spec.volumeName === undefined ? { volumeName: undefined } : {};
   const classable = current.spec.storageClassName === undefined ? { storageClassName: undefined } : {};
-  const kept = { ...mutable, ...bindable, ...classable };
+  const kept = { ...mutable, ...bindable, ...classable, hold: undefined, operation: undefined };
   const fixedPart = ({ spec }: PersistentVolumeClaim) => ({ ...spec, ...kept, limits: spec.resources.limits });
   if (!sameJson(fixedPart(next), fixedPart(current)))
     causes.push(

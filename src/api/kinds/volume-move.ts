@@ -14,6 +14,7 @@ export const moveOrderSchema = define(
     archive: z.enum(["Never", "IfNeeded", "Always"]).default("Never"),
     paused: z.boolean().default(false),
     drain: text,
+    by: text,
   },
   {
     id: "Any text that tells this order from the one before. The status repeats it.",
@@ -22,9 +23,16 @@ export const moveOrderSchema = define(
     archive: "Whether the data may pass through a voter, with the pods stopped for the whole copy.",
     paused: "Waits after the copy, and stops no pod yet.",
     drain: "The board whose drain has given this order.",
+    by: "The user who has given this order.",
   },
 );
 export type MoveOrder = z.infer<typeof moveOrderSchema>;
+
+export const stoppedPodSchema = define(`${prefix}.StoppedPod`, "A pod that stops for a move or an operation.", {
+  name: z.string(),
+  uid: z.string(),
+  stopped: z.boolean(),
+});
 
 export const moveStatusSchema = define(
   `${prefix}.MoveStatus`,
@@ -47,13 +55,7 @@ export const moveStatusSchema = define(
     message: z.string(),
     namespace: z.string(),
     volumes: z.array(define(`${prefix}.MovedVolume`, "A volume, and its claim.", { name: z.string(), claim: text })),
-    pods: z.array(
-      define(`${prefix}.StoppedPod`, "A pod that stops for a move.", {
-        name: z.string(),
-        uid: z.string(),
-        stopped: z.boolean(),
-      }),
-    ),
+    pods: z.array(stoppedPodSchema),
     byArchive: z.boolean(),
     note: text,
   },

@@ -1,7 +1,8 @@
 /** Power cuts, partitions, dead cards, moves and promotions at random: one writer, and no data deleted. */
+
 import { expect, it } from "vitest";
 import { type CopyPlan, oldDataName } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import { formatMoveReason } from "../../../src/capabilities/volumes/contract/volume-names.ts";
+import { formatMoveReason } from "../../../src/capabilities/volumes/contract/operations/released-holds.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";

@@ -1,6 +1,7 @@
 /** The claims of one pod through power cuts, partitions, moves and promotions: one moment, and one board. */
+
 import { expect, it } from "vitest";
-import { formatMoveReason } from "../../../src/capabilities/volumes/contract/volume-names.ts";
+import { formatMoveReason } from "../../../src/capabilities/volumes/contract/operations/released-holds.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";

@@ -1,6 +1,7 @@
 /** Claims that come along with a standby, through cuts, splits, power cuts, moves and promotions. */
+
 import { expect, it } from "vitest";
-import { formatMoveReason } from "../../../src/capabilities/volumes/contract/volume-names.ts";
+import { formatMoveReason } from "../../../src/capabilities/volumes/contract/operations/released-holds.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";

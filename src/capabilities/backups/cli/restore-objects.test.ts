@@ -1,4 +1,4 @@
-/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays the leader. */
+/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays a leader of 0.8.0. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
@@ -81,7 +81,10 @@ beforeEach(async () => {
   list = { backups };
   api = await TestApi.open();
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
-  await send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
+  await send("PATCH", "/api/v1/nodes/b1/status", {
+    status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo },
+  });
   const spec = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups" };
   await send("POST", "/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
   const accessModes = ["ReadWriteOnce"];

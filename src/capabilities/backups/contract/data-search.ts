@@ -2,14 +2,14 @@
  * After a restore of the fleet, the state says where each claim's data was, not where it is. So claims are held while
  * the leader looks for their newest data. The search is a condition, because users cannot write a claim's status.
  */
+
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
+import { searchOwner } from "../../volumes/contract/operations/claim-holds.ts";
+import { formatRestoreReason, searchHold } from "../../volumes/contract/operations/released-holds.ts";
 import { dataSearchCondition } from "../../volumes/contract/volume-names.ts";
 import { type RestoreRequest, readRestoreRequest, restoreAnnotations } from "./restoring.ts";
-
-/** The value of `holdAnnotation` on a claim that keeps its volume. The others have a request for their backup. */
-export const searchHold = "looking for its newest data, because the fleet's state was restored";
 
 /**
  * `WaitingForBoards` ends after a time. `WaitingForKeptBoards` does too, unless a board that a person has named as kept
@@ -51,15 +51,17 @@ export function beginSearch(
   reason: FirstSearchReason,
   request: RestoreRequest | undefined,
 ): PersistentVolumeClaim {
-  const { metadata, status } = claim;
-  const hold = request === undefined ? { [holdAnnotation]: searchHold } : restoreAnnotations(request);
+  const { metadata, spec, status } = claim;
+  const text = request === undefined ? searchHold : formatRestoreReason(request);
+  const hold = request === undefined ? { [holdAnnotation]: text } : restoreAnnotations(request);
   // The condition has no time, because the clock of a new board may not be set.
   const condition = buildSearchCondition(reason, reason === "NoNewerData" ? noNewerDataMessage : waitingMessage);
   const others = status.conditions?.filter(({ type }) => type !== dataSearchCondition) ?? [];
   return {
     ...claim,
     metadata: { ...metadata, annotations: { ...metadata.annotations, ...hold } },
-    status: { ...status, conditions: [...others, condition] },
+    spec: { ...spec, hold: { ...searchOwner, text }, operation: undefined },
+    status: { ...status, operation: undefined, conditions: [...others, condition] },
   };
 }
 

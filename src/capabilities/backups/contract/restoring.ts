@@ -4,11 +4,13 @@ import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { toShellWord } from "../../../lib/quote-for-shell.ts";
-
-/** On claims: why the last attempt to restore it has failed. */
-export const restoreFailureAnnotation = "bramble.io/restore-failure";
-/** On claims: the result of the last restore. */
-export const restoredAnnotation = "bramble.io/restored";
+import {
+  formatRestoreReason,
+  type HoldableClaim,
+  isRestoreReason,
+  readHold,
+} from "../../volumes/contract/operations/released-holds.ts";
+import { restoreFailureAnnotation, restoreFromAnnotation } from "../../volumes/contract/volume-names.ts";
 
 const requestSchema = z.object({
   schedule: z.string(),
@@ -24,13 +26,7 @@ const requestSchema = z.object({
 });
 export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;
 
-/** On claims: the backup that is to be restored, as JSON. */
-export const restoreOrder = defineJsonAnnotation("bramble.io/restore-from", requestSchema);
-
-/** The value of `holdAnnotation`, shown with pods that wait. Earlier releases read the request from it: do not reword it. */
-export function formatRestoreReason({ schedule, backup }: RestoreRequest): string {
-  return `restoring from backup ${schedule}/${backup}`;
-}
+export const restoreOrder = defineJsonAnnotation(restoreFromAnnotation, requestSchema);
 
 /** The options with which `bramble backup restore` repeats the request. A claim's user may have written any text there. */
 export function formatRestoreOptions({ schedule, backup }: RestoreRequest): string {
@@ -56,41 +52,33 @@ export function restoreAnnotations({ schedule, backup, source, unlessNewer }: Re
  * cancel or replace a request by changing only that annotation, and the leftover must not replace any data.
  */
 export function readRestoreRequest(claim: AnnotatedObject): RestoreRequest | undefined {
-  const hold = claim.metadata.annotations?.[holdAnnotation];
-  if (hold === undefined) return undefined;
+  const hold = readHold(claim);
   const order = restoreOrder.read(claim).value;
-  return order !== undefined && formatRestoreReason(order) === hold ? order : parseLegacyRestoreRequest(hold);
-}
-
-function parseLegacyRestoreRequest(hold: string): RestoreRequest | undefined {
-  const [, schedule, backup] = /^restoring from backup ([^/]+)\/(\w+)$/.exec(hold) ?? [];
-  return schedule === undefined || backup === undefined ? undefined : { schedule, backup };
-}
-
-/**
- * The value of `holdAnnotation` while the pods of a group are stopped and its paths are restored. The leader does not
- * act on it. It names the backup, so that an interrupted restore can be continued.
- */
-export function formatPreparingReason({ schedule, backup }: RestoreRequest): string {
-  return `preparing a restore from backup ${schedule}/${backup}`;
+  if (order !== undefined && isRestoreReason(hold, order)) return order;
+  return hold?.purpose.type === "restoreBackup"
+    ? { schedule: hold.purpose.schedule, backup: hold.purpose.backup }
+    : undefined;
 }
 
 export interface UnfinishedRestore {
   /** Undefined if the command of an earlier release was interrupted while it prepared the restore. */
   readonly request: RestoreRequest | undefined;
-  /** True if the leader has no request yet, so the restore goes on only while its command or page runs. */
+  /** True if the leader does not go on by itself, so the restore needs its command or page. */
   readonly isPreparing: boolean;
   /** Why the leader's last attempt has failed. */
   readonly failure: string | undefined;
 }
 
 /** Returns the restore that keeps the claim's pods from starting, if there is one. */
-export function findUnfinishedRestore(claim: AnnotatedObject): UnfinishedRestore | undefined {
-  const { [holdAnnotation]: hold = "", [restoreFailureAnnotation]: failure } = claim.metadata.annotations ?? {};
+export function findUnfinishedRestore(claim: HoldableClaim): UnfinishedRestore | undefined {
+  const failure = claim.metadata.annotations?.[restoreFailureAnnotation];
   const request = readRestoreRequest(claim);
   if (request !== undefined) return { request, isPreparing: false, failure };
-  const [isPreparing, schedule, backup] = /^preparing a restore(?: from backup ([^/]+)\/(\w+))?$/.exec(hold) ?? [];
-  if (isPreparing === undefined) return undefined;
-  const prepared = schedule === undefined || backup === undefined ? undefined : { schedule, backup };
-  return { request: prepared, isPreparing: true, failure: undefined };
+  const { purpose, owner } = readHold(claim) ?? {};
+  if (purpose?.type !== "prepareBackup") return undefined;
+  return {
+    request: purpose.backup,
+    isPreparing: owner?.claims === undefined || owner.problem !== undefined,
+    failure: undefined,
+  };
 }

@@ -2,17 +2,20 @@
 
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { holdAnnotation, selectedNodeAnnotation } from "../../../api/volume-names.ts";
-import {
-  formatRestoreReason,
-  type RestoreRequest,
-  restoredAnnotation,
-  restoreFailureAnnotation,
-  restoreOrder,
-} from "./restoring.ts";
+import { formatRestoreReason } from "../../volumes/contract/operations/released-holds.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
+import { type RestoreRequest, restoreOrder } from "./restoring.ts";
 
 /** Returns the claim unbound. It gets a volume on the board of its first pod, which waits for the restore. */
 export function toClaimAwaitingRestore(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
-  const { volumeName: _volume, dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec;
+  const {
+    volumeName: _volume,
+    dataSource: _source,
+    dataSourceRef: _reference,
+    hold: _hold,
+    operation: _operation,
+    ...spec
+  } = claim.spec;
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
     ([key]) => ![selectedNodeAnnotation, restoreOrder.key, restoredAnnotation, restoreFailureAnnotation].includes(key),
   );

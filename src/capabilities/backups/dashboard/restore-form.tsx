@@ -1,4 +1,5 @@
 /** The choices of a restore, with its effects and the button that starts it. */
+
 import { useSignal } from "@preact/signals";
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
@@ -12,9 +13,10 @@ import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { awayBoards, boardsByName, connection } from "../../../dashboard/store.ts";
 import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
 import { OptionNeededError, PinnedPodError } from "../../volumes/contract/claim-operations.ts";
+import { restoredAnnotation } from "../../volumes/contract/volume-names.ts";
 import { findSavedClaim } from "../contract/backup-catalogue.ts";
 import type { ScheduleBackups } from "../contract/restore/choose-restore.ts";
-import { findUnfinishedRestore, restoredAnnotation } from "../contract/restoring.ts";
+import { findUnfinishedRestore } from "../contract/restoring.ts";
 import { formatLocalTime } from "./browser-times.ts";
 import { planRestore, type RestorePlan, type RestoreWanted } from "./plan-restore.ts";
 import { findRestoreRun } from "./restore-runs.ts";

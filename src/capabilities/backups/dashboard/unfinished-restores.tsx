@@ -2,8 +2,10 @@
  * Notices for claims whose pods wait for a restore. They are read from the claims, so they also appear after the tab or
  * command that began the restore has ended.
  */
+
 import { z } from "zod";
 import { apiPath } from "../../../api/api-path.ts";
+import { holdOwnerSchema } from "../../../api/kinds/claim-operation.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { listAll } from "../../../dashboard/link/list-objects.ts";
@@ -31,6 +33,7 @@ const claimSchema = z.object({
     resourceVersion: z.string(),
     annotations: z.record(z.string(), z.string()).optional(),
   }),
+  spec: z.object({ hold: holdOwnerSchema.optional() }).default({}),
 });
 type AnnotatedClaim = z.infer<typeof claimSchema>;
 

@@ -3,10 +3,11 @@
 import { isClaim } from "../../../api/kinds/kind-guards.ts";
 import { isOfKind } from "../../../api/resource.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import { backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
-import { readRestoreRequest, restoredAnnotation, restoreFailureAnnotation } from "../contract/restoring.ts";
+import { readRestoreRequest } from "../contract/restoring.ts";
 import { backupShareRoutes } from "./backup-share.ts";
 import { guardBackupsSince } from "./guard-backups-since.ts";
 

@@ -13,6 +13,7 @@ import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
+import { restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type Backup,
   type BackupOwner,
@@ -37,7 +38,7 @@ import {
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { isSelectedForBackup } from "../contract/claim-backup.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
-import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
+import { readRestoreRequest } from "../contract/restoring.ts";
 import {
   describeClaimOrPath,
   type Entries,

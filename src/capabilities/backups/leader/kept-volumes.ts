@@ -17,12 +17,13 @@ import {
   discardAnnotation,
   moveToAnnotation,
   promoteToAnnotation,
+  restoreFailureAnnotation,
 } from "../../volumes/contract/volume-names.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { beginSearch, type FirstSearchReason } from "../contract/data-search.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
-import { restoreFailureAnnotation, restoreOrder } from "../contract/restoring.ts";
+import { restoreOrder } from "../contract/restoring.ts";
 
 /**
  * Returns adjusted versions of the volumes and claims that need a change. With a `search`, claims that may have data
@@ -100,12 +101,17 @@ function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefine
   };
 }
 
-/** Removes the annotations that block a claim's pods during a copy or restore. Undefined if it is not blocked. */
+/** Calls off the operation, and removes the hold that blocks a claim's pods. Undefined if it is not blocked. */
 function unblockClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
-  const { metadata } = claim;
-  if (metadata.annotations?.[holdAnnotation] === undefined) return undefined;
+  const { metadata, spec, status } = claim;
+  if (metadata.annotations?.[holdAnnotation] === undefined && spec.operation === undefined) return undefined;
   const annotations = omitKeys(metadata.annotations, [holdAnnotation, restoreOrder.key, restoreFailureAnnotation]);
-  return { ...claim, metadata: { ...metadata, annotations } };
+  return {
+    ...claim,
+    metadata: { ...metadata, annotations },
+    spec: { ...spec, hold: undefined, operation: undefined },
+    status: { ...status, operation: undefined },
+  };
 }
 
 /** Cancels planned removals and moves: the volume may have returned to a board that was to remove its data. */

@@ -6,19 +6,18 @@ import {
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, holdAnnotation } from "../../../api/volume-names.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
+import { isConflict } from "../../../client/refusal.ts";
 import { epochMs } from "../../../lib/dates.ts";
+import { buildHoldPatch } from "../../volumes/contract/operations/claim-holds.ts";
+import { formatPreparingReason, readHold } from "../../volumes/contract/operations/released-holds.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import { findDueRequest } from "../contract/data-search.ts";
-import {
-  readRestoreRequest,
-  restoredAnnotation,
-  restoreFailureAnnotation,
-  restoreOrder,
-} from "../contract/restoring.ts";
+import { type RestoreRequest, readRestoreRequest, restoreOrder } from "../contract/restoring.ts";
 import { Cancellations } from "./cancellations.ts";
 import type { ClaimRestorePorts } from "./ports.ts";
 
@@ -57,14 +56,38 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
     if (outcome === undefined) return done;
     const { message, failure } = outcome;
     if (failure === undefined) {
-      const annotations = { ...noRequest, [holdAnnotation]: null, [restoredAnnotation]: message };
-      await annotateClaim(claim, annotations, signal);
+      await noteRestored(claim, request, message, signal);
       recorder.record(claim, { type: "Normal", reason: "Restored", message });
       return done;
     }
     await annotateClaim(claim, { [restoreFailureAnnotation]: message }, signal);
     recorder.record(claim, { type: "Warning", reason: "RestoreFailed", message });
     return { kind: "after", delayMs: failure === "BackupMissing" ? missingRetryMs : retryMs };
+  }
+
+  /** An operation releases its claims together, so its hold stays, and only stops asking for the backup. */
+  async function noteRestored(
+    before: PersistentVolumeClaim,
+    request: RestoreRequest,
+    message: string,
+    signal: AbortSignal,
+  ) {
+    for (;;) {
+      const claim = await client.find(persistentVolumeClaimResource, before.metadata, signal);
+      if (claim === undefined || claim.metadata.uid !== before.metadata.uid) return;
+      const { owner } = readHold(claim) ?? {};
+      const isAsked = restoreKey(claim) === restoreKey(before);
+      // An operation that was undone too late must learn that the data has changed.
+      if (!isAsked && (owner === undefined || owner.id !== before.spec.hold?.id)) return;
+      const kept = owner?.claims === undefined ? undefined : { ...owner, text: formatPreparingReason(request) };
+      const patch = buildHoldPatch(claim, kept, { ...noRequest, [restoredAnnotation]: message });
+      try {
+        const written = await client.mergePatch(persistentVolumeClaimResource, claim.metadata, patch, signal);
+        return await claims.whenCaughtUp(written.metadata.resourceVersion, signal);
+      } catch (thrown) {
+        if (!isConflict(thrown)) throw thrown;
+      }
+    }
   }
 
   async function annotateClaim(
@@ -108,6 +131,12 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
 }
 
 function restoreKey(claim: PersistentVolumeClaim): string {
-  const { uid, annotations } = claim.metadata;
-  return JSON.stringify([uid, claim.spec.volumeName, annotations?.[holdAnnotation], findDueRequest(claim)]);
+  const hold = readHold(claim);
+  return JSON.stringify([
+    claim.metadata.uid,
+    claim.spec.volumeName,
+    hold?.purpose,
+    hold?.owner?.id,
+    findDueRequest(claim),
+  ]);
 }

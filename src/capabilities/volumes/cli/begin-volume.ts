@@ -2,16 +2,21 @@
 
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { annotate, askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
-import { assignVolume, readVolumeAndBoard } from "../contract/claim-operations.ts";
+import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
+import { readVolumeAndBoard } from "../contract/claim-operations.ts";
+import { listPodsUsingClaims } from "../contract/claim-pods.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../contract/copy-report.ts";
 import { isDataBehind } from "../contract/data-instances.ts";
+import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
+import { runOperation } from "../contract/operations/run-operation.ts";
 import {
   beginWithAnnotation,
   dataMissingCondition,
@@ -19,8 +24,6 @@ import {
   startedEmptyAnnotation,
 } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
-import { annotateVolume } from "../contract/volume-requests.ts";
-import { listPodsUsingClaims } from "../contract/without-pods.ts";
 import { readClaim } from "./copy-volume.ts";
 
 const beginMsMax = 180_000;
@@ -52,9 +55,11 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
     throw new UsageError(`${board}, which had the volume, was removed: name the board that gets it, with --to`);
   const to = flags.to ?? board;
   await requireReady(session, to);
+  const refusal = explainRefusedHold(claim, { action: "UseDirectory", claims: [{ name }] });
+  if (refusal !== undefined) throw new UsageError(refusal);
   await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
   const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
-  await io.interruptible((signal) => assignVolumeWithData(session, volume, { board: to, id }, signal));
+  await giveClaimsDirectories(session, [{ claim, from: board, board: to, id }], { force: false, keepsPods: true });
   const apart = await describeSplitClaimGroup(session, claim, to);
   io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
   if (apart !== undefined) io.err(apart);
@@ -83,19 +88,34 @@ export interface Beginning {
   readonly id: string;
 }
 
-/** Assigns the volume to a board, and waits until it has the data `id`. Always withdraws the request afterwards. */
-export async function assignVolumeWithData(
+/** A claim that gets a directory. `from` has its volume now. */
+export interface DirectoryChoice extends Beginning {
+  readonly claim: PersistentVolumeClaim;
+  readonly from: string;
+}
+
+/**
+ * Gives claims of one namespace their directories in one operation, so that no pod starts on a mixture. With `transfer`,
+ * a command that stands in for the leader also clears the boards that the volumes leave.
+ */
+export async function giveClaimsDirectories(
   session: ObjectSession,
-  volume: PersistentVolume,
-  { board, id }: Beginning,
-  signal: AbortSignal,
+  choices: readonly DirectoryChoice[],
+  { force, keepsPods = false }: { readonly force: boolean; readonly keepsPods?: boolean },
+  transfer?: TransferArchive,
 ): Promise<void> {
-  await retryUntilVoterAnswers(session, () => assignVolume(session, volume, board, { [beginWithAnnotation]: id }));
-  try {
-    await waitForVolumeData(session, volume.metadata.name, { board, id }, signal);
-  } finally {
-    await annotateVolume(session, volume, { [beginWithAnnotation]: null });
-  }
+  await runOperation(session, {
+    namespace: choices[0]?.claim.metadata.namespace ?? "default",
+    action: "UseDirectory",
+    claims: choices.map(({ claim, from, board, id }) => ({
+      name: claim.metadata.name,
+      directory: id,
+      ...(board !== from && { board }),
+    })),
+    force,
+    keepsPods,
+    ...(transfer && { removeOld: (volume, board) => removeOldDirectory(session, volume, board, transfer) }),
+  });
 }
 
 /** Waits until the board has given the volume the requested data. Throws `UsageError` if the board fails. */

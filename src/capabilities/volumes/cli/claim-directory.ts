@@ -11,24 +11,26 @@ import {
 import { collectionPath } from "../../../api/resource-path.ts";
 import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { annotate, find, read, requireReady } from "../../../api/typed-requests.ts";
-import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import type { TransferArchive } from "../contract/archive-transfer.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
 import { provisionedName } from "../contract/directory-names.ts";
+import { explainRefusedHold, releaseHold } from "../contract/operations/claim-holds.ts";
+import { readHold } from "../contract/operations/released-holds.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 import { isTooOldForTrash } from "../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "../contract/volume-names.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
 import { annotateVolume } from "../contract/volume-requests.ts";
-import { releaseClaim, withPodsStopped } from "../contract/without-pods.ts";
-import { assignVolumeWithData, waitForVolumeData } from "./begin-volume.ts";
+import { giveClaimsDirectories, waitForVolumeData } from "./begin-volume.ts";
 import { requireUnusedStray } from "./directory-users.ts";
 import { type OnBoard, readStrays, readTrash } from "./loose-directories.ts";
 
@@ -39,6 +41,8 @@ export interface ClaimFlags extends VolumeFlags {
   readonly as?: string;
   /** If true, the data goes into an existing claim of that name, whose present data moves to the trash. */
   readonly replace: boolean;
+  /** Restores this directory alone, although it was kept together with others. */
+  readonly only?: boolean;
 }
 
 export async function createClaimFromDirectory(
@@ -66,6 +70,8 @@ export async function createClaimFromDirectory(
     throw new UsageError(
       `the namespace ${namespace} has a claim ${name}: choose another name with --as, or move its present data to the trash with --replace`,
     );
+  const refusal = present && explainRefusedHold(present, { action: "UseDirectory", claims: [{ name }] });
+  if (refusal !== undefined) throw new UsageError(refusal);
   if (isOwn) await requireNewVolumeName(session, present);
   // A replacement stops the pods of its own claim, which may be those that use the directory.
   const isSecondDirectory = present?.spec.volumeName === directory.name;
@@ -113,11 +119,7 @@ async function replaceVolumeData(
       `the volume of ${claim.metadata.name} must be on a different disk from the one that has this directory: delete the claim first, or use --as`,
     );
   await warnOfFullTrash(session, listDataOfVolume(volume));
-  await withPodsStopped(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
-    assignVolumeWithData(session, volume, { board, id }, signal),
-  );
-  const isRemoved = (await new ApiClient(session.api).find(nodeResource, { name: from })) === undefined;
-  if (from !== board && !isRemoved) await removeOldDirectory(session, name, from, transfer);
+  await giveClaimsDirectories(session, [{ claim, from, board, id }], flags, transfer);
 }
 
 /** Creates a claim with `volumeName` already set, so that a waiting pod does not get a new, empty volume. */
@@ -193,8 +195,16 @@ async function createVolumeFromDirectory(
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
   // A claim without a volume may wait for a backup, which would replace the chosen data.
-  if (claim.metadata.annotations?.[holdAnnotation] !== undefined) await releaseClaim(session, claim);
-  await waitForVolumeData(session, volumeName, { board, id });
+  const seen = readHold(claim);
+  if (seen !== undefined) await releaseHold(session, claim, (now) => sameJson(readHold(now), seen));
+  await session.io.interruptible((signal) =>
+    waitForVolumeData(session, volumeName, { board, id }, signal).finally(() => {
+      if (signal.aborted)
+        session.io.err(
+          `${board} goes on, and gives ${name} its data. Watch it with \`bramble describe pvc ${name} -n ${namespace}\`, or delete that claim to call it off\n`,
+        );
+    }),
+  );
   // Remove the request here, as a 0.6.0 leader leaves it. It would block pods after the next move or restore.
   await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });

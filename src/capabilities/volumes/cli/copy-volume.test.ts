@@ -170,14 +170,31 @@ it.each(["save notes notes.tar", "restore notes notes.tar"])(
   },
 );
 
-it("a save takes over the hold of a killed save, but does not call off a restore", async () => {
+it("a save respects the hold of another save, and does not call off a restore", async () => {
   await hold("saving to a file");
-  expect([(await withClaims("volume save notes notes.tar")).code, await isHeld()]).toEqual([0, undefined]);
+  expect([(await withClaims("volume save notes notes.tar")).code, await isHeld()]).toEqual([1, "saving to a file"]);
   const restoring = "restoring from backup nightly/0000000a";
   await hold(restoring);
   const { code, err } = await withClaims("volume save notes notes.tar");
   expect([code, err]).toEqual([1, expect.stringContaining(`notes is held (${restoring})`)]);
   expect([(await withClaims("volume save notes notes.tar --live")).code, await isHeld()]).toEqual([0, restoring]);
+});
+
+it("of two saves at once, one is refused, and the claim stays held for the other", async () => {
+  const finished = Promise.withResolvers<readonly string[]>();
+  const save = (nowMs: number) =>
+    brambleCommand("volume save notes notes.tar", {
+      nowMs,
+      actions: {
+        connect: async () => connectionTo(fleet.api.asTransport(administrator)),
+        checkVolumeFile: async () => {},
+        transferArchive: () => finished.promise,
+      },
+    });
+  const saves = [save(0), save(1)];
+  expect([(await Promise.race(saves)).code, await isHeld()]).toEqual([1, expect.stringContaining("saving to a file")]);
+  finished.resolve([]);
+  expect([(await Promise.all(saves)).map(({ code }) => code).sort(), await isHeld()]).toEqual([[0, 1], undefined]);
 });
 
 async function bindClaim(): Promise<void> {

@@ -6,20 +6,20 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { annotate, askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { holdAnnotation, selectedNodeAnnotation } from "../../../api/volume-names.ts";
+import { annotate, askEveryMs, list, read, requireReady } from "../../../api/typed-requests.ts";
+import { selectedNodeAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
-import { assignVolume, readVolumeAndBoard } from "../contract/claim-operations.ts";
+import { readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "../contract/copy-plan.ts";
+import { describeHold, explainRefusedHold } from "../contract/operations/claim-holds.ts";
+import { type CommandWork, runOperation } from "../contract/operations/run-operation.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
-import { withPodsStopped } from "../contract/without-pods.ts";
 
 const bindingMsMax = 60_000;
-const savingReason = "saving to a file";
 
 export async function saveVolume(
   session: ObjectSession,
@@ -31,25 +31,24 @@ export async function saveVolume(
   const claim = await readClaim(session, claimName);
   const { volume, board: from } = await readVolumeAndBoard(session, claim);
   await requireReady(session, from);
-  if (!flags.live) requireNoOtherHold(claim);
+  const held = flags.live ? undefined : describeHold(claim);
+  if (held !== undefined) throw new UsageError(`${held}; or save it as it is with --live`);
+  const { namespace = "default" } = claim.metadata;
   const request = { volume: volume.metadata.name, from, file, partial: flags.partial || flags.live, live: flags.live };
-  const save = (signal: AbortSignal) =>
-    transfer(request, signal).catch((thrown: unknown) => {
+  let problems: readonly string[] = [];
+  const save = async (signal: AbortSignal, confirm?: () => Promise<void>) => {
+    const confirmed = { ...request, ...(confirm && { confirm }) };
+    problems = await transfer(confirmed, signal).catch((thrown: unknown) => {
       if (!(thrown instanceof ApiError && thrown.reason === "Forbidden")) throw thrown;
-      return transfer({ ...request, namespace: claim.metadata.namespace ?? "" }, signal);
+      return transfer({ ...confirmed, namespace }, signal);
     });
-  const problems = flags.live
-    ? await session.io.interruptible(save)
-    : await withPodsStopped(session, claim, { why: savingReason }, flags, save);
+  };
+  const work: CommandWork = (signal, confirm) => retryUntilReady(session, signal, () => save(signal, confirm));
+  if (flags.live) await session.io.interruptible(save);
+  else
+    await runOperation(session, { namespace, action: "Save", claims: [{ name: claimName }], force: flags.force, work });
   for (const problem of problems) session.io.err(`Warning: not saved completely: ${problem}\n`);
   session.io.out(`${file} holds the volume of ${claimName}. Keep ${file}.sha256 with it.\n`);
-}
-
-/** A save ends by releasing the claim. That would call off a restore or a search for data, and start pods without it. */
-function requireNoOtherHold({ metadata: { name, annotations } }: PersistentVolumeClaim): void {
-  const hold = annotations?.[holdAnnotation];
-  if (hold !== undefined && !hold.startsWith(savingReason))
-    throw new UsageError(`${name} is held (${hold}): wait, or save it as it is with --live`);
 }
 
 export async function restoreVolume(
@@ -60,6 +59,8 @@ export async function restoreVolume(
   transfer: TransferArchive,
 ): Promise<void> {
   let claim = await readClaim(session, claimName);
+  const refusal = explainRefusedHold(claim, { action: "RestoreFile", claims: [{ name: claimName }] });
+  if (refusal !== undefined) throw new UsageError(refusal);
   if (claim.spec.volumeName === undefined) {
     if (flags.to === undefined) {
       throw new UsageError(`${claimName} has no volume yet: name the board that gets it, with --to`);
@@ -78,15 +79,20 @@ export async function restoreVolume(
     listDataOfVolume(volume).map((data) => ({ ...data, incomingBytes })),
   );
   const { name } = volume.metadata;
-  await withPodsStopped(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
-    await transfer({ volume: name, to, file }, signal);
-    if (to !== from) await retryUntilVoterAnswers(session, () => assignVolume(session, volume, to));
+  await runOperation(session, {
+    namespace: claim.metadata.namespace ?? "default",
+    action: "RestoreFile",
+    claims: [{ name: claimName, ...(to !== from && { board: to }) }],
+    force: flags.force,
+    async work(signal, confirm) {
+      await retryUntilReady(session, signal, () => transfer({ volume: name, to, file, confirm }, signal));
+    },
+    removeOld: (old, board) => removeOldDirectory(session, old, board, transfer),
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
   if (to === from) return;
   const nodes = await list(session, nodeResource, { fieldSelector: `metadata.name=${from}` });
-  if (nodes.some(isNodeReady)) await removeOldDirectory(session, name, from, transfer);
-  else
+  if (!nodes.some(isNodeReady))
     session.io.out(`If ${from} returns, it puts its data aside in a claim of its own. That may have newer changes.\n`);
 }
 

@@ -9,7 +9,6 @@ import type { DrainOrder, DrainStatus } from "../../../api/kinds/node-drain.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../api/kinds/volume-move.ts";
 import { askEveryMs, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { isConflict } from "../../../client/refusal.ts";
 import { Interruption } from "../../../lib/errors.ts";
@@ -17,12 +16,12 @@ import { Stopwatch } from "../../../lib/stopwatch.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { type FleetState, findNode, findVolume } from "../contract/moves/fleet-state.ts";
 import { readMove } from "../contract/moves/move-obstacles.ts";
+import { isHeldForMove } from "../contract/moves/plan-move.ts";
 import { stepDrain } from "../contract/moves/step-drain.ts";
 import { stepMove } from "../contract/moves/step-move.ts";
 import type { OrderBook, StepPorts } from "../contract/moves/step-ports.ts";
+import { releaseHold } from "../contract/operations/claim-holds.ts";
 import type { OtherData } from "../contract/volume-additions.ts";
-import { formatMoveReason } from "../contract/volume-names.ts";
-import { releaseClaim } from "../contract/without-pods.ts";
 
 interface Entry<Order, Status> {
   order: Order | undefined;
@@ -50,7 +49,8 @@ export class LocalOrders implements OrderBook {
   constructor(session: ObjectSession, transfer: TransferArchive, otherData: readonly OtherData[] = []) {
     this.#session = session;
     this.#otherData = otherData;
-    this.#ports = { session, transfer, orders: this, stopwatch: new Stopwatch(() => session.io.nowMs()) };
+    const dateMs = () => session.io.nowMs();
+    this.#ports = { session, transfer, orders: this, stopwatch: new Stopwatch(dateMs), dateMs };
   }
 
   /** Takes steps until all orders have ended, and calls `show` after each. An interruption calls the orders off. */
@@ -148,10 +148,9 @@ export class LocalOrders implements OrderBook {
   async #releaseClaims(): Promise<void> {
     for (const { status } of this.moves.values()) {
       if (status === undefined || this.#fleet === undefined) continue;
-      for (const { claim } of readMove(this.#fleet, status).members) {
-        const isHeld = claim?.metadata.annotations?.[holdAnnotation] === formatMoveReason(status.to);
-        if (claim !== undefined && isHeld) await releaseClaim(this.#session, claim);
-      }
+      for (const { claim } of readMove(this.#fleet, status).members)
+        if (claim !== undefined && isHeldForMove(claim, status))
+          await releaseHold(this.#session, claim, (now) => isHeldForMove(now, status));
     }
   }
 }

@@ -145,6 +145,10 @@ export async function findInTrash(session: ObjectSession, name: string, namespac
   }
   const bestRank = Math.min(...named.map(rankOf));
   const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
+  if (best === undefined && /^[0-9a-f]{8}$/.test(name))
+    throw new UsageError(
+      `no board has the ID ${name} in its trash, so it may be restored already: see \`bramble volume trash list\` and \`bramble get pvc -A\``,
+    );
   if (best === undefined)
     throw new UsageError(
       `no board has ${name} of the namespace ${namespace} in its trash: see \`bramble volume trash list\`, and \`bramble volume strays\` for retained data`,

@@ -2,12 +2,14 @@
 
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../api/kinds/volume-move.ts";
 import { objectPath } from "../../../api/resource-path.ts";
 import { askEveryMs, list, patch, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
@@ -16,8 +18,8 @@ import { readVolumeAndBoard, type VolumeFlags } from "../contract/claim-operatio
 import { findSiblingClaims, joinClaimNames, type PlacedClaim } from "../contract/claim-siblings.ts";
 import type { FleetState } from "../contract/moves/fleet-state.ts";
 import { isStatusOf } from "../contract/moves/plan-move.ts";
-import { formatMoveReason } from "../contract/volume-names.ts";
-import { releaseClaim } from "../contract/without-pods.ts";
+import { releaseHold } from "../contract/operations/claim-holds.ts";
+import { isMoveReason, readHold } from "../contract/operations/released-holds.ts";
 import { readClaim } from "./copy-volume.ts";
 import { ignoreForbidden, LocalOrders } from "./local-orders.ts";
 import { ProgressPrinter, watchOrder } from "./watch-order.ts";
@@ -59,7 +61,8 @@ export async function moveVolume(
   const group = [own, ...(await findSiblingClaims(session, claim))];
   for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
     // Releases a claim that is still held because a command that carried out the move itself was killed.
-    if (arrived.metadata.annotations?.[holdAnnotation] === formatMoveReason(to)) await releaseClaim(session, arrived);
+    const isLeft = (one: PersistentVolumeClaim) => isMoveReason(readHold(one)?.text, to);
+    if (isLeft(arrived)) await releaseHold(session, arrived, isLeft);
   }
   if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
   else await requireReady(session, own.board);
@@ -118,7 +121,7 @@ async function orderMove(session: ObjectSession, name: string, order: MoveOrder)
       path: objectPath(persistentVolumeResource, { name }),
       query: { fieldValidation: "Ignore" },
       contentType: "application/merge-patch+json",
-      body: { spec: { move: { ...order, drain: null } } },
+      body: { spec: { move: { ...order, drain: null, by: null } } },
     }),
   );
   return persistentVolumeResource.schema.parse(written).spec.move?.id === order.id;

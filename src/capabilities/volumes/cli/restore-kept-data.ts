@@ -1,18 +1,23 @@
 /** Returns all claims that were kept before one update together, so that their pods never start with a mixture. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { find, requireReady } from "../../../api/typed-requests.ts";
+import { find, list, requireReady } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
+import { findSiblingClaims } from "../contract/claim-siblings.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
+import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 import type { Trashed } from "../contract/volume-report.ts";
-import { withPodsOfClaimsStopped } from "../contract/without-pods.ts";
-import { assignVolumeWithData } from "./begin-volume.ts";
+import { volumeReportOf } from "../contract/volume-report.ts";
+import { giveClaimsDirectories } from "./begin-volume.ts";
 import type { ClaimFlags } from "./claim-directory.ts";
 import { type OnBoard, readTrash } from "./loose-directories.ts";
 
@@ -33,8 +38,17 @@ export async function restoreKeptTogether(
 ): Promise<boolean> {
   const namespace = chosen.origin?.namespace;
   const isInPlace = flags.replace && flags.as === undefined && (flags.namespace ?? namespace) === namespace;
-  const restores = isInPlace && chosen.update !== undefined ? await listRestores(session, chosen) : [];
-  if (restores.length < 2 || !restores.some(({ entry }) => entry.id === chosen.id)) return false;
+  const restores = isInPlace && !flags.only && chosen.update !== undefined ? await listRestores(session, chosen) : [];
+  if (!restores.some(({ entry }) => entry.id === chosen.id)) return false;
+  for (const { claim } of restores) {
+    const refusal = explainRefusedHold(claim, {
+      action: "UseDirectory",
+      claims: restores.map((one) => one.claim.metadata),
+    });
+    if (refusal !== undefined) throw new UsageError(refusal);
+  }
+  await requireWholeSet(session, chosen, restores);
+  if (restores.length < 2) return false;
   for (const { entry, volume } of restores) {
     requireReadablePlan(volume);
     await requireReady(session, entry.board);
@@ -43,19 +57,32 @@ export async function restoreKeptTogether(
     session,
     restores.flatMap(({ volume }) => listDataOfVolume(volume)),
   );
-  const claims = restores.map(({ claim }) => claim);
-  const reason = { why: "returning to the data from before an update", board: chosen.board };
-  await withPodsOfClaimsStopped(session, claims, reason, flags, async (signal) => {
-    const orders = restores.map(({ entry, volume }) => assignVolumeWithData(session, volume, entry, signal));
-    // No pod may start while a board still works on another claim.
-    await Promise.allSettled(orders);
-    await Promise.all(orders);
-  });
-  for (const { entry, claim, volume, from } of restores) {
-    if (from !== entry.board) await removeOldDirectory(session, volume.metadata.name, from, transfer);
+  const choices = restores.map(({ claim, from, entry: { board, id } }) => ({ claim, from, board, id }));
+  await giveClaimsDirectories(session, choices, flags, transfer);
+  for (const { entry, claim } of restores) {
     session.io.out(`The claim ${claim.metadata.name} in the namespace ${namespace} has its data, on ${entry.board}.\n`);
   }
   return true;
+}
+
+/** The boards name the volumes that they have kept for an update, and an update keeps all claims of a pod. */
+async function requireWholeSet(session: ObjectSession, chosen: OnBoard<Trashed>, restores: readonly Restore[]) {
+  const namespace = chosen.origin?.namespace;
+  const keptVolumes = (await list(session, nodeResource))
+    .flatMap((node) => volumeReportOf(node)?.kept ?? [])
+    .filter(({ update }) => update === chosen.update)
+    .map(({ volume }) => volume);
+  const expected = (await list(session, persistentVolumeClaimResource, {}, namespace)).filter(({ spec }) =>
+    keptVolumes.includes(spec.volumeName ?? ""),
+  );
+  for (const { claim } of restores) expected.push(...(await findSiblingClaims(session, claim)).map((one) => one.claim));
+  const names = new Set(expected.map(({ metadata }) => metadata.name));
+  for (const { claim } of restores) names.delete(claim.metadata.name);
+  if (names.size === 0) return;
+  const missing = [...names].sort().join(", ");
+  throw new UsageError(
+    `the trash has no data of ${missing} from before that update, so the pods would start on data of two moments: restore a backup, look at this data with --as, or accept the mixture with --only`,
+  );
 }
 
 /** Lists the entries of the same update whose claims still have the volumes from which they were kept. */

@@ -1,4 +1,7 @@
-/** The commands for the trash against a real API without a leader's controllers. The test answers for the board. */
+/**
+ * The commands for the trash against a real API without a leader's controllers. Its voter has release 0.8.0, so the
+ * commands run their operations themselves. The test answers for the board.
+ */
 
 import { beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
@@ -24,7 +27,10 @@ beforeEach(async () => {
   backlogOrders = [];
   for (const name of ["b1", "b2"]) {
     await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
-    await patch(`/api/v1/nodes/${name}/status`, { status: { conditions: [{ type: "Ready", status: "True" }] } });
+    const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
+    await patch(`/api/v1/nodes/${name}/status`, {
+      status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo },
+    });
   }
   await report({ trash: [trashed] });
 });

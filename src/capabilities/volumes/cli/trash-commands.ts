@@ -4,8 +4,8 @@ import type { Command } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
+import { forceText } from "../contract/claim-pods.ts";
 import type { OtherData } from "../contract/volume-additions.ts";
-import { forceText } from "../contract/without-pods.ts";
 import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
 import { type ClaimFlags, createClaimFromDirectory } from "./claim-directory.ts";
 import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
@@ -41,6 +41,7 @@ export function addTrashCommands(
     trash.command("restore").description("bring a deleted claim back with its data, or give an MqttBridge its backlog"),
   )
     .argument("<claim>", "its name, or an ID from the list")
+    .option("--only", "of data that was kept before an update: leave the other claims as they are", false)
     .action(async (name: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
       const namespace = session.namespace ?? "default";

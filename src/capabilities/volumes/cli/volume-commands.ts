@@ -6,13 +6,14 @@ import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objec
 import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { formatMegabytes } from "../../../lib/byte-text.ts";
 import type { ArchiveRequest, TransferArchive } from "../contract/archive-transfer.ts";
+import { forceText } from "../contract/claim-pods.ts";
 import type { OtherData } from "../contract/volume-additions.ts";
 import { readOverview } from "../contract/volume-requests.ts";
-import { forceText } from "../contract/without-pods.ts";
 import { formatDataLossTable } from "./claim-losses.ts";
 import { restoreVolume, saveVolume } from "./copy-volume.ts";
 import { addFilesCommands } from "./files-commands.ts";
 import { type MoveFlags, moveVolume } from "./move-claims.ts";
+import { followClaimOperation, type OperationFlags } from "./operation-command.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
 import { formatRetainedVolumes } from "./retained-volumes.ts";
 import { addTrashCommands } from "./trash-commands.ts";
@@ -113,6 +114,13 @@ export function addVolumeCommands(
         createArchiveTransfer(actions, flags, io),
       );
     });
+  namespacedCommand(volume.command("operation").description("watch the restore or save that holds a claim"))
+    .argument("<claim>")
+    .option("--continue", "after a failure halfway: try the rest again", false)
+    .option("--undo", "call it off, and give the claims their former data", false)
+    .action(async (claim: string, flags: Flags & OperationFlags) =>
+      followClaimOperation(await open(flags), claim, flags),
+    );
   addFilesCommands(volume, open, actions, io);
   addTrashCommands(volume, open, (flags) => createArchiveTransfer(actions, flags, io), otherData);
 }

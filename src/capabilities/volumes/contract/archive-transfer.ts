@@ -8,6 +8,10 @@ export interface ArchiveRequest {
   readonly volume: string;
   readonly from?: string;
   readonly to?: string;
+  /** Only for the leader: another volume, on the board `from`, whose content is sent. */
+  readonly source?: string;
+  /** Only with `file`: runs after the last byte. If it rejects, neither the file nor the volume is changed. */
+  readonly confirm?: () => Promise<void>;
   /** The local archive file. It is the source or the target if only one board is given. */
   readonly file?: string;
   /** Sends the request with the rights of this namespace, which only allow saving one of its own claims. */

@@ -46,7 +46,7 @@ function checkMove(board: string, { paused = false, mayRead = true } = {}): Prom
   };
   const metadata = buildMetadata("web-1", "ReplicaSet");
   const pod = podSchema.parse({ apiVersion: "v1", kind: "Pod", metadata, spec: buildPodSpec("pi-1") });
-  return requireMovable(session, pod, { why: "", board }, { force: false });
+  return requireMovable(session, pod, board, { force: false });
 }
 
 it("judges a pinned pod by the template of its Deployment", async () => {

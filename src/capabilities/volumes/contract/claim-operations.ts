@@ -1,4 +1,5 @@
 /** The requests and checks for replacing a claim's data, which other capabilities use, too. */
+
 import { ApiError } from "../../../api/api-error.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -9,7 +10,7 @@ import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts
 import { explainUnboundClaim, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { askEveryMs, find, patch, type RequestSession, read } from "../../../api/typed-requests.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { FleetUnreachableError, Interruption, UsageError } from "../../../lib/errors.ts";
 import { retry } from "../../../lib/poll.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "./copy-plan.ts";
 import { type ApplicationPlace, findApplicationOfPod } from "./pod-application.ts";
@@ -17,17 +18,6 @@ import { type ApplicationPlace, findApplicationOfPod } from "./pod-application.t
 export interface VolumeFlags {
   /** Also stops pods that no controller starts again, and pods of offline boards. */
   readonly force: boolean;
-}
-
-export interface HoldReason {
-  /** The text that tells users why the claim's pods wait. */
-  readonly why: string;
-  /** More annotations to write on the claim, together with the one that blocks its pods. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Where the pods will run. */
-  readonly board?: string;
-  /** If true, the pods stay blocked afterwards, until other code fills the volume and releases the claim. */
-  readonly outlasts?: boolean;
 }
 
 /** A refusal that the user can answer with an option. The dashboard shows `problem`, and a field for the option. */
@@ -105,6 +95,12 @@ export async function assignVolume(
   });
 }
 
+/** Whether repeating the request would not help. */
+export function isRefusal(thrown: unknown): boolean {
+  if (thrown instanceof ApiError) return thrown.code < 500 && ![409, 429].includes(thrown.code);
+  return thrown instanceof UsageError && !(thrown instanceof FleetUnreachableError || thrown instanceof Interruption);
+}
+
 /** Repeats an action while the board answers that it is not ready. */
 export async function retryUntilReady<T>(
   session: RequestSession,
@@ -115,11 +111,11 @@ export async function retryUntilReady<T>(
   return retry(session.io, { everyMs: askEveryMs, timeoutMs, signal }, isTemporary, action);
 }
 
-/** Throws `UsageError` for a pod that would not start again. */
+/** Throws `UsageError` for a pod that would not start again. `board` is where it will have to run. */
 export async function requireMovable(
   session: RequestSession,
   pod: Pod,
-  { board }: HoldReason,
+  board: string | undefined,
   { force }: VolumeFlags,
 ): Promise<void> {
   const { name } = pod.metadata;

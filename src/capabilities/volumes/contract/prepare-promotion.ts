@@ -1,4 +1,5 @@
 /** Promotes the copies of a pod's claims, for `bramble volume promote` and for the dashboard. */
+
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -7,22 +8,22 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import { askEveryMs, list, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { describeLostChanges, listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
 import { OptionNeededError, readVolumeAndBoard } from "./claim-operations.ts";
+import { listPodsUsingClaims } from "./claim-pods.ts";
 import { type BoundClaim, findSiblingClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "./copy-plan.ts";
 import { areFromSameMoment, hasUnreadableReport, readCopyReports, unreadableReportText } from "./copy-report.ts";
 import { isDataBehind, isPositionUnknown } from "./data-instances.ts";
 import { describeRemedyWithoutCopy, findAsideClaims } from "./lost-data.ts";
+import { describeHold } from "./operations/claim-holds.ts";
 import { type ApplicationPlace, findApplicationOfPod } from "./pod-application.ts";
 import { canRunPodsOn, sortByPenalties } from "./suited-boards.ts";
 import { dataMissingCondition, promoteDamagedAnnotation, promoteToAnnotation } from "./volume-names.ts";
 import { annotateVolume, readCopyReport, readOverview } from "./volume-requests.ts";
-import { listPodsUsingClaims } from "./without-pods.ts";
 
 export interface PromotionOptions {
   readonly to?: string;
@@ -153,11 +154,10 @@ function findCopyOnBoard({ copies }: Member, board: string): Copy | undefined {
   return copies.find(({ node }) => node === board);
 }
 
-function requireUnblocked({ claim: { metadata }, volume }: BoundClaim): void {
+function requireUnblocked({ claim, volume }: BoundClaim): void {
   requireReadablePlan(volume);
-  const hold = metadata.annotations?.[holdAnnotation];
-  if (hold !== undefined)
-    throw new UsageError(`${metadata.name} is held (${hold}): wait, or remove its annotation ${holdAnnotation}`);
+  const held = describeHold(claim);
+  if (held !== undefined) throw new UsageError(held);
 }
 
 /** Refuses, or with `--force` warns, while a standby that is offline may be running the pod with its own copy. */

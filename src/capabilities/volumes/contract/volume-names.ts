@@ -24,10 +24,12 @@ export const startedEmptyAnnotation = "bramble.io/started-empty";
 /** On the claim of data that was put aside: the claim whose data it was. */
 export const asideOfAnnotation = "bramble.io/aside-of";
 
-/** The value of `holdAnnotation` while the pods are stopped for a move. */
-export function formatMoveReason(board: string): string {
-  return `moving to ${board}`;
-}
+/** On claims: the backup that is to be restored, as JSON. */
+export const restoreFromAnnotation = "bramble.io/restore-from";
+/** On claims: why the last attempt to restore it has failed. */
+export const restoreFailureAnnotation = "bramble.io/restore-failure";
+/** On claims: the result of the last restore. */
+export const restoredAnnotation = "bramble.io/restored";
 
 /** On Nodes, by the board: its copies of volumes (`copy-report.ts`). */
 export const copyReportsAnnotation = "bramble.io/volume-copies";
@@ -68,6 +70,9 @@ export const dataSearchCondition = "bramble.io/FindingData";
 
 /** The condition of a claim while its volume moves. Its reason is the move's phase. */
 export const movingCondition = "bramble.io/Moving";
+
+/** The condition of each claim of an operation that has failed after its first change, and keeps its holds. */
+export const haltedCondition = "bramble.io/OperationHalted";
 
 /** The condition of a Node from a drain until the uncordon. It is true only if no data is left on the board. */
 export const drainedCondition = "bramble.io/Drained";

@@ -13,6 +13,7 @@ import { asideOfAnnotation } from "../contract/volume-names.ts";
 import { openArchiveTransfer, transferRights } from "./archives/serve-volume-copy.ts";
 import { filesStream } from "./files/files-stream.ts";
 import { guardOrders } from "./moves/guard-orders.ts";
+import { guardOperations } from "./operations/guard-operations.ts";
 import { volumeShareRoutes } from "./volume-share.ts";
 import { warnOfFullTrashOnDeletion } from "./warn-of-full-trash.ts";
 
@@ -24,7 +25,7 @@ export const volumesApiPlugin: ApiPlugin = {
       validateSubmitted: (object) => [...validateCopySettings(object), ...validateTrashTime(object)],
     },
   ],
-  admission: { beforeDefaults: [guardOrders], validate: [warnOfFullTrashOnDeletion] },
+  admission: { beforeDefaults: [guardOrders, guardOperations], validate: [warnOfFullTrashOnDeletion] },
   fleetReports: [asideOfAnnotation],
   features: [
     {
@@ -32,6 +33,11 @@ export const volumesApiPlugin: ApiPlugin = {
       needs: "LeaderDrains",
       isUsedBy: (object) =>
         (isNode(object) && object.spec.drain !== undefined) || (isVolume(object) && object.spec.move !== undefined),
+    },
+    {
+      name: "operations on claims by the leader",
+      needs: "ClaimOperations",
+      isUsedBy: (object) => isClaim(object) && object.spec.operation !== undefined,
     },
     {
       name: "copies of claims",

@@ -79,7 +79,7 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
       if (order === undefined)
         return client.mergePatch(persistentVolumeResource, { name }, { metadata: { uid, annotations } });
       if (order !== null) await requireRightToStopPods(client, identity, namespace, name);
-      const move = order && { ...order, archive: "Never", paused: false, drain: null };
+      const move = order && { ...order, archive: "Never", paused: false, drain: null, by: identity.user };
       return client.mergePatch(persistentVolumeResource, { name }, { metadata: { uid }, spec: { move } });
     },
   },

@@ -9,6 +9,7 @@ import { volumesController } from "./claims/volumes-reconcile.ts";
 import { volumeCopiesController } from "./copies/reconcile.ts";
 import { volumeDataController } from "./data/reconcile.ts";
 import { drainsController, movesController } from "./moves/reconcile.ts";
+import { claimOperationsController } from "./operations/reconcile.ts";
 import { splitClaimsController } from "./split/reconcile.ts";
 
 export function volumesLeader<Backups extends ApiObject, Standby extends ApiObject>(
@@ -24,6 +25,7 @@ export function volumesLeader<Backups extends ApiObject, Standby extends ApiObje
       splitClaimsController(context),
       volumeCopiesController(context, standbys),
       movesController(context, context.boardStreams),
+      claimOperationsController(context, context.boardStreams),
       drainsController(context, context.boardStreams, otherData),
     ],
   };

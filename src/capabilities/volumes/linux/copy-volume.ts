@@ -25,7 +25,7 @@ export async function transferArchive(
   progress: Progress,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { volume, file, partial, live, ...boards } = request;
+  const { volume, file, partial, live, confirm = async () => {}, ...boards } = request;
   const { server, user } = await administratorTransport(files);
   const ask = (ends: ClientEnds, onNote: (note: VolumeNote) => void, more: Readonly<Record<string, string>> = {}) =>
     requestArchiveTransfer(
@@ -36,9 +36,9 @@ export async function transferArchive(
       onNote,
       signal,
     );
-  if (file !== undefined && boards.from !== undefined) return saveToFile(file, ask, progress);
+  if (file !== undefined && boards.from !== undefined) return saveToFile(file, ask, progress, confirm);
   if (file !== undefined) {
-    await restoreFromFile(file, ask, progress);
+    await restoreFromFile(file, ask, progress, confirm);
     return [];
   }
   let size = 0;
@@ -70,7 +70,12 @@ type Ask = (
   more?: Readonly<Record<string, string>>,
 ) => Promise<void>;
 
-async function saveToFile(path: string, ask: Ask, progress: Progress): Promise<readonly string[]> {
+async function saveToFile(
+  path: string,
+  ask: Ask,
+  progress: Progress,
+  confirm: () => Promise<void>,
+): Promise<readonly string[]> {
   await requireNewFile(path);
   const aside = `${path}.part`;
   try {
@@ -98,6 +103,7 @@ async function saveToFile(path: string, ask: Ask, progress: Progress): Promise<r
     }
     const { sha256 } = sum.result();
     if (whole?.sha256 !== sha256) throw new UsageError("the volume did not arrive complete: run the command again");
+    await confirm();
     await writeFile(checksumFilePath(path), `${sha256}  ${basename(path)}\n`, { mode: 0o600 });
     await rename(aside, path);
     await syncDirectory(dirname(path));
@@ -111,7 +117,12 @@ async function saveToFile(path: string, ask: Ask, progress: Progress): Promise<r
   }
 }
 
-async function restoreFromFile(path: string, ask: Ask, progress: Progress): Promise<void> {
+async function restoreFromFile(
+  path: string,
+  ask: Ask,
+  progress: Progress,
+  confirm: () => Promise<void>,
+): Promise<void> {
   const size = await readCompleteArchiveSize(path);
   const expected = await readExpectedChecksum(path);
   const sum = new ArchiveSummer();
@@ -121,6 +132,7 @@ async function restoreFromFile(path: string, ask: Ask, progress: Progress): Prom
       yield chunk;
       progress(sum.bytes, size);
     }
+    await confirm();
   }
   const whole = (): NoteOf<"whole"> => {
     const result = sum.result();

@@ -20,30 +20,13 @@ import {
 import { boardLabel, holdAnnotation, selectedNodeAnnotation } from "../../../../api/volume-names.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { poll } from "../../../../lib/poll.ts";
-import {
-  assignVolume,
-  OptionNeededError,
-  readVolumeOf,
-  requireMovable,
-  type VolumeFlags,
-} from "../../../volumes/contract/claim-operations.ts";
+import { OptionNeededError, readVolumeOf, type VolumeFlags } from "../../../volumes/contract/claim-operations.ts";
+import { checkPods, listPodsUsingClaims } from "../../../volumes/contract/claim-pods.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "../../../volumes/contract/copy-plan.ts";
-import {
-  isOnOfflineBoard,
-  listPodsUsingClaims,
-  releaseClaim,
-  withPodsOfClaimsStopped,
-} from "../../../volumes/contract/without-pods.ts";
-import {
-  findUnfinishedRestore,
-  formatPreparingReason,
-  formatRestoreReason,
-  type RestoreRequest,
-  readRestoreRequest,
-  restoreAnnotations,
-  restoredAnnotation,
-  restoreFailureAnnotation,
-} from "../restoring.ts";
+import { runOperation } from "../../../volumes/contract/operations/run-operation.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "../../../volumes/contract/volume-names.ts";
+import type { RestoreRequest } from "../restoring.ts";
+import { findUnfinishedRestore } from "../restoring.ts";
 
 export interface ReplaceFlags extends VolumeFlags {
   /** The board to restore to, if the claim has no board or its board is lost. */
@@ -52,8 +35,6 @@ export interface ReplaceFlags extends VolumeFlags {
 
 /** The expected maximum time until a claim is bound, once its pod exists. */
 const bindingMsMax = 5_000;
-
-const noOutcome = { [restoredAnnotation]: null, [restoreFailureAnnotation]: null };
 
 export interface ClaimRequest {
   readonly claim: PersistentVolumeClaim;
@@ -65,17 +46,11 @@ export interface Replacement extends ClaimRequest {
   readonly to?: string;
   /** The claim's volume, if its board is lost. */
   readonly lostVolume?: PersistentVolume;
-  /** True if the claim may have no usable data, so its pods must wait for the restore. */
+  /** True if the claim may have no usable data. */
   readonly mustWait: boolean;
   /** The pods that are stopped. */
   readonly pods: readonly Pod[];
 }
-
-/** The leader has reported that a restore failed, so the claim's data is known to be unchanged. */
-class RestoreFailedError extends UsageError {}
-
-/** The leader may have restored a part of the group, but the result could not be read. */
-export class UnknownOutcomeError extends UsageError {}
 
 /**
  * Restores claims that belong together. `others` restores the rest of their group while their pods are stopped. Throws
@@ -88,94 +63,44 @@ export async function restoreClaimsTogether(
   flags: ReplaceFlags,
   others?: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const isAlone = all.length === 1 && others === undefined;
-  const held = new Set<Replacement>();
-  let isPreparing = !isAlone;
-  let mayBeMixed = false;
-
-  // Batch by namespace too, because claims of several namespaces may be in one group through a shared path.
-  const batches = Map.groupBy(all, ({ claim, to }) => `${claim.metadata.namespace} ${to}`);
-
-  async function stopPodsThenRestore([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {
-    const [first] = batch;
-    if (first === undefined) return session.io.interruptible(restoreData);
-    if (first.to === undefined) return stopPodsThenRestore(rest);
-    for (const each of batch) {
-      await annotate(session, each.claim, noOutcome);
-      held.add(each);
-    }
-    const reason = {
-      why: isAlone ? formatRestoreReason(first.request) : formatPreparingReason(first.request),
-      annotations: isAlone ? restoreAnnotations(first.request) : {},
-      board: first.to,
-      outlasts: true,
-    };
-    return withPodsOfClaimsStopped(
-      session,
-      batch.map(({ claim }) => claim),
-      reason,
-      flags,
-      () => stopPodsThenRestore(rest),
-    );
+  // Claims of several namespaces may be in one group through a shared path. Each operation then encloses the next.
+  let restore = others;
+  for (const [namespace, batch] of Map.groupBy(all, ({ claim }) => claim.metadata.namespace ?? "default")) {
+    const inner = restore;
+    restore = () => restoreInNamespace(session, namespace, batch, flags, inner);
   }
-
-  async function restoreData(signal: AbortSignal): Promise<void> {
-    await others?.(signal).catch((thrown: unknown) => {
-      mayBeMixed ||= thrown instanceof UnknownOutcomeError;
-      if (mayBeMixed && held.size > 0)
-        session.io.err("Warning: the pods wait, because a part of their data may be restored. Run this again\n");
-      throw thrown;
-    });
-    isPreparing = false;
-    mayBeMixed = !isAlone;
-    for (const { claim, request, to, lostVolume } of all) {
-      if (lostVolume !== undefined && to !== undefined)
-        await retryUntilVoterAnswers(session, () => assignVolume(session, lostVolume, to));
-      // Clears the last result too: an attempt on a lost board may have failed in the meantime.
-      if (!isAlone || to === undefined || lostVolume !== undefined)
-        await retryUntilVoterAnswers(session, () =>
-          annotate(session, claim, { ...noOutcome, ...restoreAnnotations(request) }),
-        );
-    }
-    const ends = await Promise.allSettled(
-      all.map(({ claim, to }) =>
-        to === undefined ? waitForClaimData(session, claim, flags) : waitUntilRestored(session, claim, signal),
-      ),
-    );
-    const failures = ends.filter((end) => end.status === "rejected").map(({ reason }): unknown => reason);
-    // A claim may be restored although waiting for it has failed, as when no voter answers.
-    const unchanged = failures.filter((failure) => failure instanceof RestoreFailedError);
-    if (unchanged.length === all.length && others === undefined && !signal.aborted) mayBeMixed = false;
-    if (failures.length === 0) return;
-    if (mayBeMixed)
-      session.io.err(
-        `Warning: the pods wait until all of their data is back, and the leader keeps trying. To start them without the data, remove the annotation ${holdAnnotation} from their claims\n`,
-      );
-    throw failures[0];
-  }
-
-  try {
-    await stopPodsThenRestore(Array.from(batches.values()));
-  } catch (thrown) {
-    for (const { claim, mustWait } of mayBeMixed ? [] : held) {
-      const earlier = readRestoreRequest(claim);
-      // Restore the earlier request or release the claim: the leader ignores a claim that is left in `preparing`.
-      if (isPreparing && earlier !== undefined)
-        await retryUntilVoterAnswers(session, () => annotate(session, claim, restoreAnnotations(earlier)));
-      // An interrupted restore may have replaced a part of the group's data already.
-      else if (findUnfinishedRestore(claim)?.isPreparing === true)
-        session.io.err(
-          `Warning: pods still wait for ${claim.metadata.name}, because an earlier restore was interrupted. To start them, remove its annotation ${holdAnnotation}\n`,
-        );
-      else if (isPreparing || !mustWait) await releaseClaim(session, claim);
-    }
-    throw thrown;
-  }
+  if (restore !== undefined) await session.io.interruptible(restore);
   for (const { claim, to } of all) {
     if (flags.to !== undefined && to !== undefined && flags.to !== to)
       session.io.err(
         `Warning: ${claim.metadata.name} stays on ${to}, which is connected: see \`bramble volume move\`\n`,
       );
+  }
+}
+
+async function restoreInNamespace(
+  session: RequestSession,
+  namespace: string,
+  batch: readonly Replacement[],
+  flags: ReplaceFlags,
+  others: ((signal: AbortSignal) => Promise<void>) | undefined,
+): Promise<void> {
+  const { claims } = await runOperation(session, {
+    namespace,
+    action: "RestoreBackup",
+    claims: batch.map(({ claim, request: { schedule, backup }, to, lostVolume }) => ({
+      name: claim.metadata.name,
+      schedule,
+      backup,
+      ...(lostVolume && { board: to }),
+    })),
+    force: flags.force,
+    ...(others && { work: (signal, confirm) => confirm().then(() => others(signal)) }),
+  });
+  for (const { claim } of batch) {
+    const { state, message } = claims.find(({ name }) => name === claim.metadata.name) ?? {};
+    if (state === "HandedOver") await waitForClaimData(session, claim, flags);
+    else session.io.out(`The claim ${claim.metadata.name} is restored: ${message}.\n`);
   }
 }
 
@@ -206,17 +131,9 @@ export async function planReplacement(
   // A namespace's user may not move a volume. An empty patch tests the permission before any pod is stopped.
   if (isLost) await patch(session, persistentVolumeResource, volume.metadata, {});
   const pods = await listPodsUsingClaims(session, claim);
-  for (const pod of pods) {
-    await requireMovable(session, pod, { why: "", board: to }, flags);
-    await isOnOfflineBoard(session, pod, flags);
-  }
-  return {
-    ...wanted,
-    to,
-    pods,
-    ...(isLost && { lostVolume: volume }),
-    mustWait: isLost || findUnfinishedRestore(claim) !== undefined,
-  };
+  await checkPods(session, pods, flags, to);
+  const mustWait = isLost || findUnfinishedRestore(claim) !== undefined;
+  return { ...wanted, to, pods, mustWait, ...(isLost && { lostVolume: volume }) };
 }
 
 /** Waits for a restore that is already requested. The claim may have no volume yet. */
@@ -235,16 +152,15 @@ export async function waitForClaimData(
 async function waitUntilRestored(
   session: RequestSession,
   { metadata: { name, namespace } }: PersistentVolumeClaim,
-  signal?: AbortSignal,
 ): Promise<void> {
   const { io } = session;
-  const outcome = await poll(io, { everyMs: askEveryMs, timeoutMs: bindingMsMax, signal }, async (isLate) => {
+  const outcome = await poll(io, { everyMs: askEveryMs, timeoutMs: bindingMsMax }, async (isLate) => {
     const { metadata, spec } = await retryUntilVoterAnswers(session, () =>
       read(session, persistentVolumeClaimResource, name, namespace),
     );
     const { [restoredAnnotation]: restored, [restoreFailureAnnotation]: failure } = metadata.annotations ?? {};
     if (restored !== undefined) return `The claim ${name} is restored: ${restored}.\n`;
-    if (failure !== undefined) throw new RestoreFailedError(`the claim ${name} is not restored: ${failure}`);
+    if (failure !== undefined) throw new UsageError(`the claim ${name} is not restored: ${failure}`);
     if (metadata.annotations?.[holdAnnotation] === undefined)
       throw new UsageError(`the restore of ${name} was cancelled: run this again`);
     if (spec.volumeName !== undefined || !isLate()) return undefined;

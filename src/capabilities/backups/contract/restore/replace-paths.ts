@@ -18,6 +18,7 @@ import { isWithin } from "../../../../lib/is-within.ts";
 import { poll } from "../../../../lib/poll.ts";
 import { requireMovable, type VolumeFlags } from "../../../volumes/contract/claim-operations.ts";
 import { type BoardPath, findPodsMountingPath } from "../../../volumes/contract/host-paths.ts";
+import { UnknownOutcomeError } from "../../../volumes/contract/operations/run-operation.ts";
 import { backupScheduleResource } from "../backup-schedule.ts";
 import {
   type PathRestoreRequest,
@@ -26,7 +27,6 @@ import {
   restorePathsAnnotation,
 } from "../path-restore.ts";
 import type { RestoreRequest } from "../restoring.ts";
-import { UnknownOutcomeError } from "./replace-data.ts";
 
 export interface PathReplacement {
   /** The pods that are started again when the paths are back. */
@@ -58,7 +58,7 @@ export async function preparePathRestore(
   for (const pod of mounting) {
     if (isMirrorPod(pod))
       throw new UsageError(`the static pod ${pod.metadata.name} uses the path: move its manifest away first`);
-    await requireMovable(session, pod, { why: "" }, flags);
+    await requireMovable(session, pod, undefined, flags);
   }
   // Decided now, because the pods of a group are stopped before its paths are restored.
   const createsParents = mounting.length > 0;

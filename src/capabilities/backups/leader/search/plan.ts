@@ -1,4 +1,5 @@
 /** Decides which data a claim goes on with after a restore of the fleet (`docs/design/backups.md`). Pure. */
+
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -8,16 +9,12 @@ import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
 import { readCopyReports } from "../../../volumes/contract/copy-report.ts";
 import { type DataInstance, listDataInstances, quoteCommandToUse } from "../../../volumes/contract/data-instances.ts";
 import { provisionedVolumeName } from "../../../volumes/contract/local-volume.ts";
+import { searchOwner } from "../../../volumes/contract/operations/claim-holds.ts";
+import { readHold } from "../../../volumes/contract/operations/released-holds.ts";
 import { isAhead, mayReplace, parsePosition, supersedes } from "../../../volumes/contract/position.ts";
 import { hadDirectory } from "../../../volumes/contract/volume-creation.ts";
 import { beginWithAnnotation } from "../../../volumes/contract/volume-names.ts";
-import {
-  hasSearchReason,
-  isSearching,
-  noNewerDataMessage,
-  type SearchReason,
-  searchHold,
-} from "../../contract/data-search.ts";
+import { hasSearchReason, isSearching, noNewerDataMessage, type SearchReason } from "../../contract/data-search.ts";
 import { describeInstance, isNewerThanBackup } from "../../contract/newer-data.ts";
 import { formatRestoreOptions, type RestoreRequest, readRestoreRequest } from "../../contract/restoring.ts";
 
@@ -49,9 +46,11 @@ export type SearchStep =
 export function planSearch(facts: SearchFacts): SearchStep {
   const { claim, volume } = facts;
   const request = readRestoreRequest(claim);
+  const hold = readHold(claim);
+  // A person's restore has taken the hold over, and gives it back if it fails.
+  if (hold?.owner !== undefined && hold.owner.id !== searchOwner.id) return { step: "wait" };
   // The claim is released, or a person has chosen its data.
-  if (request?.unlessNewer === undefined && claim.metadata.annotations?.[holdAnnotation] !== searchHold)
-    return { step: "removeCondition" };
+  if (request?.unlessNewer === undefined && hold?.purpose.type !== "search") return { step: "removeCondition" };
   // Until the claim is bound, the scheduler could place its pods away from its volume.
   if (volume !== undefined && claim.status.phase !== "Bound") return awaitBinding(facts, volume);
   if (volume?.metadata.annotations?.[beginWithAnnotation] !== undefined) return { step: "release" };

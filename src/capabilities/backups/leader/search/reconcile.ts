@@ -12,7 +12,7 @@ import { formatTime } from "../../../../api/meta/time.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
@@ -24,6 +24,7 @@ import { Stopwatch } from "../../../../lib/stopwatch.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "../../../volumes/contract/copy-plan.ts";
 import { type DataInstance, quoteCommandToUse } from "../../../volumes/contract/data-instances.ts";
 import { buildLocalVolume, provisionedVolumeName } from "../../../volumes/contract/local-volume.ts";
+import { buildHoldPatch } from "../../../volumes/contract/operations/claim-holds.ts";
 import { beginWithAnnotation, createdAnnotation, dataSearchCondition } from "../../../volumes/contract/volume-names.ts";
 import {
   buildSearchCondition,
@@ -97,9 +98,12 @@ export function dataSearchController(context: ControllerContext): Controller {
         if (volume !== undefined) await assign(volume, next.board, {}, signal);
         return setCondition(claim, { reason: "NoNewerData", message: noNewerDataMessage }, signal);
       case "release": {
-        const { uid, resourceVersion } = claim.metadata;
-        const patch = { metadata: { uid, resourceVersion, annotations: { [holdAnnotation]: null } } };
-        await client.mergePatch(persistentVolumeClaimResource, claim.metadata, patch, signal);
+        await client.mergePatch(
+          persistentVolumeClaimResource,
+          claim.metadata,
+          buildHoldPatch(claim, undefined),
+          signal,
+        );
         if (next.warning !== undefined)
           recorder.record(claim, { type: "Warning", reason: "NotRestored", message: next.warning });
         return done;

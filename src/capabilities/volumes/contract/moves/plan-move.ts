@@ -2,15 +2,16 @@
  * Decides the next step of a move (`docs/design/drains.md`). The copy plan does the copying; this asks for it, stops the
  * pods, and cleans up. Every action may be repeated, so that another leader can continue after any of them. Pure.
  */
+
 import { lacksFeature } from "../../../../api/declared-features.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { holdAnnotation } from "../../../../api/volume-names.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { forMove, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
-import { dataSearchCondition, formatMoveReason } from "../volume-names.ts";
+import { describeHold } from "../operations/claim-holds.ts";
+import { formatMoveReason, type Hold, isHeldBy, readHold } from "../operations/released-holds.ts";
 import { boardOf, type FleetState, findNode, listGroup, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
 import {
   findMoveObstacle,
@@ -135,12 +136,12 @@ function movesAny({ metadata, spec, status: { move } }: PersistentVolume, { volu
 function planPhase(move: OrderedMove): MoveStep {
   const { status, members, unchangedMs } = move;
   // A killed command of an earlier release leaves its hold behind, which would stop the copying of the whole group.
-  const abandoned = members.filter((member) => holdOf(member)?.startsWith(formatMoveReason("")));
+  const abandoned = members.filter((member) => holdOf(member)?.purpose.type === "move");
   if (status.phase === "Preparing" && abandoned.length > 0)
     return { actions: [{ type: "release", members: abandoned }], status };
-  const taken = members.find((member) => holdOf(member) !== undefined && !isHeld(move, member));
-  if (taken !== undefined) {
-    const message = describeHold(taken);
+  const taken = members.find((member) => holdOf(member) !== undefined && !isHeld(move, member))?.claim;
+  const message = taken && describeHold(taken);
+  if (message !== undefined) {
     const isStopped = status.phase === "Stopping" || status.phase === "Sending";
     const isLate = status.message === message && unchangedMs > answerMsMax;
     return isStopped || isLate ? cancel(move, message) : wait(move, message);
@@ -159,13 +160,6 @@ function planPhase(move: OrderedMove): MoveStep {
     default:
       return planLastPass(move);
   }
-}
-
-/** The hold after a restore or a recovery keeps pods from older data, so nobody is advised to remove it. */
-function describeHold(member: Member): string {
-  return findCondition(member.claim?.status.conditions, dataSearchCondition) === undefined
-    ? `another command holds ${nameOf(member)}: wait, or remove its annotation ${holdAnnotation}`
-    : `${nameOf(member)} is held until it has its newest data, because the fleet's state was restored: wait`;
 }
 
 function planRequest(move: OrderedMove): MoveStep {
@@ -310,13 +304,18 @@ function release(move: Move): MoveAction {
   return { type: "release", members: move.members.filter((member) => isHeld(move, member)) };
 }
 
-function holdOf({ claim }: Member): string | undefined {
-  return claim?.metadata.annotations?.[holdAnnotation];
+function holdOf({ claim }: Member): Hold | undefined {
+  return claim && readHold(claim);
+}
+
+/** A hold without an owner counts too: a released leader may have begun the move, or a released voter dropped the owner. */
+export function isHeldForMove(claim: PersistentVolumeClaim, { id, to }: Pick<MoveStatus, "id" | "to">): boolean {
+  return isHeldBy(readHold(claim), id, [formatMoveReason(to)]);
 }
 
 /** Whether no pod can begin to use the volume, because of this move or because it has no claim. */
 function isHeld({ status }: Move, member: Member): boolean {
-  return member.claim === undefined || holdOf(member) === formatMoveReason(status.to);
+  return member.claim === undefined || isHeldForMove(member.claim, status);
 }
 
 function describeCopying(status: MoveStatus): string {

@@ -1,20 +1,22 @@
 /** Carries out one step of a move. */
-import { ApiError } from "../../../../api/api-error.ts";
+
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { MoveStatus } from "../../../../api/kinds/volume-move.ts";
-import { annotate, read, retryUntilVoterAnswers } from "../../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../../api/volume-names.ts";
+import type { MoveOrder, MoveStatus } from "../../../../api/kinds/volume-move.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { read, retryUntilVoterAnswers } from "../../../../api/typed-requests.ts";
 import { unreachable } from "../../../../lib/assert.ts";
-import { FleetUnreachableError, Interruption, messageOf, UsageError } from "../../../../lib/errors.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { removeOldDirectory } from "../archive-transfer.ts";
-import { assignVolume, requireMovable, retryUntilReady } from "../claim-operations.ts";
-import { formatMoveReason, moveToAnnotation, moveWithAnnotation } from "../volume-names.ts";
+import { assignVolume, isRefusal, retryUntilReady } from "../claim-operations.ts";
+import { checkPods, deletePod } from "../claim-pods.ts";
+import { writeHold } from "../operations/claim-holds.ts";
+import { formatMoveReason } from "../operations/released-holds.ts";
+import { moveToAnnotation, moveWithAnnotation } from "../volume-names.ts";
 import { annotateVolume } from "../volume-requests.ts";
-import { deletePod, isOnOfflineBoard } from "../without-pods.ts";
 import { type FleetState, type Member, nameOf } from "./fleet-state.ts";
-import { type MoveAction, planMove } from "./plan-move.ts";
+import { isHeldForMove, type MoveAction, planMove } from "./plan-move.ts";
 import type { StepPorts } from "./step-ports.ts";
 
 /** A refusal ends the move. Other errors are thrown, and the step can be repeated. */
@@ -30,7 +32,7 @@ export async function stepMove(ports: StepPorts, fleet: FleetState, volume: Pers
   }
   let { status } = step;
   try {
-    for (const action of step.actions) await carryOut(ports, action, status, volume.spec.move?.force === true);
+    for (const action of step.actions) await carryOut(ports, action, status, volume.spec.move);
   } catch (thrown) {
     const isEnding = ["Cancelling", "Moved", "Failed"].includes(status.phase);
     if (isEnding || !isRefusal(thrown)) throw thrown;
@@ -39,23 +41,16 @@ export async function stepMove(ports: StepPorts, fleet: FleetState, volume: Pers
   if (!sameJson(status, volume.status.move)) await orders.saveMoveStatus(volume, status);
 }
 
-function isRefusal(thrown: unknown): boolean {
-  if (thrown instanceof ApiError) return thrown.code < 500 && ![409, 429].includes(thrown.code);
-  return thrown instanceof UsageError && !(thrown instanceof FleetUnreachableError || thrown instanceof Interruption);
-}
-
-async function carryOut(ports: StepPorts, action: MoveAction, status: MoveStatus, force: boolean): Promise<void> {
+async function carryOut(
+  ports: StepPorts,
+  action: MoveAction,
+  status: MoveStatus,
+  order: MoveOrder | undefined,
+): Promise<void> {
   const { session, transfer } = ports;
-  const { from, to } = status;
-  const why = formatMoveReason(to);
+  const { id, from, to } = status;
   if (action.type === "stopPod") return deletePod(session, action.pod, action.isAway);
-  if (action.type === "checkPods") {
-    for (const pod of action.pods) {
-      await requireMovable(session, pod, { why, board: to }, { force });
-      await isOnOfflineBoard(session, pod, { force });
-    }
-    return;
-  }
+  if (action.type === "checkPods") return checkPods(session, action.pods, { force: order?.force === true }, to);
   const { type, members } = action;
   if (type === "sendArchives") return sendArchives(ports, members, status);
   const along = members.length > 1 ? members.map(nameOf).join() : null;
@@ -67,9 +62,14 @@ async function carryOut(ports: StepPorts, action: MoveAction, status: MoveStatus
       case "withdraw":
         await annotateVolume(session, volume, { [moveToAnnotation]: null, [moveWithAnnotation]: null });
         break;
-      case "hold":
+      case "hold": {
+        const by = order?.drain === undefined ? order?.by : `the drain of ${order.drain}`;
+        const owner = { id, text: formatMoveReason(to), by, since: formatTime(ports.dateMs()) };
+        if (claim !== undefined) await writeHold(session, claim, owner);
+        break;
+      }
       case "release":
-        if (claim !== undefined) await annotate(session, claim, { [holdAnnotation]: type === "hold" ? why : null });
+        if (claim !== undefined) await writeHold(session, claim, undefined);
         break;
       case "giveBack":
         await assignVolume(session, volume, from);
@@ -84,7 +84,8 @@ async function carryOut(ports: StepPorts, action: MoveAction, status: MoveStatus
 }
 
 /** Sends the volumes through a voter. No volume changes its board before all archives have arrived. */
-async function sendArchives({ session, transfer }: StepPorts, members: readonly Member[], { from, to }: MoveStatus) {
+async function sendArchives({ session, transfer }: StepPorts, members: readonly Member[], status: MoveStatus) {
+  const { from, to } = status;
   const arrived: string[] = [];
   await session.io.interruptible(async (signal) => {
     try {
@@ -99,7 +100,7 @@ async function sendArchives({ session, transfer }: StepPorts, members: readonly 
     }
   });
   for (const member of members) {
-    if (await retryUntilVoterAnswers(session, () => isStillUnused(session, member, to))) continue;
+    if (await retryUntilVoterAnswers(session, () => isStillUnused(session, member, status))) continue;
     for (const name of arrived) await removeOldDirectory(session, name, to, transfer);
     throw new UsageError(
       `pods may have changed ${nameOf(member)} during the copy, as another command released it: try again`,
@@ -108,12 +109,15 @@ async function sendArchives({ session, transfer }: StepPorts, members: readonly 
   for (const { volume } of members) await retryUntilVoterAnswers(session, () => assignVolume(session, volume, to));
 }
 
-async function isStillUnused(session: StepPorts["session"], { volume, claim }: Member, to: string): Promise<boolean> {
+async function isStillUnused(
+  session: StepPorts["session"],
+  { volume, claim }: Member,
+  status: MoveStatus,
+): Promise<boolean> {
   if (claim === undefined) {
     const { spec } = await read(session, persistentVolumeResource, volume.metadata.name);
     return sameJson(spec.claimRef, volume.spec.claimRef);
   }
   const { name, namespace } = claim.metadata;
-  const { metadata } = await read(session, persistentVolumeClaimResource, name, namespace);
-  return metadata.annotations?.[holdAnnotation] === formatMoveReason(to);
+  return isHeldForMove(await read(session, persistentVolumeClaimResource, name, namespace), status);
 }

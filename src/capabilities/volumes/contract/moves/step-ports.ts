@@ -11,6 +11,8 @@ export interface StepPorts {
   readonly transfer: TransferArchive;
   readonly orders: OrderBook;
   readonly stopwatch: Stopwatch;
+  /** The date, which a hold shows. */
+  dateMs(): number;
 }
 
 /** Keeps orders and their statuses: in the objects, or in a command's memory where voters would drop them. */

@@ -1,8 +1,9 @@
 /** Moves and promotions, with what the keepers have found. The volume is on `a`, and `b` and `c` keep copies. */
+
 import { describe, expect, it } from "vitest";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import type { ReportedCopy } from "../../contract/copy-report.ts";
-import { formatMoveReason } from "../../contract/volume-names.ts";
+import { formatMoveReason } from "../../contract/operations/released-holds.ts";
 import { computeCopiedCondition } from "./condition.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 import { planCopies } from "./plan.ts";

@@ -17,10 +17,10 @@ import { hasUnreadableReport, readCopyReports } from "../../contract/copy-report
 import { effectiveCopySettings } from "../../contract/copy-settings.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
 import { findAsideClaims } from "../../contract/lost-data.ts";
+import { formatMoveReason } from "../../contract/operations/released-holds.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards } from "../../contract/suited-boards.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
 import {
-  formatMoveReason,
   moveToAnnotation,
   moveWithAnnotation,
   promoteDamagedAnnotation,

@@ -3,10 +3,11 @@
  * promotion goes on. Each step is one write of the PersistentVolume, so that another leader can continue after any of
  * them.
  */
+
 import { formatTime } from "../../../../api/meta/time.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
-import { formatMoveReason } from "../../contract/volume-names.ts";
+import { isMoveReason } from "../../contract/operations/released-holds.ts";
 import { mustAskStandby } from "./adoption.ts";
 import { getCopyDamage, moveRefusalReason } from "./damage.ts";
 import {
@@ -256,7 +257,7 @@ function refuseMove(facts: CopyFacts, plan: CopyPlan, message: string): CopyStep
 /** Whether the claim is held for the move, its pods have stopped, and its source is available. */
 function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, hold, usedOn, plan } = member;
-  return moveTo === to && hold === formatMoveReason(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
+  return moveTo === to && isMoveReason(hold, to) && usedOn.length === 0 && isSourceAvailable(member, plan);
 }
 
 /** Whether that board has received and verified the last pass. */

@@ -54,20 +54,26 @@ async function guardMove(
   const namespace = spec.claimRef?.namespace;
   if (sameJson(move, before.spec.move) && namespace === before.spec.claimRef?.namespace) return volume;
   await requireRights(context, request, rightsToStopPods(namespace ?? ""));
-  if (await maySendArchives(context, request, volume.metadata.name)) return volume;
+  const signed = { ...move, by: move.by ?? request.identity.user };
+  if (await maySendArchives(context, request, volume.metadata.name))
+    return { ...volume, spec: { ...spec, move: signed } };
   if (move.archive === "Always")
     throw ApiError.forbidden(request.resource, request.name, "a move by archive needs the ClusterRole cluster-admin");
-  return { ...volume, spec: { ...spec, move: { ...move, archive: "Never" } } };
+  return { ...volume, spec: { ...spec, move: { ...signed, archive: "Never" } } };
 }
 
-function rightsToStopPods(namespace: string): readonly Right[] {
+export function rightsToStopPods(namespace: string): readonly Right[] {
   return [
     { verb: "patch", group: "", resource: "persistentvolumeclaims", namespace },
     { verb: "delete", group: "", resource: "pods", namespace },
   ];
 }
 
-async function requireRights(context: AdmissionContext, request: ObjectAdmissionRequest, rights: readonly Right[]) {
+export async function requireRights(
+  context: AdmissionContext,
+  request: ObjectAdmissionRequest,
+  rights: readonly Right[],
+) {
   for (const right of rights) {
     if (await hasRight(context, request, right)) continue;
     const resource = [right.resource, right.subresource].filter(Boolean).join("/");
@@ -77,7 +83,11 @@ async function requireRights(context: AdmissionContext, request: ObjectAdmission
   }
 }
 
-async function maySendArchives({ access }: AdmissionContext, { identity }: ObjectAdmissionRequest, volume: string) {
+export async function maySendArchives(
+  { access }: AdmissionContext,
+  { identity }: ObjectAdmissionRequest,
+  volume: string,
+) {
   const { type } = await access.authorizer.authorize(identity, {
     type: "path",
     verb: "post",

@@ -15,6 +15,7 @@ import type { Informer } from "../../../../client/informer.ts";
 import { successBody } from "../../../../client/reply.ts";
 import { formatMegabytes } from "../../../../lib/byte-text.ts";
 import { delay } from "../../../../lib/clock.ts";
+import { epochMs } from "../../../../lib/dates.ts";
 import type { Stopwatch } from "../../../../lib/stopwatch.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import type { ArchiveRequest, TransferSession } from "../../contract/archive-transfer.ts";
@@ -44,6 +45,7 @@ export function openLeaderPorts(options: LeaderPortOptions): StepPorts {
   return {
     session,
     stopwatch: options.stopwatch,
+    dateMs: () => epochMs(options.context.clock.now()),
     orders: openStoredOrders(options, session),
     async transfer(request, signal) {
       await transferArchive(options, request, signal).catch((thrown: unknown) => Promise.reject(toApiError(thrown)));
@@ -60,7 +62,8 @@ function openSession({ context, signal, calledOff }: LeaderPortOptions): Transfe
     PersistentVolume: informers.for(persistentVolumeResource),
     PersistentVolumeClaim: informers.for(persistentVolumeClaimResource),
   };
-  const warn = (text: string) => log.warn("a move has left something undone", { reason: text.trimEnd() });
+  const warn = (text: string) =>
+    log.warn("a move or an operation has left something undone", { reason: text.trimEnd() });
   return {
     async request(request) {
       signal.throwIfAborted();
@@ -127,14 +130,18 @@ async function transferArchive(options: LeaderPortOptions, request: ArchiveReque
   const { context, boards, moved } = options;
   const { client, clock } = context;
   const { volume, from = "", to = "", remove } = request;
-  const { spec } = await client.get(persistentVolumeResource, { name: volume }, signal);
-  if (spec.local === undefined) throw new Error(`persistentvolume "${volume}" is not a directory of one board`);
-  const named = { volume, path: spec.local.path };
+  const locate = async (name: string) => {
+    const { spec } = await client.get(persistentVolumeResource, { name }, signal);
+    if (spec.local === undefined) throw new Error(`persistentvolume "${name}" is not a directory of one board`);
+    return { volume: name, path: spec.local.path };
+  };
+  const named = await locate(volume);
+  const sent = request.source === undefined ? named : await locate(request.source);
   if (remove !== undefined) return (await boards.open(remove, { type: "volumeRemove", ...named }, signal)).close();
   using ends = new DisposableStack();
   const close = (end: { close(): void }) => end.close();
   const source = ends.adopt(
-    await openBoardSource(boards, from, { ...named, partial: false, live: false }, signal),
+    await openBoardSource(boards, from, { ...sent, partial: false, live: false }, signal),
     close,
   );
   const sink = ends.adopt(await openBoardSink(boards, to, { ...named, sizeBytes: source.sizeBytes }, signal), close);

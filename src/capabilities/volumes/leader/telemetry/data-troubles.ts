@@ -10,7 +10,12 @@ import { copiedCondition } from "../../contract/copy-settings.ts";
 import { formatCommandToUse, isDataBehind, listDataInstances } from "../../contract/data-instances.ts";
 import { comparePositions } from "../../contract/position.ts";
 import { findStrayDirectories } from "../../contract/stray-directories.ts";
-import { asideOfAnnotation, dataMissingCondition, splitCondition } from "../../contract/volume-names.ts";
+import {
+  asideOfAnnotation,
+  dataMissingCondition,
+  haltedCondition,
+  splitCondition,
+} from "../../contract/volume-names.ts";
 import { directoryTitle, type LooseDirectory, volumeReportOf } from "../../contract/volume-report.ts";
 
 export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | undefined {
@@ -95,6 +100,14 @@ export function findSplitClaimTrouble({ metadata, status }: PersistentVolumeClai
   if (advice === undefined) return undefined;
   const title = `The claim ${namespace}/${name} has data on several boards`;
   return { severity: "warning", title, advice, namespace, kind: "PersistentVolumeClaim", name, since };
+}
+
+export function findHaltedOperationTrouble({ metadata, status }: PersistentVolumeClaim): Trouble | undefined {
+  const { namespace = "", name } = metadata;
+  const { message: advice, lastTransitionTime: since } = findCondition(status.conditions, haltedCondition) ?? {};
+  if (advice === undefined) return undefined;
+  const title = `The restore of the claim ${namespace}/${name} has halted, and its pods wait`;
+  return { severity: "critical", title, advice, namespace, kind: "PersistentVolumeClaim", name, since };
 }
 
 const fullShare = 0.9;

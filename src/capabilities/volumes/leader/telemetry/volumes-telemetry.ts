@@ -14,6 +14,7 @@ import { listCopiesWithAges } from "./claim-copies.ts";
 import { findCopyTrouble, listBoardsOfDelayedCopy } from "./copy-troubles.ts";
 import {
   findFullClaimTrouble,
+  findHaltedOperationTrouble,
   findMissingDataTrouble,
   findSplitClaimTrouble,
   findStrayDataTrouble,
@@ -64,5 +65,7 @@ export const volumeTroubles: TroubleSource = {
       found.add(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataTrouble(claim));
     for (const claim of allClaims)
       found.add(`split.${claim.metadata.namespace}.${claim.metadata.name}`, findSplitClaimTrouble(claim));
+    for (const claim of allClaims)
+      found.add(`halted.${claim.metadata.namespace}.${claim.metadata.name}`, findHaltedOperationTrouble(claim));
   },
 };

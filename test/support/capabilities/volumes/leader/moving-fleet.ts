@@ -1,4 +1,4 @@
-/** A real API with the controllers of drains, moves and copies. Its boards b1 and b2 answer plans without any files. */
+/** A real API with the controllers of drains, moves, operations and copies. Its boards b1 and b2 answer plans without any files. */
 
 import type { Identity } from "../../../../../src/api/exchange.ts";
 import { nodeResource } from "../../../../../src/api/kinds/node.ts";
@@ -11,6 +11,7 @@ import { type CopyReport, serializeCopyReports } from "../../../../../src/capabi
 import { copyReportsAnnotation } from "../../../../../src/capabilities/volumes/contract/volume-names.ts";
 import { volumeCopiesController } from "../../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
 import { drainsController, movesController } from "../../../../../src/capabilities/volumes/leader/moves/reconcile.ts";
+import { claimOperationsController } from "../../../../../src/capabilities/volumes/leader/operations/reconcile.ts";
 import { ApiClient } from "../../../../../src/client/api-client.ts";
 import { SharedInformers } from "../../../../../src/client/shared-informers.ts";
 import { runControllers } from "../../../../../src/controllers/start-controllers.ts";
@@ -28,7 +29,7 @@ export const volumesPath = "/api/v1/persistentvolumes";
 const boards = ["b1", "b2"];
 const noStreams: BoardStreams = { open: () => Promise.reject(new Error("this fleet sends no archives")) };
 
-/** Starts the controllers of drains, moves and copies, until the signal aborts. */
+/** Starts the controllers of drains, moves, operations and copies, until the signal aborts. */
 export function leadMoves(api: TestApi, signal: AbortSignal, streams: BoardStreams = noStreams): void {
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
   const client = new ApiClient(api.api.asTransport(administrator));
@@ -36,6 +37,7 @@ export function leadMoves(api: TestApi, signal: AbortSignal, streams: BoardStrea
   const controllers = [
     volumeCopiesController(context, volumeAdditions.standbys),
     movesController(context, streams),
+    claimOperationsController(context, streams),
     drainsController(context, streams, volumeAdditions.otherData),
   ];
   void runControllers(context, controllers, signal);

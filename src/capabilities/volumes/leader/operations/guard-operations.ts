@@ -1,0 +1,92 @@
+/** Admits the orders for operations on claims, and keeps the owner of a hold with its annotation. */
+import { ApiError } from "../../../../api/api-error.ts";
+import { hasOperationEnded, type OperationOrder } from "../../../../api/kinds/claim-operation.ts";
+import { isClaim } from "../../../../api/kinds/kind-guards.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import type {
+  AdmissionContext,
+  MutatingStep,
+  ObjectAdmissionRequest,
+} from "../../../../apiserver/admission/admission.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { explainRefusedOrder } from "../../contract/operations/claim-holds.ts";
+import { readHold } from "../../contract/operations/released-holds.ts";
+import { maySendArchives, requireRights, rightsToStopPods } from "../moves/guard-orders.ts";
+
+export const guardOperations: MutatingStep = (context, request) => {
+  const { object, oldObject, subresource } = request;
+  if (!isClaim(object) || subresource !== undefined) return object;
+  const before = oldObject && isClaim(oldObject) ? oldObject : undefined;
+  const fields = [object, before].flatMap((claim) => [claim?.spec.hold, claim?.spec.operation]);
+  return fields.every((field) => field === undefined) ? object : guardClaim(context, request, object, before);
+};
+
+async function guardClaim(
+  context: AdmissionContext,
+  request: ObjectAdmissionRequest,
+  claim: PersistentVolumeClaim,
+  before: PersistentVolumeClaim | undefined,
+) {
+  const { hold: givenOwner, operation: givenOrder, ...spec } = claim.spec;
+  // A new claim comes from a saved manifest or a template, and its order is of another time.
+  if (before === undefined) return { ...claim, spec };
+  // Clients that do not know the field drop it. A new text of the annotation is somebody else's hold.
+  const hold = readHold({ metadata: claim.metadata, spec: { hold: givenOwner ?? before.spec.hold } })?.owner;
+  const operation = await admitOrder(context, request, givenOrder, before);
+  const admitted: PersistentVolumeClaim = {
+    ...claim,
+    spec: { ...spec, ...(hold && { hold }), ...(operation && { operation }) },
+  };
+  return request.settle(admitted);
+}
+
+async function admitOrder(
+  context: AdmissionContext,
+  request: ObjectAdmissionRequest,
+  order: OperationOrder | undefined,
+  before: PersistentVolumeClaim,
+): Promise<OperationOrder | undefined> {
+  const present = before.spec.operation;
+  const status = before.status.operation;
+  // The leader needs the order until the operation has ended. `undo` calls it off.
+  if (order === undefined)
+    return status?.id === present?.id && status && hasOperationEnded(status) ? undefined : present;
+  if (sameJson(order, present)) return order;
+  const refuse = (why: string) => ApiError.forbidden(request.resource, request.name, why);
+  const isNew = order.id !== present?.id;
+  const problem = isNew ? (findOrderProblem(order, before) ?? explainRefusedOrder(before, order)) : undefined;
+  if (problem !== undefined) throw refuse(problem);
+  const { command, attempt, undo } = order;
+  const admitted = isNew
+    ? { ...order, by: request.identity.user, since: formatTime(context.clock.now()) }
+    : { ...present, attempt, undo, ...(present.command && command && { command }) };
+  await requireRights(context, request, rightsToStopPods(request.namespace ?? "").slice(0, admitted.keepsPods ? 1 : 2));
+  // These choose directories that belong to no namespace, or send archives, which boards unpack as root.
+  const changesVolumes = admitted.claims.some(({ board, directory }) => (board ?? directory) !== undefined);
+  if (changesVolumes)
+    await requireRights(context, request, [{ verb: "patch", group: "", resource: "persistentvolumes" }]);
+  const copiesBack = undo && admitted.action === "RestoreBackup" && status?.phase === "Halted" && !isNew;
+  if ((changesVolumes || copiesBack) && !(await maySendArchives(context, request, "")))
+    throw refuse("this order needs the ClusterRole cluster-admin");
+  return admitted;
+}
+
+function findOrderProblem(order: OperationOrder, { metadata, status }: PersistentVolumeClaim): string | undefined {
+  const { id, action, claims, command, keepsPods } = order;
+  if (id === status.operation?.id) return "an order needs another id than the one before";
+  const isSorted = claims.every(({ name }, index) => index === 0 || (claims[index - 1]?.name ?? "") < name);
+  if (claims[0]?.name !== metadata.name || !isSorted)
+    return "an order lists each claim once, sorted by name, and belongs on the first of them";
+  const isFile = action === "Save" || action === "RestoreFile";
+  if (isFile && (command === undefined || claims.length > 1)) return `${action} needs a command, and one claim`;
+  if (keepsPods && action !== "UseDirectory") return `${action} stops the pods`;
+  for (const { name, board, directory, schedule = "", backup = "" } of claims) {
+    if ((action === "UseDirectory") !== (directory !== undefined))
+      return `${name} needs a directory with UseDirectory, and none otherwise`;
+    if (action === "RestoreBackup" && !(/^[\w.-]+$/.test(schedule) && /^\w+$/.test(backup)))
+      return `${name} needs the name of a schedule, and the ID of a backup`;
+    if (action === "Save" && board !== undefined) return `${name} stays on its board for a save`;
+  }
+  return undefined;
+}

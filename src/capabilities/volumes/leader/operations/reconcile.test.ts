@@ -1,0 +1,346 @@
+/** Saves and restores against a leader that carries out their orders. The test answers for the board's directories. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { Loose } from "../../../../../test/support/apiserver/test-api.ts";
+import {
+  claimsPath,
+  MovingFleet,
+  podsPath,
+  volumesPath,
+} from "../../../../../test/support/capabilities/volumes/leader/moving-fleet.ts";
+import type { Trial } from "../../../../../test/support/cli/bramble-command.ts";
+import { Interruption } from "../../../../lib/errors.ts";
+import type { ArchiveRequest } from "../../contract/archive-transfer.ts";
+import { findHaltedOperationTrouble } from "../telemetry/data-troubles.ts";
+
+const names = ["db", "files"];
+const beginWith = "bramble.io/begin-with";
+let fleet: MovingFleet;
+/** The directory that each volume has, and the board's trash. */
+let data: Record<string, string>;
+let trash: Loose[];
+/** The board cannot use these directories. */
+let failing: string[];
+
+function entryOf(id: string, claim: string, more: object = {}) {
+  return { id, name: `pv-${claim}`, origin: { namespace: "default", claim }, reason: "updated", keepMs: 1, ...more };
+}
+
+/** The pod `app` uses `db` and `files`. The trash has the data of both from before an update. */
+beforeEach(async () => {
+  fleet = await MovingFleet.open();
+  for (const name of names) await fleet.addVolume(name);
+  await fleet.addPod("app", names);
+  data = { db: "new-db", files: "new-files" };
+  trash = [entryOf("old-db", "db", { update: "u" }), entryOf("old-files", "files", { update: "u" })];
+  failing = [];
+  await answer();
+});
+afterEach(() => fleet[Symbol.dispose]());
+
+/** The board b1 carries out its orders, and reports. */
+async function answer(): Promise<void> {
+  const begun = [];
+  for (const { metadata, spec } of (await fleet.read(volumesPath)).items) {
+    const id = metadata.annotations?.[beginWith];
+    const claim = spec.claimRef.name;
+    if (id === undefined) continue;
+    begun.push({ volume: metadata.name, id, ...(failing.includes(id) && { problem: "input/output error" }) });
+    if (failing.includes(id) || data[claim] === id) continue;
+    trash = [...trash.filter((entry) => entry.id !== id), entryOf(data[claim] ?? "", claim, { reason: "replaced" })];
+    data[claim] = id;
+  }
+  const annotations = { "bramble.io/volumes": JSON.stringify({ trash, begun }) };
+  await fleet.patch("/api/v1/nodes/b1", { metadata: { annotations } });
+}
+
+async function pass(durationMs: number): Promise<void> {
+  for (let passedMs = 0; passedMs < durationMs; passedMs += 500) {
+    await fleet.pass(500);
+    await answer();
+  }
+}
+
+type Transfer = (request: ArchiveRequest) => Promise<unknown>;
+
+function run(line: string, transfer: Transfer = async () => {}, trial: Trial = {}) {
+  const actions = {
+    checkVolumeFile: async () => undefined,
+    transferArchive: (_: unknown, request: ArchiveRequest) => transfer(request).then(() => []),
+  };
+  return fleet.bramble(line, { actions, meanwhile: answer, ...trial });
+}
+
+/** The command dies in its first pause in which `isDue`, and cannot clean up. */
+async function runAndKill(line: string, isDue: () => Promise<boolean> = async () => true): Promise<void> {
+  const killed = Promise.withResolvers<void>();
+  const never = () => new Promise<void>(() => {});
+  const meanwhile = async () => {
+    if (!(await isDue())) return;
+    killed.resolve();
+    await never();
+  };
+  void run(line, never, { meanwhile });
+  await killed.promise;
+}
+
+const claimOf = (name: string) => fleet.read(`${claimsPath}/${name}`);
+const holdOf = async (name: string) => (await claimOf(name)).metadata.annotations?.["bramble.io/copying"];
+const holds = () => Promise.all(names.map(holdOf));
+const setHold = (name: string, text: string | null) =>
+  fleet.patch(`${claimsPath}/${name}`, { metadata: { annotations: { "bramble.io/copying": text } } });
+const isActing = async () => (await claimOf("db")).status.operation?.phase === "Acting";
+const free = [undefined, undefined];
+const restoreBoth = "volume trash restore old-db --replace";
+
+describe("a restore of several claims", () => {
+  it("stops their pod once, and leaves neither order nor hold", async () => {
+    expect(await run(restoreBoth)).toMatchObject({ code: 0, err: "pod/app stopped\n" });
+    await pass(1_000);
+    expect([data, fleet.ended, await holds()]).toEqual([{ db: "old-db", files: "old-files" }, ["app"], free]);
+    expect(Object.keys((await claimOf("db")).spec)).not.toEqual(
+      expect.arrayContaining([expect.stringMatching(/hold|operation/)]),
+    );
+  });
+
+  it("ends by itself if its command is killed, whichever step an election follows", async () => {
+    await runAndKill(restoreBoth);
+    for (let step = 0; step < 12; step++) {
+      fleet.elect();
+      await pass(500);
+    }
+    expect([data, await holds()]).toEqual([{ db: "old-db", files: "old-files" }, free]);
+  });
+
+  it("is refused before any change if the trash has lost one of them", async () => {
+    trash = trash.slice(0, 1);
+    await answer();
+    const { code, err } = await run(restoreBoth);
+    expect([code, data, fleet.ended]).toEqual([1, { db: "new-db", files: "new-files" }, []]);
+    expect(err).toContain("the trash has no data of files from before that update");
+    expect([(await run(`${restoreBoth} --only`)).code, data["db"]]).toEqual([0, "old-db"]);
+  });
+
+  it("gives the claims back if the board has changed neither", async () => {
+    failing = ["old-db", "old-files"];
+    const { code, err } = await run(restoreBoth);
+    expect([code, err, await holds()]).toEqual([1, expect.stringContaining("input/output error"), free]);
+    failing = [];
+    expect([(await run(restoreBoth)).code, data["db"]]).toEqual([0, "old-db"]);
+  });
+
+  it("says at Ctrl-C that it goes on, and how to watch it", async () => {
+    const interruption = AbortSignal.abort(new Interruption("interrupted"));
+    const { err } = await run(restoreBoth, undefined, { interruption });
+    expect(err).toContain("`bramble volume operation db -n default`, or call it off with --undo");
+    expect(await run("volume operation files")).toMatchObject({ code: 0 });
+    await pass(5_000);
+    expect([data["files"], await holds()]).toEqual(["old-files", free]);
+  });
+});
+
+describe("a restore that fails at its second claim", () => {
+  let said: { code: number; err: string };
+  const commandAfter = (words: string) => new RegExp(`${words}[^\`]*\`bramble ([^\`]*)\``).exec(said.err)?.[1] ?? "";
+  beforeEach(async () => {
+    failing = ["old-files"];
+    said = await run(restoreBoth);
+    await pass(2_000);
+  });
+
+  it("keeps both held, and shows that on each claim and as a problem", async () => {
+    expect([said.code, await holds()]).toEqual([1, [expect.any(String), expect.any(String)]]);
+    expect(said.err).toContain("input/output error; but db has got its data already");
+    for (const name of names)
+      expect(findHaltedOperationTrouble(await claimOf(name))?.advice).toMatch(/--continue.*--undo/);
+  });
+
+  it("goes on with the command that it names", async () => {
+    expect((await run(commandAfter("To go on"))).code).toBe(1);
+    failing = [];
+    expect((await run(commandAfter("To go on"))).code).toBe(0);
+    await pass(1_000);
+    expect([data, await holds()]).toEqual([{ db: "old-db", files: "old-files" }, free]);
+    expect(findHaltedOperationTrouble(await claimOf("files"))).toBeUndefined();
+  });
+
+  it("goes back with the command that it names", async () => {
+    expect(await run(commandAfter("To go back"))).toMatchObject({ code: 0, out: expect.stringContaining("undone") });
+    expect([data, await holds()]).toEqual([{ db: "new-db", files: "new-files" }, free]);
+  });
+
+  it("stays held if the way back fails too, until that is tried again", async () => {
+    failing = ["old-files", "new-db"];
+    expect([(await run(commandAfter("To go back"))).code, await holdOf("files")]).toEqual([1, expect.any(String)]);
+    failing = [];
+    await run(commandAfter("To go back"));
+    expect([data, await holds()]).toEqual([{ db: "new-db", files: "new-files" }, free]);
+  });
+
+  it("refuses a restore of only one of them", async () => {
+    const { code, err } = await run("volume restore files files.tar");
+    expect([code, err]).toEqual([1, expect.stringContaining("--continue")]);
+  });
+
+  it("is cancelled by removing the annotation of either", async () => {
+    await setHold("files", null);
+    await pass(2_000);
+    expect(await holds()).toEqual(free);
+  });
+});
+
+describe("a second operation", () => {
+  it.each(["volume save db two.tar", "volume restore db two.tar", restoreBoth])(
+    "is refused with the holder, the purpose and the time: %s",
+    async (line) => {
+      await runAndKill("volume save db one.tar", async () => (await holdOf("db")) !== undefined);
+      const before = await holdOf("db");
+      const { code, err } = await run(line);
+      expect([code, await holdOf("db")]).toEqual([1, before]);
+      expect(err).toMatch(/db is held by \S+ since \d{4}-\S+ \(saving to a file\)/);
+    },
+  );
+
+  it.each([
+    "looking for its newest data, because the fleet's state was restored",
+    "restoring from backup nightly/0000000a",
+    "saving to a file",
+  ])("that fails leaves the hold of a released peer: %s", async (text) => {
+    await setHold("db", text);
+    failing = ["old-db", "old-files"];
+    expect((await run("volume restore db db.tar", () => Promise.reject(new Error("broken pipe")))).code).toBe(1);
+    expect([(await run(restoreBoth)).code, await holds()]).toEqual([1, [text, undefined]]);
+  });
+
+  it("takes over the hold of the search for a person's choice, and gives it back if that fails", async () => {
+    const text = "looking for its newest data, because the fleet's state was restored";
+    const hold = { id: "search", text };
+    await fleet.patch(`${claimsPath}/db`, {
+      metadata: { annotations: { "bramble.io/copying": text } },
+      spec: { hold },
+    });
+    const conditions = [{ type: "bramble.io/FindingData", status: "True", reason: "NewestUnknown" }];
+    await fleet.patch(`${claimsPath}/db/status`, { status: { conditions } });
+    const { err } = await run("volume restore db db.tar", () => Promise.reject(new Error("broken pipe")));
+    expect([err, await holdOf("db"), (await claimOf("db")).spec.hold]).toEqual([
+      expect.stringContaining("broken pipe"),
+      text,
+      hold,
+    ]);
+    expect([(await run("volume restore db db.tar")).code, await holdOf("db")]).toEqual([0, undefined]);
+  });
+
+  it("loses against the first if both are given at once, also with groups that only overlap", async () => {
+    await fleet.addVolume("logs");
+    const order = (id: string, claims: string[]) => {
+      const operation = { id, action: "UseDirectory", claims: claims.map((name) => ({ name, directory: id + name })) };
+      return fleet.patch(`${claimsPath}/${claims[0]}`, { spec: { operation } });
+    };
+    await Promise.all([order("one", ["db", "logs"]), order("two", ["files", "logs"])]);
+    await pass(10_000);
+    const phases = await Promise.all(names.map(async (name) => (await claimOf(name)).status.operation.phase));
+    expect([phases.toSorted(), await holds(), await holdOf("logs")]).toEqual([
+      ["Failed", "Succeeded"],
+      free,
+      undefined,
+    ]);
+    const [db, files] = phases[0] === "Succeeded" ? ["onedb", "new-files"] : ["new-db", "twofiles"];
+    expect(data).toMatchObject({ db, files });
+  });
+
+  it("is told who moves the claim", async () => {
+    await fleet.addPod("slow", ["db"]);
+    await fleet.patch(`${podsPath}/slow`, { metadata: { finalizers: ["example.com/slow"] } });
+    await runAndKill("volume move db --to b2", async () => (await holdOf("db")) !== undefined);
+    expect((await run("volume save db db.tar")).err).toMatch(/db is held by \S+ since \S+ \(moving to b2\)/);
+  });
+});
+
+describe("a command that is one end of the bytes", () => {
+  it.each(["save db db.tar", "restore db db.tar --to b2"])("is not waited for once it is dead: %s", async (line) => {
+    await runAndKill(`volume ${line}`, isActing);
+    await pass(30_000);
+    expect(await holdOf("db")).toBeDefined();
+    await pass(15_000);
+    expect([await holdOf("db"), await fleet.boardOf("db")]).toEqual([undefined, "b1"]);
+    expect((await run("volume operation db")).out).toContain("has stopped answering; db is unchanged");
+  });
+
+  it("keeps its hold during a long transfer, also through an election", async () => {
+    const slow = Promise.withResolvers<void>();
+    let pauses = 0;
+    const meanwhile = async () => {
+      pauses += 1;
+      if (pauses === 100) fleet.elect();
+      if (pauses === 240) slow.resolve();
+    };
+    const transfer = ({ confirm }: ArchiveRequest) => slow.promise.then(confirm);
+    expect([(await run("volume save db db.tar", transfer, { meanwhile })).code, await holds()]).toEqual([0, free]);
+  });
+
+  it("keeps no archive if a person has released the claim meanwhile", async () => {
+    let isKept = false;
+    const { code } = await run("volume save db db.tar", async ({ confirm }) => {
+      await setHold("db", null);
+      await confirm?.();
+      isKept = true;
+    });
+    expect([code, isKept]).toEqual([1, false]);
+  });
+
+  it("gives the claim back at Ctrl-C", async () => {
+    const pressed = new AbortController();
+    const transfer = async () => {
+      pressed.abort(new Interruption("interrupted"));
+      pressed.signal.throwIfAborted();
+    };
+    const { err } = await run("volume restore db db.tar", transfer, { interruption: pressed.signal });
+    expect([err, await holds()]).toEqual([expect.stringContaining("db is unchanged"), free]);
+  });
+});
+
+describe("the user of a namespace", () => {
+  const user = { user: "ann", groups: ["system:authenticated"] };
+  async function grant(rules: readonly object[]): Promise<void> {
+    const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
+    await fleet.create(`${rbac}/roles`, { metadata: { name: "ann" }, rules });
+    const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "ann" };
+    await fleet.create(`${rbac}/rolebindings`, {
+      metadata: { name: "ann" },
+      roleRef,
+      subjects: [{ kind: "User", name: "ann" }],
+    });
+  }
+  const on = (...resources: string[]) => ({ apiGroups: [""], resources, verbs: ["*"] });
+  async function order(action: string, claim: object, more: object = {}): Promise<number> {
+    const operation = { id: "1", action, claims: [{ name: "db", ...claim }], by: "someone else", ...more };
+    const request = { method: "PATCH", path: `${claimsPath}/db`, contentType: "application/merge-patch+json" } as const;
+    return (await fleet.api.api.asTransport(user).request({ ...request, body: { spec: { operation } } })).status;
+  }
+  const backup = { schedule: "nightly", backup: "0000000a" };
+
+  it("orders no directory and no other board, and the order has the user's own name", async () => {
+    await grant([on("persistentvolumeclaims", "pods")]);
+    expect(await order("UseDirectory", { directory: "old-db" })).toBe(403);
+    expect(await order("RestoreBackup", { ...backup, board: "b2" })).toBe(403);
+    expect([await order("RestoreBackup", backup), (await claimOf("db")).spec.operation.by]).toEqual([200, "ann"]);
+    await order("RestoreBackup", { ...backup, board: "b2" });
+    expect((await claimOf("db")).spec.operation.claims).toEqual([{ name: "db", ...backup }]);
+  });
+
+  it("stops no pod without the right to delete pods", async () => {
+    await grant([on("persistentvolumeclaims")]);
+    expect(await order("RestoreBackup", backup)).toBe(403);
+  });
+});
+
+it("a restore of an ID that has left the trash names no namespace", async () => {
+  const { err } = await run("volume trash restore 0000000a");
+  expect(err).toContain("may be restored already");
+  expect(err).not.toContain("namespace default");
+});
+
+it("an interrupted restore of a deleted claim says that the board goes on", async () => {
+  const interruption = AbortSignal.abort(new Interruption("interrupted"));
+  const { err } = await run("volume trash restore old-db --as other", undefined, { interruption });
+  expect(err).toContain("b1 goes on, and gives other its data");
+});
