@@ -1,4 +1,4 @@
-/** The pages for backups and claims, with a real API server. The test plays the leader and the board. */
+/** The pages for backups and claims, with a real API server. The test plays the board, and a leader of 0.8.0. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { backupListPath } from "../../src/capabilities/backups/contract/backup-catalogue.ts";
@@ -89,6 +89,9 @@ beforeAll(async () => {
   fixture = await FixtureFleet.open();
   sampleFleet(fixture, 3, 1);
   await fillBackups(fixture);
+  // With this voter, the page takes the steps of a restore itself.
+  const status = { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.8.0" } };
+  await fixture.create("/api/v1/nodes", { metadata: { name: "b1" }, status });
   browser = await Browser.open();
   token = await fixture.token("administrator", mayDoAll);
   await openTab(token, "#/backups");
@@ -147,13 +150,13 @@ it("keeps the password when the place changes, and never overwrites it", async (
   expect(atob(former.data.password)).toBe(before.secret["password"]);
 });
 
-it("lets the application go on with its data if the voter is lost before a pod stops", async () => {
+it("lets the application go on with its data if a pod may not be stopped", async () => {
   await openRestore("orders", { hasPod: true });
   const effects = await page.getByRole("list", { name: "What will happen" }).textContent();
   expect(effects).toMatch(/1 pod will be stopped.*till-1 on pi-2.*shop\/orders and shop\/pictures.*orders-aside-pi-2/s);
-  await page.route(`**${podPath}`, (route) => route.abort(), { times: 1 });
+  await page.route(`**${podPath}`, (route) => route.fulfill({ status: 403, json: {} }), { times: 1 });
   await button("Stop and restore").click();
-  await page.getByRole("alert").getByText("The voter is unreachable").waitFor();
+  await page.getByRole("alert").getByText("till-1 cannot be stopped").waitFor();
   expect(await readHolds()).toEqual([undefined, undefined]);
   await button("Back to the form").click();
   await page.getByRole("list", { name: "What will happen" }).waitFor();

@@ -66,7 +66,7 @@ const claimProgressSchema = define(
   "How far an operation has come with one claim.",
   {
     name: z.string(),
-    state: z.enum(["Waiting", "Asked", "Done", "HandedOver", "Failed", "Returning", "Returned"]),
+    state: z.enum(["Free", "Waiting", "Asked", "Done", "HandedOver", "Failed", "Returning", "Returned"]),
     message: text,
     from: text,
     known: z.array(z.string()).optional(),

@@ -77,6 +77,21 @@ export const dataTrials: Trials = {
     expect(await team.events("other")).not.toContain("Restore");
   },
 
+  async Operations(namespaces) {
+    const { fleet, shop, team } = namespaces;
+    const orderOf = (name: string, action: string, more: object) => ({ id: "1", action, claims: [{ name, ...more }] });
+    const directory = orderOf("own", "UseDirectory", { directory: "0000000a" });
+    await team.create(claimKind, "own", claim({ operation: directory }));
+    expect((await team.find(claimKind, "own")).spec.operation).toBeUndefined();
+    await expect(team.patch(claimKind, "own", { spec: { operation: directory } })).rejects.toThrow("persistentvolumes");
+    await team.create(claimKind, "other", claim({ volumeName: await createBoundClaim(namespaces, shop, "data") }));
+    const operation = orderOf("other", "RestoreBackup", { schedule: "nightly", backup: "1" });
+    await team.patch(claimKind, "other", { spec: { operation } });
+    const readStatus = async () => (await team.find(claimKind, "other")).status.operation;
+    await fleet.until("the operation fails", async () => (await readStatus())?.phase === "Failed");
+    expect((await readStatus()).message).toContain("other has no volume");
+  },
+
   async Sources({ team }) {
     const source = (spec: object) =>
       team.tryCreate("ManifestSource", "app", { spec: { serviceAccountName: "user", ...spec } });

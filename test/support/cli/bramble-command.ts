@@ -23,6 +23,8 @@ export interface Trial {
   readonly hasService?: boolean;
   /** Milliseconds since 1970 at which it begins; pauses take their time from there. */
   readonly nowMs?: number;
+  /** Two commands that run at once need different ones. */
+  readonly seed?: number;
   /** What happens while it pauses. */
   readonly meanwhile?: (delayMs: number) => Promise<void>;
   /** Answers questions, as at a terminal. */
@@ -100,7 +102,7 @@ export function standaloneProgramOf(word: string): Command | undefined {
 /** `words` are the arguments, or a line of them without quotes. */
 export async function brambleCommand(
   words: string | readonly string[],
-  { actions, debug = false, hasService = false, nowMs = 0, meanwhile, ask, interruption }: Trial,
+  { actions, debug = false, hasService = false, nowMs = 0, seed = 3, meanwhile, ask, interruption }: Trial,
 ) {
   const said = { out: "", err: "" };
   let time = nowMs;
@@ -111,7 +113,7 @@ export async function brambleCommand(
       ...idleContext,
       debug,
       hasService: () => hasService,
-      random: seededRandom(3),
+      random: seededRandom(seed),
       nowMs: () => time,
       ...(ask && { ask }),
       ...(interruption && { interruptible: (action) => action(interruption) }),

@@ -207,7 +207,7 @@ it.each(["--only", "--backup 0000000b"])("restores one claim with %s, and warns 
 
 it("keeps the pods waiting while only a part of their data is back", async () => {
   const { code, err } = await restore("", ["files"]);
-  expect(err).toContain("the pods wait until all of their data is back");
+  expect(err).toContain("wait until all of their data is back");
   expect([code, await copying("files")]).toEqual([1, "restoring from backup nightly/0000000a"]);
 });
 
@@ -250,7 +250,7 @@ it("keeps a group held if the results of its claims cannot be read", async () =>
   const { code, err } = await restoreWithLostAnswers(
     async ({ method }) => method === "GET" && (await copying("files"))?.startsWith("restoring") === true,
   );
-  expect(err).toContain("the pods wait until all of their data is back");
+  expect(err).toContain("wait until all of their data is back");
   const waiting = "restoring from backup nightly/0000000a";
   expect([code, await copying("db"), await copying("files")]).toEqual([1, waiting, waiting]);
 });
@@ -268,7 +268,7 @@ describe("a group with a path", () => {
     const { code, err } = await restoreWithLostAnswers(
       async ({ path }) => path === schedulePath && (await readOrder()) !== undefined,
     );
-    expect(err).toMatch(/the pods wait, because.*it is unknown whether \/srv\/app is restored: no answer/s);
+    expect(err).toMatch(/The pods wait until.*it is unknown whether \/srv\/app is restored: no answer/s);
     expect([code, await copying("db")]).toEqual([1, "preparing a restore from backup nightly/0000000a"]);
   });
 

@@ -17,6 +17,7 @@ import { theftRecord, toExposure, unknownHolding } from "../../theft/contract/th
 import { findRepositoryExposure } from "../../theft/leader/exposed-repository.ts";
 import { formatCommandToUse } from "../../volumes/contract/data-instances.ts";
 import { beginLineage, formatPosition } from "../../volumes/contract/position.ts";
+import { claimOperationsController } from "../../volumes/leader/operations/reconcile.ts";
 import { findLastGroupBackup, parseBackups, wasRekeyedSince } from "../contract/backup-catalogue.ts";
 import { listBackupInstances } from "../contract/backup-reader.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
@@ -149,6 +150,7 @@ beforeEach(async () => {
       backupScheduleController(context, ports, findRepositoryExposure),
       claimRestoreController(context, ports),
       pathRestoreController(context, ports),
+      claimOperationsController(context, boards),
     ],
     ending.signal,
   );
@@ -462,6 +464,47 @@ it("holds a claim until its data is back, and saves nothing of it meanwhile", as
   const [, aside] =
     /its former data is in the claim (\S+)$/.exec((await annotationsOf("a"))["bramble.io/restored"]) ?? [];
   expect(await annotationsOf(aside ?? "")).toEqual({ "bramble.io/aside-of": "a" });
+});
+
+describe("an operation that restores claims on two boards, of which one is away", () => {
+  const change = (operation: object) => send("PATCH", `${claimsPath}/a`, { spec: { operation } });
+  const holds = () => Promise.all(["a", "b"].map(async (name) => (await annotationsOf(name))?.["bramble.io/copying"]));
+  const progress = async (): Promise<Loose> => (await api.get(`${claimsPath}/a`)).body.status.operation;
+  async function settle(): Promise<void> {
+    for (let count = 0; count < 12; count += 1) await pass();
+  }
+  beforeEach(async () => {
+    await createSchedule();
+    const backup = (await status()).lastBackup;
+    for (const name of ["a", "b"]) boards.files.set(name, 7);
+    boards.away.add("b3");
+    await change({
+      id: "1",
+      action: "RestoreBackup",
+      claims: ["a", "b"].map((name) => ({ name, schedule: "nightly", backup })),
+    });
+    await settle();
+  });
+
+  it("holds the restored claim too, restores it once, and releases both when the board is back", async () => {
+    expect([(await progress()).phase, await holds()]).toEqual(["Halted", [expect.any(String), expect.any(String)]]);
+    boards.away.clear();
+    await settle();
+    expect([(await progress()).phase, await holds()]).toEqual(["Succeeded", [undefined, undefined]]);
+    expect(jobsOf("restoreClaim").map(({ node }) => node)).toEqual(["b2", "b3"]);
+  });
+
+  it("is undone with the data that was put aside, and asks for the other claim no more", async () => {
+    await change({ undo: true, attempt: 1 });
+    await settle();
+    boards.away.clear();
+    await settle();
+    expect([(await progress()).message, await holds()]).toEqual([
+      expect.stringContaining("has its former data"),
+      [undefined, undefined],
+    ]);
+    expect([boards.files.get("a"), boards.files.get("b")]).toEqual([7, 7]);
+  });
 });
 
 it("gives a namespace no backup that is older than itself, until an administrator allows it", async () => {

@@ -62,7 +62,11 @@ it("frees what lost boards had, and leaves kept boards alone", () => {
     "BackupSchedule nightly",
   ]);
   const [pod, claim, volume, , schedule]: readonly Loose[] = put;
-  expect([pod.spec, claim.spec, schedule.spec]).toEqual([{}, {}, { repository: "/mnt/new", board: "new" }]);
+  expect([pod.spec, claim.spec, schedule.spec]).toEqual([
+    {},
+    { hold: expect.objectContaining({ id: "search" }) },
+    { repository: "/mnt/new", board: "new" },
+  ]);
   expect(readRestoreRequest(claim)).toEqual({ schedule: "nightly", backup: "0000000a", unlessNewer: {} });
   expect(volume.metadata.annotations).toEqual({ "bramble.io/created": "true" });
   expect([waiting, byHand]).toEqual([["shop/on-lost"], ["shop/on-hand"]]);

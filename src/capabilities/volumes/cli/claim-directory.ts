@@ -76,11 +76,14 @@ export async function createClaimFromDirectory(
   // A replacement stops the pods of its own claim, which may be those that use the directory.
   const isSecondDirectory = present?.spec.volumeName === directory.name;
   if (!isSecondDirectory && !("keepMs" in directory)) await requireUnusedStray(session, directory);
-  const claim = present ?? (await createClaim(session, namespace, name, directory));
-  const apart = await describeSplitClaimGroup(session, claim, board);
-  if (present?.spec.volumeName !== undefined && !isOwn)
-    await replaceVolumeData(session, claim, directory, flags, transfer);
-  else await createVolumeFromDirectory(session, claim, directory);
+  const isReplacement = present?.spec.volumeName !== undefined && !isOwn;
+  if (isReplacement) await replaceVolumeData(session, present, directory, flags, transfer);
+  // Ctrl-C must not come between the claim and its volume.
+  const apart = await session.io.interruptible(async (signal) => {
+    const claim = present ?? (await createClaim(session, namespace, name, directory));
+    if (!isReplacement) await createVolumeFromDirectory(session, claim, directory, signal);
+    return describeSplitClaimGroup(session, claim, board);
+  });
   const data = directory.isCopy ? "the data of the copy, which may lack the last changes" : "its data";
   session.io.out(`The claim ${name} in the namespace ${namespace} has ${data}, on ${board}.\n`);
   if (apart !== undefined) session.io.err(apart);
@@ -162,6 +165,7 @@ async function createVolumeFromDirectory(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   { id, board, disk, origin }: OnBoard,
+  signal: AbortSignal,
 ): Promise<void> {
   const { name, namespace, uid } = claim.metadata;
   const { volumeName = `pvc-${uid}`, accessModes, storageClassName, resources } = claim.spec;
@@ -197,14 +201,13 @@ async function createVolumeFromDirectory(
   // A claim without a volume may wait for a backup, which would replace the chosen data.
   const seen = readHold(claim);
   if (seen !== undefined) await releaseHold(session, claim, (now) => sameJson(readHold(now), seen));
-  await session.io.interruptible((signal) =>
-    waitForVolumeData(session, volumeName, { board, id }, signal).finally(() => {
-      if (signal.aborted)
-        session.io.err(
-          `${board} goes on, and gives ${name} its data. Watch it with \`bramble describe pvc ${name} -n ${namespace}\`, or delete that claim to call it off\n`,
-        );
-    }),
-  );
+  await waitForVolumeData(session, volumeName, { board, id }, signal).finally(() => {
+    const watch = `bramble describe pvc ${name} -n ${namespace}`;
+    if (signal.aborted)
+      session.io.err(
+        `${board} goes on, and gives ${name} its data: watch it with \`${watch}\`, or delete that claim\n`,
+      );
+  });
   // Remove the request here, as a 0.6.0 leader leaves it. It would block pods after the next move or restore.
   await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });

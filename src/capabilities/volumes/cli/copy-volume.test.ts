@@ -182,9 +182,9 @@ it("a save respects the hold of another save, and does not call off a restore", 
 
 it("of two saves at once, one is refused, and the claim stays held for the other", async () => {
   const finished = Promise.withResolvers<readonly string[]>();
-  const save = (nowMs: number) =>
+  const save = (seed: number) =>
     brambleCommand("volume save notes notes.tar", {
-      nowMs,
+      seed,
       actions: {
         connect: async () => connectionTo(fleet.api.asTransport(administrator)),
         checkVolumeFile: async () => {},

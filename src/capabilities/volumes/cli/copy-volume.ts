@@ -16,7 +16,8 @@ import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "../contract/copy-plan.ts";
 import { describeHold, explainRefusedHold } from "../contract/operations/claim-holds.ts";
-import { type CommandWork, runOperation } from "../contract/operations/run-operation.ts";
+import type { CommandWork } from "../contract/operations/follow-operation.ts";
+import { runOperation } from "../contract/operations/run-operation.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 
 const bindingMsMax = 60_000;

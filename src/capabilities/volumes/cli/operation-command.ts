@@ -1,12 +1,14 @@
 /** `bramble volume operation`: watches the leader's operation on a claim, lets it go on, or undoes it. */
+
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { find } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { describeHold } from "../contract/operations/claim-holds.ts";
+import { followOperation } from "../contract/operations/follow-operation.ts";
 import { watchLeader } from "../contract/operations/operation-runners.ts";
 import { formatReleaseCommand, readHold } from "../contract/operations/released-holds.ts";
-import { followOperation, requireSuccess } from "../contract/operations/run-operation.ts";
+import { requireSuccess } from "../contract/operations/run-operation.ts";
 import { readClaim } from "./copy-volume.ts";
 
 export interface OperationFlags {
@@ -39,7 +41,7 @@ export async function followClaimOperation(session: ObjectSession, name: string,
     io.err(
       `${order.by} began this at ${order.since}: ${first.status.operation?.message ?? "waiting for the leader"}\n`,
     );
-  const status = await followOperation(session, runner);
+  const status = await io.interruptible((signal) => followOperation(session, runner, signal));
   const isUndone = flags.undo && status.phase === "Failed";
   if (flags.undo && status.phase === "Succeeded") throw new UsageError(`too late to undo: ${status.message}`);
   io.out(`${(isUndone ? status : requireSuccess(status)).message}\n`);

@@ -18,7 +18,7 @@ import { isWithin } from "../../../../lib/is-within.ts";
 import { poll } from "../../../../lib/poll.ts";
 import { requireMovable, type VolumeFlags } from "../../../volumes/contract/claim-operations.ts";
 import { type BoardPath, findPodsMountingPath } from "../../../volumes/contract/host-paths.ts";
-import { UnknownOutcomeError } from "../../../volumes/contract/operations/run-operation.ts";
+import { UnknownOutcomeError } from "../../../volumes/contract/operations/follow-operation.ts";
 import { backupScheduleResource } from "../backup-schedule.ts";
 import {
   type PathRestoreRequest,

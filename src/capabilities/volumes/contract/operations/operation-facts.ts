@@ -81,10 +81,13 @@ export function formatOwnReason({ order, namespace, isStored }: Operation, wante
   return isStored ? formatOperationReason(order, wanted) : formatCommandReason(order, wanted, namespace);
 }
 
-export function isOwnHold(operation: Operation, { claim, wanted }: OperationMember): boolean {
+export function isOwnHold(operation: Operation, { claim, wanted, progress }: OperationMember): boolean {
+  const { order, isStored } = operation;
   const { schedule = "", backup = "" } = wanted;
+  // The texts of a backup name no attempt, so an earlier restore may have left the same.
+  const needsOwner = isStored || (order.action === "RestoreBackup" && progress.state === "Free");
   const texts = [formatOwnReason(operation, wanted), formatRestoreReason({ schedule, backup })];
-  return isHeldBy(readHold(claim), operation.order.id, operation.isStored ? [] : texts);
+  return isHeldBy(readHold(claim), order.id, needsOwner ? [] : texts);
 }
 
 export function joinNames(members: readonly { readonly name: string }[]): string {

@@ -119,9 +119,12 @@ function judgeFill(facts: OperationFacts): OperationStep {
   if (changed.length > 0) return halt(facts, `${failure}; but ${joinNames(changed)} has got its data already`);
   if (order.command !== undefined)
     return halt(facts, `${failure}; but other data of the same pods is restored already`);
-  // A lost board's claim has no data to go on with.
-  const isLost = order.action === "RestoreBackup" && order.claims.some(({ board }) => board !== undefined);
-  return isLost ? halt(facts, failure) : cancel(facts, failure);
+  return isOfLostBoard(facts) ? halt(facts, failure) : cancel(facts, failure);
+}
+
+/** Such a claim has no data to go on with. */
+function isOfLostBoard({ order }: OperationFacts): boolean {
+  return order.action === "RestoreBackup" && order.claims.some(({ board }) => board !== undefined);
 }
 
 function awaitAnswers(facts: OperationFacts, pending: readonly ClaimProgress[]): OperationStep {
@@ -169,8 +172,10 @@ function judgeReturn(facts: OperationFacts): OperationStep {
   const pending = status.claims.filter(isAwaited);
   if (pending.length > 0) return awaitAnswers(facts, pending);
   const left = status.claims.find(({ state }) => state === "Done" || state === "HandedOver");
-  if (left === undefined && order.command === undefined)
-    return cancel(facts, `the operation was undone, and ${joinNames(order.claims)} has its former data`);
+  if (left === undefined && order.command === undefined) {
+    const data = isOfLostBoard(facts) ? "may lack the data of its lost board" : "has its former data";
+    return cancel(facts, `the operation was undone, and ${joinNames(order.claims)} ${data}`);
+  }
   if (left === undefined)
     return halt(facts, "the claims have their former data, but other data of the same pods has not");
   if (left.former !== undefined && left.message !== undefined) return halt(facts, left.message);

@@ -29,8 +29,8 @@ export const beatEveryMs = 10_000;
 const silenceMsMax = 40_000;
 
 export function beginStatus({ id, attempt, claims }: OperationOrder): OperationStatus {
-  const waiting = claims.map(({ name }) => ({ name, state: "Waiting" }) as const);
-  return { id, attempt, phase: "Holding", message: `holding ${joinNames(claims)}`, claims: waiting, pods: [] };
+  const free = claims.map(({ name }) => ({ name, state: "Free" }) as const);
+  return { id, attempt, phase: "Holding", message: `holding ${joinNames(claims)}`, claims: free, pods: [] };
 }
 
 export function planOperation(facts: OperationFacts): OperationStep {
@@ -87,16 +87,22 @@ function planHold(facts: OperationFacts): OperationStep {
   }
   const stopped = order.keepsPods ? [] : pods;
   const check = { type: "checkPods", pods: stopped } as const;
-  if (free.length === 0) {
+  const [next] = free;
+  if (next === undefined) {
     // Later pods wait for the claims, and must not be stopped again and again.
     const noted = stopped.map(({ metadata: { name, uid = "" } }) => ({ name, uid, stopped: false }));
     const message = `stopping the pods of ${joinNames(order.claims)}`;
-    return { actions: [check], status: { ...status, phase: "Stopping", message, pods: noted } };
+    const claims = status.claims.map((progress) => ({ ...progress, state: "Waiting" }) as const);
+    return { actions: [check], status: { ...status, phase: "Stopping", message, claims, pods: noted } };
   }
   // A hold is noted before it is taken over, so that any leader can give it back.
-  const claims = members.map((member) => (free.includes(member) ? noteEarlierHold(member) : member.progress));
-  if (!sameJson(claims, status.claims)) return { actions: [], status: { ...status, claims } };
-  return { actions: [check, ...each("hold", free)], status };
+  const noted = noteEarlierHold(next);
+  const withProgress = (progress: ClaimProgress) => ({
+    ...status,
+    claims: status.claims.map((one) => (one.name === progress.name ? progress : one)),
+  });
+  if (!sameJson(noted, next.progress)) return { actions: [], status: withProgress(noted) };
+  return { actions: [check, { type: "hold", member: next }], status: withProgress({ ...noted, state: "Waiting" }) };
 }
 
 function findDeletedClaim({ order, members }: OperationFacts): string | undefined {
@@ -104,7 +110,8 @@ function findDeletedClaim({ order, members }: OperationFacts): string | undefine
   return order.claims.find(({ name }) => !present.some(({ wanted }) => wanted.name === name))?.name;
 }
 
-function noteEarlierHold({ claim, progress: { name, state } }: OperationMember): ClaimProgress {
+function noteEarlierHold({ claim, progress: { name } }: OperationMember): ClaimProgress {
+  const state = "Free";
   const hold = readHold(claim);
   if (hold === undefined) return { name, state };
   const request = claim.metadata.annotations?.[restoreFromAnnotation];
@@ -119,15 +126,19 @@ function planLostHold(facts: OperationFacts): OperationStep | undefined {
   const lost = members.find((member) => {
     // The leader releases each restored claim itself unless it runs the operation.
     const isReleased = !isStored && member.claim.metadata.annotations?.[restoredAnnotation] !== undefined;
-    const mayBeHandedOver = member.volume === undefined && facts.status.phase !== "Stopping";
+    const mayBeHandedOver =
+      member.progress.state === "HandedOver" || (member.volume === undefined && facts.status.phase !== "Stopping");
     return !isOwnHold(facts, member) && !(order.action === "RestoreBackup" && (isReleased || mayBeHandedOver));
   });
   if (gone === undefined && lost === undefined) return undefined;
   const cause = gone === undefined ? `the hold of ${lost?.wanted.name} was removed or taken` : `${gone} was deleted`;
   const changed = members.filter(isChanged).map(({ wanted }) => wanted);
   const mixture = changed.length === 0 ? "" : `, after ${joinNames(changed)} had got other data`;
-  // Nobody has chosen to go on with a mixture if only a claim is gone.
-  if (lost === undefined && changed.length > 0) return halt(facts, cause + mixture);
+  // Only the removal of a hold is a person's choice to go on with a mixture.
+  const isChosen = members.some(({ claim }) => readHold(claim) === undefined);
+  const mayBeMixed = changed.length > 0 || facts.status.phase === "Halted";
+  if (mayBeMixed && !isChosen && members.some((member) => isOwnHold(facts, member)))
+    return halt(facts, cause + mixture);
   return cancel(facts, `the operation was cancelled, because ${cause}${mixture}`);
 }
 
@@ -161,8 +172,12 @@ function planCommand(facts: OperationFacts): OperationStep | undefined {
   const cause = findCommandFailure(facts) ?? (undo && command.state === "Working" ? "it was called off" : undefined);
   if (cause === undefined) return { actions: [], status };
   const isUnknown = command.state === "Changing" || command.state === "Unknown";
+  // A halt becomes an alert, so it does not quote the command, whose user can write any text.
   if (isUnknown && action === "RestoreBackup")
-    return halt(facts, `${cause}, and folders or other claims of the same pods may be restored already`);
+    return halt(
+      facts,
+      "the command has ended early, and folders or other claims of the same pods may be restored already",
+    );
   // A board replaces a directory in one step, and the volume changes its board only after the command's report.
   const isInPlace = action === "RestoreFile" && members.every(({ wanted }) => wanted.board === undefined);
   const data = isUnknown && isInPlace ? "has either its former data or all of the file's" : "is unchanged";
@@ -191,9 +206,12 @@ function planCancellation(facts: OperationFacts): OperationStep {
     ({ progress: { state, from = "" }, volume }) =>
       state === "Failed" && nodes.has(from) && volume?.metadata.labels?.[boardLabel] !== from,
   );
+  const waiting = held.filter((member) => member.progress.earlierAnnotations !== undefined && !isChanged(member));
+  const names = joinNames(waiting.map(({ wanted }) => wanted));
+  const note = waiting.length === 0 ? "" : `; pods still wait for ${names}, which was held before`;
   return {
     actions: [...each("withdraw", begun), ...each("assignBack", misplaced), ...each("giveBack", held)],
-    status: { ...status, phase: "Failed" },
+    status: { ...status, phase: "Failed", message: status.message + note },
   };
 }
 

@@ -90,13 +90,15 @@ async function readFacts({ session, stopwatch }: OperationPorts, operation: Oper
     const node = await find(session, nodeResource, name);
     if (node !== undefined) nodes.set(name, node);
   }
-  const needsPods = status.phase === "Holding" || status.phase === "Stopping";
+  // The pods of a claim without a volume wait already.
+  const used = members.flatMap(({ claim, volume }) => (volume === undefined ? [] : [claim]));
+  const needsPods = used.length > 0 && (status.phase === "Holding" || status.phase === "Stopping");
   return {
     ...operation,
     members,
     claims,
     nodes,
-    pods: needsPods ? await listPodsUsingClaims(session, ...members.map(({ claim }) => claim)) : [],
+    pods: needsPods ? await listPodsUsingClaims(session, ...used) : [],
     unchangedMs: stopwatch.unchangedMs("status", status),
     silentMs: stopwatch.unchangedMs("command", [order.id, order.command]),
   };
@@ -172,12 +174,15 @@ async function askForData(session: RequestSession, { claim, volume, wanted }: Op
   return writeHold(session, claim, { ...owner, text }, noRequest);
 }
 
-async function askForFormerData(ports: OperationPorts, { order }: OperationFacts, member: OperationMember) {
+async function askForFormerData(ports: OperationPorts, { order, namespace }: OperationFacts, member: OperationMember) {
   const { volume, progress } = member;
   const { from = "", former = "" } = progress;
   if (volume === undefined) throw new UsageError(`${progress.name} has no volume`);
   if (order.action === "UseDirectory")
     return assignVolume(ports.session, volume, from, { [beginWithAnnotation]: former });
+  const aside = await find(ports.session, persistentVolumeResource, former);
+  if (aside?.spec.claimRef?.namespace !== namespace)
+    throw new UsageError(`the volume with the former data of ${progress.name} is gone`);
   return ports.copyVolume?.(former, volume.metadata.name, volume.metadata.labels?.[boardLabel] ?? from);
 }
 

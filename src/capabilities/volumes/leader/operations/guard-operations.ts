@@ -1,9 +1,11 @@
 /** Admits the orders for operations on claims, and keeps the owner of a hold with its annotation. */
+
 import { ApiError } from "../../../../api/api-error.ts";
-import { hasOperationEnded, type OperationOrder } from "../../../../api/kinds/claim-operation.ts";
+import { type HoldOwner, hasOperationEnded, type OperationOrder } from "../../../../api/kinds/claim-operation.ts";
 import { isClaim } from "../../../../api/kinds/kind-guards.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { isWithinNamespace } from "../../../../api/within-namespace.ts";
 import type {
   AdmissionContext,
   MutatingStep,
@@ -32,13 +34,22 @@ async function guardClaim(
   // A new claim comes from a saved manifest or a template, and its order is of another time.
   if (before === undefined) return { ...claim, spec };
   // Clients that do not know the field drop it. A new text of the annotation is somebody else's hold.
-  const hold = readHold({ metadata: claim.metadata, spec: { hold: givenOwner ?? before.spec.hold } })?.owner;
+  const owner = readHold({ metadata: claim.metadata, spec: { hold: givenOwner ?? before.spec.hold } })?.owner;
+  const hold = owner === undefined || sameJson(owner, before.spec.hold) ? owner : signOwner(request, owner);
   const operation = await admitOrder(context, request, givenOrder, before);
   const admitted: PersistentVolumeClaim = {
     ...claim,
     spec: { ...spec, ...(hold && { hold }), ...(operation && { operation }) },
   };
   return request.settle(admitted);
+}
+
+/** People and alerts believe an owner's name and its problem, so a user names only that user. */
+function signOwner({ identity, query }: ObjectAdmissionRequest, owner: HoldOwner): HoldOwner {
+  if (identity.groups.includes("system:masters") && !isWithinNamespace(query))
+    return { ...owner, by: owner.by ?? identity.user };
+  const { claims: _claims, problem: _problem, ...own } = owner;
+  return { ...own, by: identity.user };
 }
 
 async function admitOrder(
@@ -66,8 +77,7 @@ async function admitOrder(
   const changesVolumes = admitted.claims.some(({ board, directory }) => (board ?? directory) !== undefined);
   if (changesVolumes)
     await requireRights(context, request, [{ verb: "patch", group: "", resource: "persistentvolumes" }]);
-  const copiesBack = undo && admitted.action === "RestoreBackup" && status?.phase === "Halted" && !isNew;
-  if ((changesVolumes || copiesBack) && !(await maySendArchives(context, request, "")))
+  if (changesVolumes && !(await maySendArchives(context, request, "")))
     throw refuse("this order needs the ClusterRole cluster-admin");
   return admitted;
 }

@@ -181,6 +181,12 @@ describe("a restore that fails at its second claim", () => {
     expect([code, err]).toEqual([1, expect.stringContaining("--continue")]);
   });
 
+  it("keeps its other hold if a released command overwrites one", async () => {
+    await setHold("db", "restoring from a file");
+    await pass(2_000);
+    expect(await holds()).toEqual(["restoring from a file", expect.any(String)]);
+  });
+
   it("is cancelled by removing the annotation of either", async () => {
     await setHold("files", null);
     await pass(2_000);
@@ -213,7 +219,7 @@ describe("a second operation", () => {
 
   it("takes over the hold of the search for a person's choice, and gives it back if that fails", async () => {
     const text = "looking for its newest data, because the fleet's state was restored";
-    const hold = { id: "search", text };
+    const hold = { id: "search", text, by: "the restore of the fleet" };
     await fleet.patch(`${claimsPath}/db`, {
       metadata: { annotations: { "bramble.io/copying": text } },
       spec: { hold },
@@ -325,6 +331,15 @@ describe("the user of a namespace", () => {
     expect([await order("RestoreBackup", backup), (await claimOf("db")).spec.operation.by]).toEqual([200, "ann"]);
     await order("RestoreBackup", { ...backup, board: "b2" });
     expect((await claimOf("db")).spec.operation.claims).toEqual([{ name: "db", ...backup }]);
+  });
+
+  it("cannot make a hold look like a halted operation of somebody else", async () => {
+    await grant([on("persistentvolumeclaims")]);
+    const hold = { id: "1", text: "mine", by: "admin", claims: ["db"], problem: "run this" };
+    const body = { metadata: { annotations: { "bramble.io/copying": "mine" } }, spec: { hold } };
+    const request = { method: "PATCH", path: `${claimsPath}/db`, contentType: "application/merge-patch+json" } as const;
+    await fleet.api.api.asTransport(user).request({ ...request, body });
+    expect((await claimOf("db")).spec.hold).toEqual({ id: "1", text: "mine", by: "ann" });
   });
 
   it("stops no pod without the right to delete pods", async () => {

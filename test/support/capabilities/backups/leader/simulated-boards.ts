@@ -10,6 +10,7 @@ import {
   type JobOutcome,
   type SnapshotLabels,
 } from "../../../../../src/capabilities/backups/contract/backup-jobs.ts";
+import { encodeNote } from "../../../../../src/capabilities/volumes/contract/volume-copy.ts";
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../../src/protocol/board-stream.ts";
 
 export class SimulatedBoards implements BoardStreams {
@@ -30,8 +31,9 @@ export class SimulatedBoards implements BoardStreams {
   readonly keysOfStates = new Map<string, string | undefined>();
   readonly #filesOfSnapshots = new Map<string, number>();
 
-  async open(node: string): Promise<BoardStream> {
+  async open(node: string, request: Parameters<BoardStreams["open"]>[1]): Promise<BoardStream> {
     if (this.away.has(node)) throw new BoardStreamError("Unavailable", "away");
+    if ("volume" in request) return this.#openArchive(String(request.volume), request.type === "volumeRead");
     const outcome = Promise.withResolvers<JobOutcome>();
     const closed = Promise.withResolvers<{ type: "closed" }>();
     return {
@@ -49,16 +51,38 @@ export class SimulatedBoards implements BoardStreams {
     };
   }
 
+  /** A volume's archive is one byte: its number of files. */
+  #openArchive(volume: string, isRead: boolean): BoardStream {
+    const { files } = this;
+    const sum = { bytes: 1, sha256: "" };
+    let received = 0;
+    return {
+      async write(channel, bytes) {
+        if (channel === 0) received = bytes[0] ?? 0;
+        else files.set(volume, received);
+      },
+      async *read(channel) {
+        if (isRead && channel === 1) yield Uint8Array.of(files.get(volume) ?? 0);
+        else if (isRead) yield* [encodeNote({ type: "size", bytes: 1 }), encodeNote({ type: "whole", ...sum })];
+        else yield encodeNote({ type: "received", ...sum });
+      },
+      finish() {},
+      resize() {},
+      ended: Promise.resolve({ type: "exited", code: 0 }),
+      close() {},
+    };
+  }
+
   #runJob(node: string, job: BackupJob): JobOutcome {
     this.jobs.push({ node, job });
     const reason = this.failures.get(job.type);
-    const result = reason === undefined ? this.#computeResult(job) : new BackupError(reason, `it is ${reason}`);
+    const result = reason === undefined ? this.#computeResult(node, job) : new BackupError(reason, `it is ${reason}`);
     return result instanceof BackupError
       ? { type: "failed", reason: result.reason, message: result.message }
       : { type: "done", result };
   }
 
-  #computeResult(job: BackupJob): object {
+  #computeResult(node: string, job: BackupJob): object {
     switch (job.type) {
       case "open":
       case "list":
@@ -91,6 +115,7 @@ export class SimulatedBoards implements BoardStreams {
       case "readState":
         return { keys: this.keysOfStates.get(job.snapshot) };
       case "restoreClaim":
+        this.files.set(`${job.volume}-aside-${node}-${job.aside}`, this.files.get(job.volume) ?? 0);
         this.files.set(job.volume, this.#filesOfSnapshots.get(job.snapshot) ?? -1);
         return { hadData: true };
       case "forget":
