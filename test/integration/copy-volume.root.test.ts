@@ -172,11 +172,14 @@ function withoutDirectorySize(line: string): string {
   return line.replace(/^(\S+ d \d+ \d+:\d+) \d+/, "$1");
 }
 
-/** `meanwhile` happens whenever the command pauses. */
-function bramble(words: readonly string[], meanwhile = async () => {}) {
+/** `meanwhile` happens whenever the command pauses, and `beforeTransfer` before each attempt at a transfer. */
+function bramble(words: readonly string[], meanwhile = async () => {}, beforeTransfer = async () => {}) {
+  let transfer: Promise<unknown> = Promise.resolve();
   const connect = async () => connectionTo(https.fleet.api.asTransport(administrator));
   return brambleCommand(["volume", ...words], {
     async meanwhile(delayMs) {
+      // A transfer takes real time, in which no virtual time may pass.
+      await transfer.catch(() => {});
       await passTime(https.fleet, delayMs);
       // The leader's archives take real time.
       if (words[0] === "move") await setTimeout(10);
@@ -185,8 +188,12 @@ function bramble(words: readonly string[], meanwhile = async () => {}) {
     actions: {
       connect,
       checkVolumeFile,
-      transferArchive: (_, request, progress, signal) =>
-        transferArchive({ dataDir: home, kubeconfig: at("kubeconfig") }, request, progress, signal),
+      transferArchive(_, request, progress, signal) {
+        const files = { dataDir: home, kubeconfig: at("kubeconfig") };
+        const running = beforeTransfer().then(() => transferArchive(files, request, progress, signal));
+        transfer = running;
+        return running;
+      },
     },
   });
 }
@@ -256,11 +263,30 @@ describe("a volume", () => {
   it("waits until its board has ended the pods that the API no longer has", async () => {
     used = ["b1"];
     const file = at("data.tar");
-    const { code } = await bramble(["save", "data", file], async () => {
+    let attempts = 0;
+    const { code } = await bramble(["save", "data", file], undefined, async () => {
       expect(existsSync(file)).toBe(false);
-      used = [];
+      if (++attempts === 2) used = [];
     });
-    expect(code).toBe(0);
+    expect([code, attempts]).toEqual([0, 2]);
+  });
+
+  it("is neither saved nor replaced if its hold is removed during the transfer", async () => {
+    const release = async () => {
+      await https.fleet.send(
+        "PATCH",
+        `${claims}/data`,
+        { metadata: { annotations: null } },
+        "application/merge-patch+json",
+      );
+    };
+    const file = at("data.tar");
+    expect([(await bramble(["save", "data", file], undefined, release)).code, existsSync(file)]).toEqual([1, false]);
+    await bramble(["save", "data", file]);
+    const changed = at(`b1/volumes/${volume}/link`);
+    writeFileSync(changed, "changed");
+    expect((await bramble(["restore", "data", file], undefined, release)).code).toBe(1);
+    expect(readFileSync(changed, "utf8")).toBe("changed");
   });
 
   it("is saved to a file and restored from it, on another board if its own is lost", async () => {
@@ -275,7 +301,8 @@ describe("a volume", () => {
     expect((await bramble(["restore", "data", file])).err).toBe("");
     expect(listing(directory)).toBe(before);
     rmSync(directory, { recursive: true });
-    expect((await bramble(["restore", "data", file, "--to", "b2"])).err).toBe("");
+    const giveLeaderTime = () => setTimeout(10);
+    expect((await bramble(["restore", "data", file, "--to", "b2"], giveLeaderTime)).err).toBe("");
     expect(listing(at(`b2/volumes/${volume}`))).toBe(before);
   });
 

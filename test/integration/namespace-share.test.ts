@@ -272,7 +272,7 @@ describe("the share", () => {
     expect((await askShare("PATCH", "/api/v1/persistentvolumes/shop", order())).status).toBe(403);
     expect((await askShare("PATCH", path, order({ archive: "Always" }))).status).toBe(405);
     const { body } = await askShare("PATCH", path, order({ drain: "b1" }));
-    expect(body.spec.move).toEqual({ id: "1", to: "b2", archive: "Never", force: false, paused: false });
+    expect(body.spec.move).toEqual({ by: "ann", id: "1", to: "b2", archive: "Never", force: false, paused: false });
     expect((await askShare("PATCH", path, { spec: { move: null } })).body.spec.move).toBeUndefined();
   });
 

@@ -241,7 +241,7 @@ it("restores the fleet on one new board, after all boards are destroyed", async 
   expect(await bramble("backup now")).toContain("the fleet's state and 1 claim are saved");
 });
 
-it("names the command that starts the pods again after `volume save` was killed", async () => {
+it("starts the pods again by itself after `volume save` was killed", async () => {
   const file = join(home, "ledger.tar");
   // Nobody reads this pipe, so the command stands still once it has stopped the pod.
   await runCommand(["mkfifo", `${file}.part`]);
@@ -251,8 +251,5 @@ it("names the command that starts the pods again after `volume save` was killed"
     stack.adopt(spawn(brambleProgram, line.split(" "), { stdio: "ignore" }), (save) => save.kill("SIGKILL"));
     await expect.poll(() => kubectl("describe pod ledger-0 -n shop"), patiently).toContain("saving to a file");
   }
-  const remedy = "annotate pvc data-ledger-0 -n shop bramble.io/copying-";
-  await expect.poll(status, patiently).toContain(`bramble ${remedy}`);
-  await bramble(remedy);
   await expect.poll(() => inPod("cat /data/note"), patiently).toBe("saved\n");
 });

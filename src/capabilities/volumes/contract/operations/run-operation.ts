@@ -74,15 +74,16 @@ async function requirePossible(session: RequestSession, namespace: string, order
 
 /** Returns false if the order is forbidden, or a voter of an earlier release has dropped it. */
 function giveOrder(session: RequestSession, { metadata }: PersistentVolumeClaim, order: OperationOrder) {
+  let mayHaveArrived = false;
   return retryAfterConflict(session, async () => {
     const claim = await read(session, persistentVolumeClaimResource, metadata.name, metadata.namespace);
-    // The answer to an earlier try was lost.
-    if (claim.spec.operation?.id === order.id || claim.status.operation?.id === order.id) return true;
+    if (mayHaveArrived && [claim.spec.operation?.id, claim.status.operation?.id].includes(order.id)) return true;
     const refusal = explainRefusedOrder(claim, order);
     if (refusal !== undefined) throw new UsageError(refusal);
     const { resourceVersion } = claim.metadata;
     const body = { metadata: { resourceVersion }, spec: { operation: { command: null, ...order } } };
     const written = await patchClaim(session, claim, body).catch((thrown: unknown) => {
+      mayHaveArrived ||= !(thrown instanceof ApiError && thrown.code < 500);
       if (!(thrown instanceof ApiError && thrown.reason === "Forbidden")) throw thrown;
     });
     return written?.spec.operation?.id === order.id;
