@@ -180,7 +180,7 @@ it("offers to continue a restore whose tab was closed, and outlasts a short loss
   await expect.poll(readHolds, patiently).toEqual(claimNames.map(() => "restoring from backup nightly/3f9a01c2"));
 
   const lost = page.waitForEvent("requestfailed");
-  await page.route("**/persistentvolumeclaims/*", (route) => route.abort(), { times: 2 });
+  await page.route(/shop\/persistentvolumeclaims\?$/, (route) => route.abort(), { times: 2 });
   await lost;
   const metadata = { annotations: { "bramble.io/restored": "<b>done</b>", "bramble.io/copying": null } };
   for (const name of claimNames) {
