@@ -235,6 +235,17 @@ describe("a claim whose board counts as lost", () => {
     expect(restoreJobs()).toMatchObject([{ node: "new", job: { keepsNewer: false } }]);
   });
 
+  it("keeps its question open while a person's restore has the hold, which that gives back if it fails", async () => {
+    await restoreBackup([], null);
+    await connect("b3", stray(written));
+    await pass(60_000);
+    const annotations = { "bramble.io/copying": "restoring from a file" };
+    const hold = { id: "1", text: "restoring from a file", claims: ["db"] };
+    await send("PATCH", `${claimsPath}/db`, { metadata: { annotations }, spec: { hold } });
+    await pass(60_000);
+    expect(findSearchCondition(await readClaim())?.reason).toBe("NewestUnknown");
+  });
+
   it("asks about a volume whose position was damaged, and still does after that is adopted elsewhere", async () => {
     await restoreBackup([]);
     await connect("b3", stray(beginLineage("damaged")));
