@@ -188,3 +188,20 @@ it("gives few entries for an operator that writes all day", async () => {
   expect(entries.length).toBeGreaterThan(5);
   expect(entries.length).toBeLessThanOrEqual(12);
 });
+
+it("tells who has discarded a stray directory or emptied a board's trash", async () => {
+  const { send, told } = await openFleet();
+  const report = {
+    strays: [{ id: "0000000a", name: "pvc-1" }],
+    trash: [{ id: "0000000b", name: "pvc-2", reason: "deleted", keepMs: 1 }],
+  };
+  const metadata = { name: "shed", annotations: { "bramble.io/volumes": JSON.stringify(report) } };
+  await send({ method: "POST", path: "/api/v1/nodes", body: { metadata } }, { user: "x", groups }, true);
+  for (const ids of ["0000000a,0000000b", null]) {
+    const body = { metadata: { annotations: { "bramble.io/discard": ids } } };
+    await send({ method: "PATCH", path: "/api/v1/nodes/shed", body });
+  }
+  expect((await told()).join()).toMatch(
+    /anna .*shed.* the directory 0000000a discarded, 0000000b removed from the trash/,
+  );
+});

@@ -1,10 +1,13 @@
 /** Lists what a write has changed. It names fields and keys, and shows only images, numbers of pods and boards' labels. Pure. */
+
 import { isNode } from "../../../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../../../api/meta/schema.ts";
 import { revisionTemplateSchema } from "../../../../api/rules/workload-revisions.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { listTemplateChanges } from "../../../rollouts/contract/history/template-changes.ts";
+import { discardAnnotation } from "../../../volumes/contract/volume-names.ts";
+import { volumeReportOf } from "../../../volumes/contract/volume-report.ts";
 
 /** Bramble's own annotations are mostly orders, whose results have entries. The others are the clients' bookkeeping. */
 const hiddenAnnotation = /^((kubectl\.|deployment\.)?kubernetes\.io|meta\.helm\.sh|bramble\.io)\//;
@@ -26,6 +29,18 @@ export function listDifferences(before: ApiObject, after: ApiObject): string[] {
     ...compare("metadata", "annotations")
       .filter(({ key }) => !hiddenAnnotation.test(key) || settingAnnotation.test(key))
       .map(({ key, verb }) => `annotation ${key} ${verb}`),
+    ...(isBoard ? listDiscarded(before, after) : []),
+  ];
+}
+
+/** This order has no result with an entry of its own. It names no claim, because more people see a board's history. */
+function listDiscarded(before: ApiObject, after: ApiObject): string[] {
+  const readIds = ({ metadata }: ApiObject) => metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
+  const { trash = [], strays = [] } = volumeReportOf(before) ?? {};
+  const isOrdered = ({ id }: { readonly id: string }) => readIds(after).includes(id) && !readIds(before).includes(id);
+  return [
+    ...strays.filter(isOrdered).map(({ id }) => `the directory ${id} discarded`),
+    ...trash.filter(isOrdered).map(({ id }) => `${id} removed from the trash`),
   ];
 }
 
