@@ -8,6 +8,7 @@ import { type Part, runPart } from "../lib/parts/part-loop.ts";
 import { Semaphore } from "../lib/semaphore.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
+import { freeSpaceOf } from "./disk/free-space.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
 import type { SpareSpace } from "./disk/spare-space.ts";
@@ -195,7 +196,6 @@ function setUpImageUpkeep(context: BoardContext, options: AgentOptions, agent: B
     desired.slice.value.isKnown ? unfinished().flatMap((pod) => imageUsesOf(pod).map(({ image }) => image)) : undefined;
   const onImages = (list: NodeImages) => reporter.node.setImages(list);
   const images = new ImageList({ ...context, runtime: history, neededImages, onImages });
-  const { highPercent, lowPercent } = upkeep.imageGc;
   const disk: DiskSpaceOptions = {
     ...context,
     ...options,
@@ -212,7 +212,7 @@ function setUpImageUpkeep(context: BoardContext, options: AgentOptions, agent: B
       const pod = agent.slice.pods.get(uid);
       return pod !== undefined && isPodFinished(pod);
     },
-    marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
+    marks: freeSpaceOf(upkeep).imageMarks,
     isPressed: () => reporter.node.has("DiskPressure"),
     onRemoved: () => images.invalidate(),
   };

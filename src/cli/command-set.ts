@@ -2,12 +2,15 @@
  * The interface by which a feature adds commands to `bramble`, or steps to existing ones. See
  * `daemon/lists/commands.ts`.
  */
+
 import type { Command, Option } from "commander";
+import type { ApiPlace } from "../api/api-path.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
 import type { ApplicationCommands } from "./objects/application-words.ts";
 import type { ApplyStep, InputFormat, ReadKustomization } from "./objects/input-format.ts";
 import type { Flags } from "./objects/object-options.ts";
+import type { ObjectSession } from "./objects/object-session.ts";
 
 export interface CommandSet<Own extends object = object> {
   /** The local actions of the commands. Each action loads its code when it is called; tests replace them. */
@@ -38,6 +41,8 @@ export interface CliExtension {
   readonly readKustomization?: ReadKustomization;
   /** Looks at each object before `apply` sends it. If several extensions set one, the first is used. */
   readonly applyStep?: ApplyStep | undefined;
+  /** Runs before `delete` deletes any of these objects of built-in kinds. If several extensions set one, the first is used. */
+  readonly beforeDeletion?: ((session: ObjectSession, places: readonly ApiPlace[]) => Promise<void>) | undefined;
   /** Lets `delete`, `edit`, `suspend` and `resume` take an application. */
   readonly applications?: ApplicationCommands | undefined;
   readonly beforeBoardRemoval?: CommandStep<BoardRemoval>;

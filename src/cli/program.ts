@@ -64,6 +64,7 @@ export function buildProgram(actions: CliActions, io: CliContext, sets: readonly
   const [fileFormat = manifestFormat] = extensions.flatMap((extension) => extension.inputFormat ?? []);
   const [readKustomization] = extensions.flatMap((extension) => extension.readKustomization ?? []);
   const [applications] = extensions.flatMap((extension) => extension.applications ?? []);
+  const [beforeDeletion] = extensions.flatMap((extension) => extension.beforeDeletion ?? []);
   const [applyStep] = extensions.flatMap((extension) => extension.applyStep ?? []);
   const inputFormat = readKustomization ? addKustomizeOption(fileFormat, readKustomization) : fileFormat;
 
@@ -90,7 +91,7 @@ export function buildProgram(actions: CliActions, io: CliContext, sets: readonly
   addAdministratorCommands(program, actions, io);
   program.commandsGroup("Applications and other objects, as with kubectl:");
   addReadingCommands(program, open, fallBack);
-  addChangingCommands(program, open, inputFormat, { applyStep, applications });
+  addChangingCommands(program, open, inputFormat, { applyStep, applications, beforeDeletion });
   addCreatingCommands(program, open, io);
   addEditingCommands(program, open);
   addEditCommand(program, actions, open, applications);

@@ -86,6 +86,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("devices") }),
   /** The board's uplink traffic, as JSON on channel 1; see `uplinkUseSchema`. */
   z.object({ type: z.literal("uplink") }),
+  /** The space that the trash has on each disk, as JSON on channel 1; see `trashSpaceSchema`. */
+  z.object({ type: z.literal("trashSpace") }),
   /** The live messages of the MqttBridge with this uid, as lines of JSON on channel 1; see `watched-message.ts`. */
   z.object({ type: z.literal("bridgeMessages"), uid: z.string(), topic: z.string() }),
   /** Uploads an image: requests on channel 0, answers on channel 1; see `image-upload.ts`. */

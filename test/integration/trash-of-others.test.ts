@@ -1,9 +1,11 @@
 /** Data arrives for the claim `shop/data` on a disk of 2 MB, whose trash has the data of other claims. */
+
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import { needsSpace } from "../../src/agent/disk/disk-pressure.ts";
+import { restorePaths } from "../../src/capabilities/backups/linux/backup-groups.ts";
 import { VolumeArchives } from "../../src/capabilities/volumes/board/archives/volume-archives.ts";
 import { cloneVolumeOnce } from "../../src/capabilities/volumes/board/clone-volume.ts";
 import { ClaimFiles } from "../../src/capabilities/volumes/contract/files/claim-files.ts";
@@ -12,6 +14,7 @@ import { makeSpaceForCopies } from "../../src/capabilities/volumes/linux/copy-wo
 import { filesSocketOpener } from "../../src/capabilities/volumes/linux/files/client-ends.ts";
 import { MetricRegistry } from "../../src/lib/metrics.ts";
 import { tarArchiver } from "../../src/platform/host/volumes/tar-archiver.ts";
+import type { Loose } from "../support/apiserver/test-api.ts";
 import { TestHttps } from "../support/apiserver/test-https.ts";
 import { volumeName } from "../support/capabilities/volumes/board/volume-bench.ts";
 import { laterClock } from "../support/capabilities/volumes/linux/copier/copy-fixture.ts";
@@ -193,4 +196,12 @@ it("a namespace that deletes claim after claim pushes out its own data, not the 
     await putInTrash("shop", 300 * kB);
     expect(await listAfterDiskCheck()).toContain("blog");
   }
+});
+
+it("the restore of a host path is refused beside a namespace's only data", async () => {
+  await putInTrash("blog", 600 * kB);
+  const chosen = { path: join(bench.disk, "folder"), root: "/", snapshot: "0", bytes: 1_700 * kB, isUsed: false };
+  const job = { type: "restorePaths", paths: [chosen], aside: 1 };
+  await expect(restorePaths({} as Loose, job as Loose, { directories } as Loose, signal)).rejects.toThrow(refusal);
+  expect(await listAfterDiskCheck()).toEqual(["blog"]);
 });

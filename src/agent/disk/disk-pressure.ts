@@ -1,6 +1,7 @@
 /**
  * Decides when a disk of the board is too full, and when it has enough space again. Uses a kubelet's thresholds. Pure.
  */
+import { defaultUpkeep, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import type { DiskSpace } from "../ports/machine.ts";
 
 export interface Marks {
@@ -13,7 +14,11 @@ export interface Marks {
   readonly percentEnough: number;
 }
 
-const imageMarksDefault: Marks = { percentMin: 15, percentEnough: 20 };
+export function toImageMarks({ highPercent, lowPercent }: UpkeepSettings["imageGc"]): Marks {
+  return { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent };
+}
+
+const imageMarksDefault = toImageMarks(defaultUpkeep.imageGc);
 export const dataMarks: Marks = { percentMin: 10, percentEnough: 15 };
 
 export interface DiskSpaces {

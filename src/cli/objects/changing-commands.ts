@@ -25,7 +25,11 @@ export function addChangingCommands(
   program: Command,
   open: Open,
   input: InputFormat,
-  { applyStep: step, applications }: Pick<CliExtension, "applyStep" | "applications">,
+  {
+    applyStep: step,
+    applications,
+    beforeDeletion,
+  }: Pick<CliExtension, "applyStep" | "applications" | "beforeDeletion">,
 ): void {
   addManifestOptions(program.command("apply").description(`create or update objects from ${input.files}`), input)
     .addOption(dryRunOption())
@@ -92,10 +96,14 @@ export function addChangingCommands(
       const { objects, ignoreNotFound } = hasFiles
         ? await input.toDelete(session, { ...flags, filename })
         : { objects: [], ignoreNotFound: false };
-      await (await import("./delete-command.ts")).deleteObjects(session, words, objects, {
-        ...flags,
-        ...(ignoreNotFound && { ignoreNotFound }),
-      });
+      const { deleteObjects } = await import("./delete-command.ts");
+      await deleteObjects(
+        session,
+        words,
+        objects,
+        { ...flags, ...(ignoreNotFound && { ignoreNotFound }) },
+        beforeDeletion,
+      );
     });
   for (const [word, mark] of [
     ["label", "labels"],

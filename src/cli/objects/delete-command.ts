@@ -1,9 +1,11 @@
 /** `bramble delete`: by name, by selector or by manifest, waiting until the objects are gone. */
 
+import { groupOf } from "../../api/api-path.ts";
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { poll } from "../../lib/poll.ts";
+import type { CliExtension } from "../command-set.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
@@ -34,11 +36,16 @@ export async function deleteObjects(
   words: readonly string[],
   manifests: readonly PlainObject[],
   flags: DeleteFlags,
+  beforeDeletion?: CliExtension["beforeDeletion"],
 ): Promise<void> {
   const targets = [
     ...targetsOfManifests(session, manifests),
     ...(words.length > 0 ? await targetsOfArguments(session, words, flags) : []),
   ];
+  const places = targets
+    .filter(({ kind }) => kind.group === groupOf(kind.plural))
+    .map(({ kind, name, namespace }) => ({ resource: kind.plural, name, namespace }));
+  if (!flags.dryRun) await beforeDeletion?.(session, places);
   const deleted: (DeletionTarget & { readonly uid: string | undefined })[] = [];
   for (const target of targets) {
     const uid = await deleteOne(session, target, flags);

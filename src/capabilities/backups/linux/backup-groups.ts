@@ -8,7 +8,7 @@ import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { writableHostPath } from "../../volumes/contract/host-paths.ts";
-import type { DataToPause, VolumeAccess } from "../../volumes/contract/volume-access.ts";
+import { type DataToPause, NoSpaceError, type VolumeAccess } from "../../volumes/contract/volume-access.ts";
 import { BackupError, type GroupMember, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
 import { readPositionText, requireVolumeDirectory } from "./backup-volumes.ts";
 import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./restic/board-paths.ts";
@@ -81,8 +81,9 @@ export function restorePaths(
           `${dirname(place)} does not exist on the board: mount the disk, or create it`,
         );
       await removeStagingDirectory(found);
-      const shortage = await directories.makeSpace(dirname(place), chosen.bytes);
-      if (shortage !== undefined) throw new BackupError("DiskFull", shortage);
+      await (await directories.spaceFor(place)).make(chosen.bytes).catch((thrown: unknown) => {
+        throw thrown instanceof NoSpaceError ? new BackupError("DiskFull", thrown.message) : thrown;
+      });
       await mkdir(place, 0o700);
       clearing.defer(() => removeStagingDirectory(found));
       arrived.push({ chosen, fetched: await fetchVolume(restic, chosen.snapshot, place, { mayBeFile: true }) });

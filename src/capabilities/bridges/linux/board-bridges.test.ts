@@ -1,4 +1,5 @@
 /** A board's bridges with real brokers and queues, as the board's pods come and go. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +7,8 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { PacketClient } from "../../../../test/support/capabilities/bridges/linux/broker/packet-client.ts";
 import { eventually } from "../../../../test/support/lib/eventually.ts";
 import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { freeSpaceOf } from "../../../agent/disk/free-space.ts";
+import { defaultUpkeep } from "../../../api/rules/node-pressure/upkeep-settings.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { VolumeDirectories } from "../../volumes/board/volume-directories.ts";
@@ -42,6 +45,7 @@ async function startBoard() {
   const trash = new VolumeDirectories({
     volumesDirectory,
     calls: boardDiskCalls,
+    freeSpace: freeSpaceOf(defaultUpkeep),
     random: seededRandom(1),
     clock,
     volumes: () => [],
@@ -50,6 +54,7 @@ async function startBoard() {
   const view = { list: () => orders, node: () => node, secret: () => undefined };
   const options = {
     node: "b1",
+    upkeep: defaultUpkeep,
     clock,
     log: silentLogger,
     health: { set() {} },

@@ -1,5 +1,8 @@
 /** Joins a bridge's queues on the disk with its connection to the destination. */
+
 import { join } from "node:path";
+import { type FreeSpace, freeSpaceOf } from "../../../agent/disk/free-space.ts";
+import { defaultUpkeep } from "../../../api/rules/node-pressure/upkeep-settings.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import type { Logger } from "../../../lib/logger.ts";
@@ -35,6 +38,8 @@ export interface ForwarderOptions {
   readonly bridge: string;
   readonly settings: ForwarderSettings;
   readonly isMetered: boolean;
+  /** A large backlog stays above the board's limits, so that it costs no image, trash or pod. */
+  readonly freeSpace?: Pick<FreeSpace, "floorBytes">;
   readonly clock: Clock;
   /** Returns the time, or undefined while the board's clock may be wrong. */
   readonly certainMs: () => number | undefined;
@@ -44,9 +49,6 @@ export interface ForwarderOptions {
   /** Publishes a command to the pods. Returns whether any subscription has matched. */
   readonly deliver: (message: BridgeMessage) => boolean;
 }
-
-/** A large backlog leaves this part of the disk free. Below 10 %, the board takes no new pods; below 5 %, it evicts pods. */
-const reservedDiskShare = 0.15;
 
 /** Refusals and disk errors are noted where they occur, with their details. */
 const dropTexts: Partial<Record<DropReason, string>> = {
@@ -215,7 +217,9 @@ class DiskForwarder implements Forwarder {
     const disk = await this.#ports.openDisk(join(directory, "backlog"));
     const parkedDisk = await this.#ports.openDisk(join(directory, "parked"));
     const shared = {
-      reservedBytes: (await this.#ports.measureDiskBytes(directory)) * reservedDiskShare,
+      reservedBytes: (this.#options.freeSpace ?? freeSpaceOf(defaultUpkeep)).floorBytes(
+        await this.#ports.measureDiskBytes(directory),
+      ),
       keep: this.#settings.keep,
       clock,
       arrivals: this.#arrivals,

@@ -1,5 +1,7 @@
 /** One bridge that runs on this board, with the board's pods, Services and events. */
+
 import { networkInterfaces } from "node:os";
+import { freeSpaceOf } from "../../../agent/disk/free-space.ts";
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
@@ -44,6 +46,7 @@ export class ServedBridge implements RunningBridge {
       bootId: context.agent.context.board().bootId,
       bridge,
       settings: served.#settings,
+      freeSpace: freeSpaceOf(context.upkeep),
       isMetered: board.telemetry.metered,
       certainMs: () => board.time.certainMs,
       log: log.with({ room: "bridges", bridge }),

@@ -4,6 +4,7 @@ import {
   claimDriverService,
   nameResolutionFeed,
   podsService,
+  streamServersList,
   volumeUseService,
 } from "../../../agent/agent-services.ts";
 import type { PodNetwork } from "../../../agent/ports/network.ts";
@@ -48,6 +49,7 @@ export function simulatedPodsPart(runtime: Runtime, system: ConfinedSystem): Boa
       extensions: agentExtensionList,
       claims: claimDriverService,
       volumeUse: volumeUseService,
+      streams: streamServersList,
       nameResolution: nameResolutionFeed,
       unreachable: unreachableFeed,
     },
@@ -64,7 +66,12 @@ export function simulatedPodsPart(runtime: Runtime, system: ConfinedSystem): Boa
         network,
         mounts: system.mounts,
         directoryUse: system.directoryUse,
-        streams: { carrier: link, servers, dialler: { dial: refuse("connect to a port") }, meter: meterOf(gauge) },
+        streams: {
+          carrier: link,
+          servers: Object.assign({}, ...services.streams, servers),
+          dialler: { dial: refuse("connect to a port") },
+          meter: meterOf(gauge),
+        },
         extensions: [...services.extensions, () => usage, () => simulatedPodsExtension],
         manifests: [],
         whenLinkOpens: Promise.resolve(),

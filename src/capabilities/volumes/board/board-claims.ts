@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type { BoardContext } from "../../../agent/board-context.ts";
+import { freeSpaceOf } from "../../../agent/disk/free-space.ts";
 import { label, observePod } from "../../../agent/pod/observed-pod.ts";
 import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
@@ -81,6 +82,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     this.directories = new VolumeDirectories({
       volumesDirectory: join(ports.dataDir, "volumes"),
       calls: ports.calls,
+      freeSpace: freeSpaceOf(board.upkeep),
       clock,
       random,
       volumes: () => desired.slice.value.view.persistentVolumes,

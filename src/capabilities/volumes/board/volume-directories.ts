@@ -5,6 +5,7 @@
 
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { type FreeSpace, isBelowFreeSpaceReserve } from "../../../agent/disk/free-space.ts";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { listDirectory, pathExists } from "../../../agent/volumes/path-exists.ts";
@@ -29,7 +30,7 @@ import { KnownDisks } from "./known-disks.ts";
 import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
 import { DataPositions } from "./positions/data-positions.ts";
 import { createPositionFiles } from "./positions/position-files.ts";
-import { isBelowFreeSpaceReserve, type TrashEntry } from "./trash/plan.ts";
+import type { TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
 import type { VolumeSpace } from "./trash/volume-space.ts";
 import { markerPrefix, readMarker, readValidMarker, type VolumeMarker } from "./volume-marker.ts";
@@ -38,6 +39,7 @@ export interface VolumeDirectoriesOptions {
   /** The default parent of volume directories: `<data directory>/volumes`. */
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
+  readonly freeSpace: FreeSpace;
   readonly clock: Clock;
   readonly random: Random;
   /** Returns the PersistentVolumes in this board's desired state. */
@@ -63,6 +65,7 @@ export type DirectoryState = "present" | "new" | "missing" | "ordered";
 export class VolumeDirectories implements DirectoryAccess {
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
+  readonly freeSpace: FreeSpace;
   readonly trash: Trash;
   readonly disks: KnownDisks;
   readonly positions: DataPositions;
@@ -73,7 +76,9 @@ export class VolumeDirectories implements DirectoryAccess {
   /** One lock per volume directory. A replacement has two steps, and no caller may see the state between them. */
   readonly #turns = new KeyedMutex();
 
-  constructor({ volumesDirectory, calls, clock, random, volumes, openKeptData, onError }: VolumeDirectoriesOptions) {
+  constructor(options: VolumeDirectoriesOptions) {
+    const { volumesDirectory, calls, clock, random, volumes, openKeptData, onError } = options;
+    this.freeSpace = options.freeSpace;
     this.volumesDirectory = volumesDirectory;
     this.calls = calls;
     this.#clock = clock;
@@ -235,6 +240,10 @@ export class VolumeDirectories implements DirectoryAccess {
     this.changes.send({ type: "changed" });
   }
 
+  /**
+   * Empties the trash until `bytes` fit on the disk of `path`. If they still do not fit, returns the reason. It takes any
+   * namespace's data, so whatever a user can order needs `spaceFor`.
+   */
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const before = await this.calls.space(path);
     const isShort = (space: DiskSpace) => isBelowFreeSpaceReserve(space, bytes);
@@ -249,7 +258,8 @@ export class VolumeDirectories implements DirectoryAccess {
   async spaceFor(directory: string, file?: string): Promise<VolumeSpace> {
     const { VolumeSpace } = await import("./trash/volume-space.ts");
     const namespace = this.#findVolume(directory)?.spec.claimRef?.namespace;
-    return new VolumeSpace({ trash: this.trash, calls: this.calls, clock: this.#clock, directory, namespace, file });
+    const { trash, calls, freeSpace } = this;
+    return new VolumeSpace({ trash, calls, freeSpace, clock: this.#clock, directory, namespace, file });
   }
 
   #findVolume(directory: string): PersistentVolume | undefined {

@@ -1,4 +1,5 @@
 /** What the commands of `bramble volume files` do and print. */
+
 import { basename } from "node:path";
 import { apiPath } from "../../../api/api-path.ts";
 import { shortDuration } from "../../../api/printing.ts";
@@ -18,6 +19,7 @@ import type { ClaimName } from "../contract/claim-groups.ts";
 import { ClaimFiles } from "../contract/files/claim-files.ts";
 import type { FileEntry, FileNoteOf } from "../contract/files/file-messages.ts";
 import { parseFilePath, pathText, plainNameText } from "../contract/files/file-path.ts";
+import { listDataOfFiles, warnOfFullTrash } from "../contract/trash-space.ts";
 import type { Download, VolumeActions } from "./volume-actions.ts";
 
 export interface FilesSession {
@@ -25,6 +27,8 @@ export interface FilesSession {
   readonly io: CliContext;
   readonly actions: VolumeActions;
   readonly signal: AbortSignal;
+  /** Call this before a file goes to the trash. */
+  warnOfFullTrash(): Promise<void>;
 }
 
 export async function openFilesSession(
@@ -36,7 +40,16 @@ export async function openFilesSession(
 ): Promise<FilesSession> {
   const typed = { namespace: session.namespace ?? "default", name };
   const claim = await chooseClaim(session.request, typed, flags.namespace === undefined);
-  return { files: new ClaimFiles(await actions.connectToFiles(flags, signal), claim), io: session.io, actions, signal };
+  return {
+    files: new ClaimFiles(await actions.connectToFiles(flags, signal), claim),
+    io: session.io,
+    actions,
+    signal,
+    async warnOfFullTrash() {
+      await warnOfFullTrash(session, await listDataOfFiles(session, claim));
+      signal.throwIfAborted();
+    },
+  };
 }
 
 export async function listFiles(
@@ -101,6 +114,7 @@ export async function putFile(on: FilesSession, file: string, target: string, ve
   const isFolder = target.endsWith("/") || (await files.list(target).catch(() => undefined))?.entry.kind === "folder";
   if (isFolder && file === "-") throw new UsageError("standard input has no name: give the file's path in the claim");
   const path = isFolder ? `${target}/${plainNameText(basename(file))}` : target;
+  if ((await files.list(path).catch(() => undefined)) !== undefined) await on.warnOfFullTrash();
   const { content, ...facts } = await actions.openUpload(file, signal);
   const bar = new ProgressBar(io);
   async function* withProgress(): AsyncGenerator<Uint8Array> {
@@ -116,6 +130,7 @@ export async function putFile(on: FilesSession, file: string, target: string, ve
 }
 
 export async function removeFile(on: FilesSession, path: string, isRecursive: boolean): Promise<void> {
+  await on.warnOfFullTrash();
   reportChange(on, await on.files.remove(path, isRecursive), "is removed", "It");
 }
 

@@ -53,11 +53,7 @@ export interface DirectoryAccess {
   directoryOf(place: VolumePlace): string | undefined;
   /** Prepares the directory for reading or replacing. Returns false if its disk is missing; rejects if it hangs. */
   open(directory: string): Promise<boolean>;
-  /**
-   * Empties the trash until `bytes` fit on the disk of `path`. If they still do not fit, returns the reason. It takes any
-   * namespace's data, so whatever a user can order needs `spaceFor`.
-   */
-  makeSpace(path: string, bytes: number): Promise<string | undefined>;
+  /** For a directory that is no volume's, all data in the trash counts as another namespace's. */
   spaceFor(directory: string): Promise<ArrivalSpace>;
   /** Moves a directory to the trash. Does nothing if it is gone. */
   moveToTrash(path: string, reason: TrashReason): Promise<void>;

@@ -5,6 +5,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "../../../api/kinds/references.ts";
 import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { findGroup } from "../../../api/rules/applications/application-ref.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 
 /**
@@ -19,6 +20,8 @@ const claimMetadataSchema = z.object({
   annotations: texts.optional(),
   dataSource: typedLocalObjectReferenceSchema.optional(),
   dataSourceRef: typedObjectReferenceSchema.optional(),
+  /** The name of the application with which the claim was deleted. */
+  application: z.string().optional(),
 });
 const claimMetadata = defineJsonAnnotation(claimMetadataAnnotation, claimMetadataSchema);
 
@@ -49,17 +52,34 @@ export function buildVolumeOrigin({ metadata, spec }: PersistentVolume): VolumeO
   };
 }
 
+/** Names the application of trashed data, if that is known. */
+export function findApplicationOfOrigin(origin: VolumeOrigin | undefined): string | undefined {
+  return origin && (findGroup(origin)?.name ?? origin.application);
+}
+
+/** Returns the annotation by which the volume's data names its application in the trash. */
+export function noteApplication(volume: PersistentVolume, application: string): Record<string, string> {
+  return claimMetadata.entry({ ...claimMetadata.read(volume).value, application });
+}
+
 /** The length limit for saved claim metadata, which the Node stores for each directory in the trash. */
 const metadataLengthMax = 2_000;
 const sourceLengthMax = 800;
-/** These annotations describe one binding or one manifest, and would be wrong on another claim. */
-const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
+
+/** Whether the annotation describes one binding or one manifest, and would be wrong on another claim. */
+export function isBoundAnnotation(key: string): boolean {
+  return /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//.test(key) || key === holdAnnotation;
+}
 
 /** Builds the value of `claimMetadataAnnotation`, if there is any. Past the limit, long values are left out. */
-export function serializeClaimMetadata({ metadata, spec }: PersistentVolumeClaim): string | undefined {
+export function serializeClaimMetadata(
+  { metadata, spec }: PersistentVolumeClaim,
+  volume?: PersistentVolume,
+): string | undefined {
+  const application = volume && claimMetadata.read(volume).value?.application;
   const labels = Object.entries(metadata.labels ?? {}).map((entry) => ({ entry, isLabel: true }));
   const annotations = Object.entries(metadata.annotations ?? {})
-    .filter(([key]) => !boundAnnotation.test(key) && key !== holdAnnotation)
+    .filter(([key]) => !isBoundAnnotation(key))
     .map((entry) => ({ entry, isLabel: false }));
   const lengthOf = ({ entry }: (typeof labels)[number]) => JSON.stringify(entry).length;
   let length = 0;
@@ -74,6 +94,7 @@ export function serializeClaimMetadata({ metadata, spec }: PersistentVolumeClaim
   const { dataSource, dataSourceRef } = spec;
   const source = { dataSource, dataSourceRef };
   const keepsSource = (dataSource ?? dataSourceRef) !== undefined && JSON.stringify(source).length <= sourceLengthMax;
-  if (recorded.length === 0 && !keepsSource) return undefined;
-  return claimMetadata.text({ labels: recordOf(true), annotations: recordOf(false), ...(keepsSource && source) });
+  if (recorded.length === 0 && !keepsSource && application === undefined) return undefined;
+  const known = { labels: recordOf(true), annotations: recordOf(false), application };
+  return claimMetadata.text({ ...known, ...(keepsSource && source) });
 }

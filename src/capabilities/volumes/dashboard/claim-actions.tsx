@@ -1,14 +1,17 @@
 /** Edit and Delete for a claim. Delete says what happens to the data. */
+
 import { apiPath } from "../../../api/api-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
+import { openRequestSession } from "../../../dashboard/link/request-session.ts";
 import { ObjectActions } from "../../../dashboard/parts/object-actions.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import type { ClaimState } from "../../../dashboard/state/fleet-state.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { listDataOfDeletedClaim, listFullTrashWarnings } from "../contract/trash-space.ts";
 import { describeDataFate } from "./data-fate.ts";
 
 export function ClaimActions({ claim }: { readonly claim: ClaimState }) {
@@ -35,6 +38,8 @@ async function describeDeletion(api: KubeApi, { namespace, name, volume }: Claim
   const found = await api
     .send({ method: "GET", path: apiPath({ resource: "persistentvolumes", name: volume }) })
     .catch(ignoreStatus(httpStatus.notFound, httpStatus.forbidden));
-  const fate = describeDataFate(found as PersistentVolume | undefined);
+  const stored = found as PersistentVolume | undefined;
+  const warnings = await listFullTrashWarnings(openRequestSession(api), stored ? listDataOfDeletedClaim(stored) : []);
+  const fate = [describeDataFate(stored), ...warnings.map((warning) => `But ${warning}.`)].join(" ");
   return `${fate} Its backups stay. An application that needs the claim cannot start.`;
 }

@@ -1,12 +1,15 @@
 /** The retained volumes whose claims were deleted. Each needs attention until somebody gives it up. */
+
 import { useSignal } from "@preact/signals";
 import { apiPath } from "../../../api/api-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
+import { openRequestSession } from "../../../dashboard/link/request-session.ts";
 import { ActionButton } from "../../../dashboard/parts/actions.tsx";
 import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { boards, session } from "../../../dashboard/store.ts";
+import { listDataOfVolume, listFullTrashWarnings } from "../contract/trash-space.ts";
 import { describeTrashing } from "./data-fate.ts";
 
 const resource = "persistentvolumes";
@@ -52,6 +55,10 @@ function Entry({ volume, onDeleted }: { readonly volume: PersistentVolume; reado
     onDeleted();
   };
   const text = isOnBoard ? describeTrashing(volume) : "The fleet forgets the volume, and removes no files.";
+  const plan = async (api: KubeApi) => {
+    const warnings = await listFullTrashWarnings(openRequestSession(api), isOnBoard ? listDataOfVolume(volume) : []);
+    return { run, done: `${name} is deleted.`, confirm: { title: `Delete ${name}?`, text, warnings } };
+  };
   return (
     <li>
       <span>
@@ -66,9 +73,7 @@ function Entry({ volume, onDeleted }: { readonly volume: PersistentVolume; reado
           isDestructive
           isInRow
           action={{ verb: isOnBoard ? "patch" : "delete", group: "", resource, name }}
-          run={run}
-          done={`${name} is deleted.`}
-          confirm={{ title: `Delete ${name}?`, text }}
+          plan={plan}
         />
       </span>
     </li>

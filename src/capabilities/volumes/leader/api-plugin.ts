@@ -7,6 +7,7 @@ import { localClassName } from "../../../api/rules/volumes/storage-class-name.ts
 import { localProvisioner } from "../../../api/volume-names.ts";
 import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
 import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
+import { trashSpaceSchema } from "../contract/trash-space.ts";
 import { readTrashTimeAnnotation, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
 import { asideOfAnnotation } from "../contract/volume-names.ts";
@@ -61,6 +62,7 @@ export const volumesApiPlugin: ApiPlugin = {
     buildLocalStorageClass(copiedClassName, { [copiesAnnotation]: "1" }),
   ],
   streams: [{ prefix: volumesPath, rights: transferRights, open: openArchiveTransfer }, filesStream],
+  boardQueries: { "/trash-space": { request: { type: "trashSpace" }, answer: trashSpaceSchema, answerMsMax: 5_000 } },
   shareRoutes: volumeShareRoutes,
 };
 

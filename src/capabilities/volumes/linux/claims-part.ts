@@ -8,7 +8,7 @@ import {
   volumeUseService,
 } from "../../../agent/agent-services.ts";
 import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
-import type { StreamServers } from "../../../agent/streams/stream-servers.ts";
+import { type StreamServers, textServer } from "../../../agent/streams/stream-servers.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -106,6 +106,9 @@ export function createClaimsPart(system: ClaimsSystem): BoardPart {
             isHere: (volume) => view().persistentVolume(volume)?.metadata.labels?.[boardLabel] === node,
           }),
           volumeFiles,
+          trashSpace: textServer(async () =>
+            JSON.stringify(await (await import("../board/trash/trash-news.ts")).readTrashSpace(directories)),
+          ),
         },
         measure: () => gauge.readUsage(),
         stop() {},

@@ -13,7 +13,6 @@ import { toOneLine } from "../../../../lib/one-line.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { incomingPrefix, keptPrefix } from "../../contract/directory-names.ts";
 import type { WhilePaused } from "../../contract/volume-access.ts";
-import { trashSpaceBytes } from "../trash/plan.ts";
 import type { KeptDataOptions, LocalCopier, OwnVolume } from "./ports.ts";
 
 const retryMs = 120_000;
@@ -162,8 +161,8 @@ export class UpdateCopies {
 
   /** Without that space, the trash would remove the kept data as soon as its trial ends. */
   async #requireSpace(place: string, bytes: number): Promise<void> {
-    const { calls } = this.#options.directories;
-    if (trashSpaceBytes(await calls.space(dirname(place))) > Math.max(0, bytes)) return;
+    const { calls, freeSpace } = this.#options.directories;
+    if (freeSpace.willStay(await calls.space(dirname(place)), bytes)) return;
     await this.#options.directories.removeIncoming(place);
     // Without figures, which would change the Node with each attempt.
     throw new Error("its disk has no room for a second copy of the volume");

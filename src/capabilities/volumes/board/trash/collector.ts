@@ -1,9 +1,10 @@
 /** Empties the trash: when a directory expires, when a user asks for it, and when a disk needs space. */
+import { isBelowFreeSpaceReserve } from "../../../../agent/disk/free-space.ts";
 import { type Clock, msUntilNextInterval, pulseMs } from "../../../../lib/clock.ts";
 import type { Logger } from "../../../../lib/logger.ts";
 import type { Part } from "../../../../lib/parts/part-loop.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
-import { isBelowFreeSpaceReserve, isExpired, isSaveDue } from "./plan.ts";
+import { isExpired, isSaveDue } from "./plan.ts";
 
 const checkMs = 2 * pulseMs;
 

@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
-import { chooseForRemoval, chooseReportedSpace, isBelowFreeSpaceReserve, type TrashEntry } from "./plan.ts";
+import { freeSpaceOf, isBelowFreeSpaceReserve } from "../../../../agent/disk/free-space.ts";
+import { defaultUpkeep } from "../../../../api/rules/node-pressure/upkeep-settings.ts";
+import { chooseForRemoval, chooseReportedSpace, chooseSetForRemoval, type TrashEntry } from "./plan.ts";
 
 /** A disk of 100,000 bytes, whose reserve is 10,000. */
 const diskWith = (freeBytes: number) => ({ sizeBytes: 100_000, freeBytes });
@@ -42,5 +44,16 @@ it.each<[string, number, number | undefined, number | undefined]>([
   ["no space above 85 %", 14_000, 8_192, 0],
   ["no space until there clearly is some", 16_000, 0, 0],
 ])("a board with volumes of 20,000 bytes reports %s", (_, free, before, expected) => {
-  expect(chooseReportedSpace(diskWith(free), 20_000, before)).toBe(expected);
+  expect(chooseReportedSpace(freeSpaceOf(defaultUpkeep), diskWith(free), 20_000, before)).toBe(expected);
+});
+
+it("the trash makes space by whole applications, and tells two deletions of one apart", () => {
+  const of = (application: string, claim: string, bytes: number, number: number): TrashEntry => {
+    const entry = entryOf(bytes, number);
+    return { ...entry, note: { ...entry.note, origin: { namespace: "default", claim, application } } };
+  };
+  const shop = [of("shop", "db", 2_000, 1), of("shop", "uploads", 5, 3)];
+  const others = [of("wiki", "pages", 5, 2), of("shop", "db", 5, 4), of("shop", "uploads", 5, 5)];
+  const shortage = { space: diskWith(8_000), isShort: isBelowFreeSpaceReserve, bytes: 0 };
+  expect(chooseSetForRemoval([...shop, ...others], shortage, 0)).toEqual(shop);
 });

@@ -1,10 +1,12 @@
 /** Decides which directories are removed from the trash, and in which order. Pure. */
 
 import { z } from "zod";
+import type { FreeSpace } from "../../../../agent/disk/free-space.ts";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import { trashedFilePrefix } from "../../contract/directory-names.ts";
 import { comparePositions } from "../../contract/position.ts";
 import { sortByPenalties } from "../../contract/suited-boards.ts";
+import { findApplicationOfOrigin } from "../../contract/volume-origin.ts";
 import { isRedundantData, trashedSchema } from "../../contract/volume-report.ts";
 
 /** The metadata file that is stored beside each directory in the trash. */
@@ -117,6 +119,51 @@ export function chooseForRemoval(
   );
 }
 
+/** The claims of one deletion reach the trash within this time, even if a pod is slow to end. */
+const deletionMsMax = 3_600_000;
+
+/**
+ * Groups the entries that are of use only together: the claims that were deleted with one application, or kept for one
+ * update. Every other entry is alone.
+ */
+export function groupByApplication(entries: readonly TrashEntry[], monotonicMs: number): TrashEntry[][] {
+  const keyOf = (entry: TrashEntry) => {
+    const { origin, reason, isCopy = false, update } = entry.note;
+    const owner = update ?? (reason === "deleted" ? findApplicationOfOrigin(origin) : undefined);
+    if (owner === undefined || isTrashedFile(entry.note) || !isOnlyData(entry, monotonicMs)) return entry.id;
+    return `${origin?.namespace} ${owner} ${isCopy}`;
+  };
+  const sets: TrashEntry[][] = [];
+  const oldestFirst = entries.toSorted((one, other) => one.note.number - other.note.number);
+  for (const alike of Map.groupBy(oldestFirst, keyOf).values()) {
+    let set: TrashEntry[] = [];
+    for (const entry of alike) {
+      const isOfLaterDeletion = (earlier: TrashEntry) =>
+        earlier.note.origin?.claim === entry.note.origin?.claim ||
+        timeInTrashMs(earlier, monotonicMs) - timeInTrashMs(entry, monotonicMs) > deletionMsMax;
+      if (set.some(isOfLaterDeletion)) set = [];
+      if (set.length === 0) sets.push(set);
+      set.push(entry);
+    }
+  }
+  return sets;
+}
+
+/** Like `chooseForRemoval`, but chooses among whole applications, so that no half of one stays. */
+export function chooseSetForRemoval(
+  entries: readonly TrashEntry[],
+  shortage: Shortage,
+  monotonicMs: number,
+): readonly TrashEntry[] {
+  const sets = new Map<TrashEntry, readonly TrashEntry[]>();
+  for (const set of groupByApplication(entries, monotonicMs)) {
+    const last = set.at(-1);
+    if (last !== undefined) sets.set({ ...last, note: { ...last.note, bytes: sizeOfAll(set) } }, set);
+  }
+  const chosen = chooseForRemoval([...sets.keys()], shortage, monotonicMs);
+  return (chosen && sets.get(chosen)) ?? [];
+}
+
 /** Takes entries in their order until the shortage ends, and spares those that are not needed for that after all. */
 function findFirstNeeded(
   sorted: readonly TrashEntry[],
@@ -137,7 +184,7 @@ function findFirstNeeded(
 const bytesPerInodeMin = 16;
 
 export function spaceWithout(removed: readonly TrashEntry[], space: DiskSpace): DiskSpace {
-  const bytes = removed.reduce((sum, entry) => sum + sizeOf(entry), 0);
+  const bytes = sizeOfAll(removed);
   const { inodes } = space;
   return {
     ...space,
@@ -151,18 +198,8 @@ export function sizeOf({ note }: TrashEntry): number {
   return note.bytes ?? Number.POSITIVE_INFINITY;
 }
 
-/** The trash leaves this much of a disk free, for programs that write faster than the trash is checked. */
-const reserve = { share: 0.1, bytesMax: 10e9 };
-
-export function reserveBytesOf({ sizeBytes }: DiskSpace): number {
-  return Math.min(reserve.share * sizeBytes, reserve.bytesMax);
-}
-
-/** Whether the disk lacks its reserve of bytes or of inodes, once `bytes` more are on it. */
-export function isBelowFreeSpaceReserve(space: DiskSpace, bytes = 0): boolean {
-  const { freeBytes, inodes } = space;
-  const lacksInodes = inodes !== undefined && inodes.free < reserve.share * inodes.total;
-  return lacksInodes || freeBytes - bytes < reserveBytesOf(space);
+export function sizeOfAll(entries: readonly TrashEntry[]): number {
+  return entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
 }
 
 /** Whether `bytes` would fit after removing these entries. */
@@ -170,24 +207,17 @@ export function wouldFitAfterEmptying(bytes: number, space: DiskSpace, entries: 
   return spaceWithout(entries, space).freeBytes >= bytes;
 }
 
-/** Below this free share, the board's checks of its disks may empty the trash. */
-export const freeShareMin = 0.15;
-
-/** How many bytes can be written before the trash makes way. */
-export function trashSpaceBytes(space: DiskSpace): number {
-  return isBelowFreeSpaceReserve(space) ? 0 : Math.max(0, space.freeBytes - freeShareMin * space.sizeBytes);
-}
-
 /**
  * The space that the board reports; undefined while the disk could take all its volumes a second time. It is rounded down,
  * and `before` stays while it is about right, because each change is a write on the voters.
  */
 export function chooseReportedSpace(
+  freeSpace: FreeSpace,
   space: DiskSpace,
   claimedBytes: number,
   before: number | undefined,
 ): number | undefined {
-  const spareBytes = trashSpaceBytes(space);
+  const spareBytes = freeSpace.spareBytes(space);
   const roundingBytes = 0.02 * space.sizeBytes;
   if (before !== undefined && before <= spareBytes && spareBytes < Math.max(4 * before, roundingBytes)) return before;
   if (spareBytes > Math.max(claimedBytes, roundingBytes)) return undefined;

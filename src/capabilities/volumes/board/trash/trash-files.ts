@@ -12,7 +12,6 @@ import { incomingPrefix, recycledPrefix } from "../../contract/directory-names.t
 import { trashRetentionMs } from "../../contract/trash-time.ts";
 import { buildVolumeOrigin } from "../../contract/volume-origin.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
-import { trashSpaceBytes } from "./plan.ts";
 
 export interface TrashFilesContext {
   readonly directories: VolumeDirectories;
@@ -76,9 +75,9 @@ async function copyIfItFits(
   collected: string,
   { directories, archiver }: TrashFilesContext,
 ): Promise<boolean> {
-  const { calls, volumesDirectory } = directories;
+  const { calls, freeSpace, volumesDirectory } = directories;
   if (archiver === undefined) return false;
-  if ((await archiver.sizeOf(path)) >= trashSpaceBytes(await calls.space(volumesDirectory))) return false;
+  if (!freeSpace.willStay(await calls.space(volumesDirectory), await archiver.sizeOf(path))) return false;
   const incoming = join(volumesDirectory, incomingPrefix + basename(collected));
   const { signal } = new AbortController();
   try {

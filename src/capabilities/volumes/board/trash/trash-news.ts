@@ -1,7 +1,10 @@
 /** The parts of the board's report by which commands warn of a full trash, and explain an entry that is gone. */
+
 import { dirname } from "node:path";
+import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import { storageBytes } from "../../../../api/rules/volumes/matching-volume.ts";
+import type { TrashSpace } from "../../contract/trash-space.ts";
 import { isRedundantData, type LooseDirectory, type VolumeReport } from "../../contract/volume-report.ts";
 import { findProvisionedDirectory } from "../own-directory.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
@@ -26,21 +29,15 @@ export class TrashNews {
     });
   }
 
-  /** Measures the free space of each disk. A disk that cannot be measured is left out. */
   async read(volumes: readonly PersistentVolume[]): Promise<TrashNewsReport> {
-    const { calls, disks, volumesDirectory } = this.#directories;
+    const { freeSpace, volumesDirectory } = this.#directories;
     const spaces: NonNullable<VolumeReport["room"]> = [];
-    for (const path of await disks.all()) {
-      const space = await calls
-        .requireAnswer(path)
-        .then(() => calls.space(path))
-        .catch(() => undefined);
+    for (const { path, disk, space } of await measureDisks(this.#directories)) {
       const claimedBytes = volumes
         .filter((volume) => dirname(findProvisionedDirectory(volume, volumesDirectory) ?? "") === path)
         .reduce((sum, { spec }) => sum + storageBytes(spec.capacity), 0);
-      const disk = path === volumesDirectory ? undefined : path;
       const before = this.#spaces.find((each) => each.disk === disk)?.bytes;
-      const bytes = space && chooseReportedSpace(space, claimedBytes, before);
+      const bytes = chooseReportedSpace(freeSpace, space, claimedBytes, before);
       if (bytes !== undefined) spaces.push({ disk, bytes });
     }
     this.#spaces = spaces;
@@ -52,4 +49,23 @@ export class TrashNews {
     const origin = note.origin && { namespace: note.origin.namespace, claim: note.origin.claim };
     this.#removedEarly = [{ id, name: note.name, origin }, ...this.#removedEarly].slice(0, removalsMax);
   }
+}
+
+/** Answers a command that asks just before it puts data into the trash. The stored report may be a minute old. */
+export async function readTrashSpace(directories: VolumeDirectories): Promise<TrashSpace> {
+  const measured = await measureDisks(directories);
+  return { disks: measured.map(({ disk, space }) => ({ disk, bytes: directories.freeSpace.spareBytes(space) })) };
+}
+
+/** A disk that cannot be measured is left out. */
+async function measureDisks({ calls, disks, volumesDirectory }: VolumeDirectories) {
+  const measured: { path: string; disk: string | undefined; space: DiskSpace }[] = [];
+  for (const path of await disks.all()) {
+    const space = await calls
+      .requireAnswer(path)
+      .then(() => calls.space(path))
+      .catch(() => undefined);
+    if (space !== undefined) measured.push({ path, disk: path === volumesDirectory ? undefined : path, space });
+  }
+  return measured;
 }

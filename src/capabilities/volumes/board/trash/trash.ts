@@ -21,7 +21,7 @@ import { defaultTrashMs } from "../../contract/trash-time.ts";
 import { isRedundantData } from "../../contract/volume-report.ts";
 import type { DiskCalls } from "../disk-calls.ts";
 import {
-  chooseForRemoval,
+  chooseSetForRemoval,
   isOnlyData,
   isTrashedFile,
   sizeOf,
@@ -212,7 +212,7 @@ export class Trash implements SpareSpace {
   }
 
   /**
-   * Removes directories on the file system `device` one by one, while `isShort` is true and that helps. `bytes`: the
+   * Removes directories on the file system `device` by whole applications, while `isShort` is true and that helps. `bytes`: the
    * space needed. If a directory cannot be removed, tries the others and then rejects.
    */
   removeWhile(
@@ -232,12 +232,14 @@ export class Trash implements SpareSpace {
       const failures: unknown[] = [];
       for (let space = await calls.space(disk); isShort(space); space = await calls.space(disk)) {
         const remaining = await listRemaining();
-        const entry = chooseForRemoval(remaining.filter(mayGo), { space, isShort, bytes }, clock.monotonicMs());
-        if (entry === undefined) break;
+        const set = chooseSetForRemoval(remaining.filter(mayGo), { space, isShort, bytes }, clock.monotonicMs());
+        if (set[0] === undefined) break;
         // The choice among only data depends on the sizes of all entries.
-        if (isOnlyData(entry, clock.monotonicMs()) && (await this.measureAll(remaining))) continue;
-        tried.add(entry.id);
-        await this.#removeEntry(entry.id, "space").catch((thrown: unknown) => failures.push(thrown));
+        if (isOnlyData(set[0], clock.monotonicMs()) && (await this.measureAll(remaining))) continue;
+        for (const { id } of set) {
+          tried.add(id);
+          await this.#removeEntry(id, "space").catch((thrown: unknown) => failures.push(thrown));
+        }
       }
       if (failures.length > 0) throw failures[0];
     });

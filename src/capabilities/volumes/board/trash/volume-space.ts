@@ -2,7 +2,9 @@
  * Makes space for data that arrives for one volume. Users can order that, so it takes nothing from the trash that is
  * another namespace's only data, and leaves enough free that the board's checks of its disks take none either.
  */
+
 import { basename, dirname } from "node:path";
+import { type FreeSpace, isBelowFreeSpaceReserve } from "../../../../agent/disk/free-space.ts";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import { byteText, formatMegabytes } from "../../../../lib/byte-text.ts";
 import type { Clock } from "../../../../lib/clock.ts";
@@ -10,11 +12,12 @@ import { trashedFilePrefix } from "../../contract/directory-names.ts";
 import { type ArrivalSpace, NoSpaceError } from "../../contract/volume-access.ts";
 import type { DiskCalls } from "../disk-calls.ts";
 import { endangers, hasAmpleSpace } from "./others-data.ts";
-import { isBelowFreeSpaceReserve, isOnlyData, spaceWithout, type TrashEntry } from "./plan.ts";
+import { groupByApplication, isOnlyData, spaceWithout, type TrashEntry } from "./plan.ts";
 import type { Trash } from "./trash.ts";
 
 export interface VolumeSpaceOptions {
   readonly trash: Trash;
+  readonly freeSpace: FreeSpace;
   readonly calls: DiskCalls;
   readonly clock: Clock;
   /** The volume's directory, which may not exist yet. */
@@ -35,7 +38,7 @@ export class VolumeSpace implements ArrivalSpace {
   /** Throws `NoSpaceError` if `bytes` could not be given space. Removes nothing, because they may never come. */
   async require(bytes: number): Promise<void> {
     const space = await this.#readSpace();
-    if (hasAmpleSpace(space, bytes)) return;
+    if (hasAmpleSpace(this.#options.freeSpace, space, bytes)) return;
     const { trash } = this.#options;
     await trash.measureAll(await trash.listRemovable(space.device));
     await this.#requirePossible(bytes, (entry) => this.#mayTake(entry));
@@ -43,12 +46,13 @@ export class VolumeSpace implements ArrivalSpace {
 
   async make(bytes: number, confirmNeed?: () => Promise<unknown>): Promise<void> {
     const before = await this.#readSpace();
-    if (hasAmpleSpace(before, bytes)) return;
+    if (hasAmpleSpace(this.#options.freeSpace, before, bytes)) return;
     const { trash } = this.#options;
     const mayTake = (entry: TrashEntry) => this.#mayTake(entry);
     const entries = await this.#requirePossible(bytes, mayTake);
     const ofOthers = entries.filter((entry) => !mayTake(entry));
-    const isShort = (space: DiskSpace) => isBelowFreeSpaceReserve(space, bytes) || endangers(ofOthers, space, bytes);
+    const isShort = (space: DiskSpace) =>
+      isBelowFreeSpaceReserve(space, bytes) || this.#endangers(ofOthers, space, bytes);
     if (!entries.some(mayTake) || !isShort(before)) return;
     await confirmNeed?.();
     // The trash collector reports failed removals.
@@ -62,6 +66,11 @@ export class VolumeSpace implements ArrivalSpace {
       await this.make(chunk.length);
       yield chunk;
     }
+  }
+
+  #endangers(entries: readonly TrashEntry[], space: DiskSpace, bytes: number): boolean {
+    const { freeSpace, clock } = this.#options;
+    return endangers(freeSpace, groupByApplication(entries, clock.monotonicMs()), space, bytes);
   }
 
   #readSpace(): Promise<DiskSpace> {
@@ -106,7 +115,7 @@ export class VolumeSpace implements ArrivalSpace {
       return file === undefined
         ? `the volume needs ${formatMegabytes(bytes)} MB, and this board has ${formatMegabytes(space.freeBytes)} MB free: free some space`
         : `${file} needs ${byteText(bytes)}, and the board's disk has ${byteText(space.freeBytes)} free: free some space`;
-    const isSafe = !endangers(ofOthers, space, bytes) || !endangers(ofOthers, atBest, bytes);
+    const isSafe = !this.#endangers(ofOthers, space, bytes) || !this.#endangers(ofOthers, atBest, bytes);
     if (isSafe && atBest.freeBytes >= bytes) return undefined;
     // Without names, which are not for this namespace, and without figures, which would change a report with each attempt.
     return `the board's disk is too full for ${file ?? "the volume"}, because the trash has the only data of another namespace, which would have to go: free some space, or ask an administrator, who has the right to remove that data with \`bramble volume trash empty\``;

@@ -1,5 +1,8 @@
 /** The files of a claim: the way to the chosen folder or file, that entry, and the claim's part of the trash. */
+
 import { useState } from "preact/hooks";
+import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
+import { openRequestSession } from "../../../../dashboard/link/request-session.ts";
 import { ActionButton, useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
 import { Nothing } from "../../../../dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
@@ -7,6 +10,7 @@ import { hrefOf } from "../../../../dashboard/routes.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import type { ClaimFiles } from "../../contract/files/claim-files.ts";
 import type { FileEntry } from "../../contract/files/file-messages.ts";
+import { listDataOfFiles, listFullTrashWarnings } from "../../contract/trash-space.ts";
 import { execRight, filesOf, filesRoute } from "./browser-files.ts";
 import { FileDetails } from "./file-details.tsx";
 import { FolderEntries } from "./folder-entries.tsx";
@@ -110,14 +114,11 @@ function RemoveButton({ files, names, entry: { name, kind }, onChange }: RemoveB
     return trashId && (() => files.restore(trashId).then(onChange));
   };
   const subject = kind === "folder" ? "The folder goes to the trash, with all that is in it." : "It goes to the trash.";
-  return (
-    <ActionButton
-      label="Remove"
-      isDestructive
-      action={execRight(files.claim)}
-      run={run}
-      done={`${name} is removed.`}
-      confirm={{ title: `Remove ${name}?`, text: `${subject} An application that uses it may fail.` }}
-    />
-  );
+  const plan = async (api: KubeApi) => {
+    const session = openRequestSession(api);
+    const warnings = await listFullTrashWarnings(session, await listDataOfFiles(session, files.claim));
+    const confirm = { title: `Remove ${name}?`, text: `${subject} An application that uses it may fail.`, warnings };
+    return { run, done: `${name} is removed.`, confirm };
+  };
+  return <ActionButton label="Remove" isDestructive action={execRight(files.claim)} plan={plan} />;
 }

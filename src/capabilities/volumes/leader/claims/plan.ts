@@ -73,7 +73,7 @@ export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
 /** Saves a deleted claim's metadata in its volume, so that it can be recreated, and then removes the finalizer. */
 function planClaimDeletion({ claim, volumes }: ClaimSnapshot): ClaimStep {
   const volume = volumeOfClaim(claim, (name) => volumes.get(name));
-  const text = serializeClaimMetadata(claim);
+  const text = serializeClaimMetadata(claim, volume);
   const { labels, annotations } = volume?.metadata ?? {};
   if (volume === undefined || labels?.[boardLabel] === undefined || text === annotations?.[claimMetadataAnnotation])
     return { step: "unprotect" };

@@ -1,4 +1,6 @@
+import { freeSpaceOf } from "../../../../../src/agent/disk/free-space.ts";
 import type { ClaimDriver } from "../../../../../src/agent/volumes/claim-driver.ts";
+import { defaultUpkeep } from "../../../../../src/api/rules/node-pressure/upkeep-settings.ts";
 import {
   type PersistentVolumeContext,
   requireBoundVolume,
@@ -23,6 +25,7 @@ export function testDirectories(
   return new VolumeDirectories({
     volumesDirectory,
     calls: boardDiskCalls,
+    freeSpace: freeSpaceOf(defaultUpkeep),
     clock: new VirtualClock(),
     random,
     volumes: () => [],
