@@ -1,32 +1,21 @@
-/** Orders a board to give a volume a trashed, stray or empty directory, and waits until that is done. */
+/** `bramble volume start-empty`: gives an empty directory to a volume whose data is missing. */
 
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
-import { annotate, askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
+import { annotate, list, requireReady } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
-import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { listPodsUsingClaims } from "../contract/claim-pods.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../contract/copy-report.ts";
 import { isDataBehind } from "../contract/data-instances.ts";
+import { giveClaimsDirectories } from "../contract/give-directories.ts";
 import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
-import { runOperation } from "../contract/operations/run-operation.ts";
-import {
-  beginWithAnnotation,
-  dataMissingCondition,
-  emptyStartPrefix,
-  startedEmptyAnnotation,
-} from "../contract/volume-names.ts";
-import { volumeReportOf } from "../contract/volume-report.ts";
+import { dataMissingCondition, emptyStartPrefix, startedEmptyAnnotation } from "../contract/volume-names.ts";
 import { readClaim } from "./copy-volume.ts";
-
-const beginMsMax = 180_000;
 
 export interface StartEmptyFlags {
   /** The board that gets the volume, if the volume's own board was removed. */
@@ -35,7 +24,7 @@ export interface StartEmptyFlags {
   readonly force: boolean;
 }
 
-/** `bramble volume start-empty`. Only a volume without a directory starts empty, so this never hides data. */
+/** Only a volume without a directory starts empty, so this never hides data. */
 export async function startEmpty(session: ObjectSession, name: string, flags: StartEmptyFlags): Promise<void> {
   const { io } = session;
   const claim = await readClaim(session, name);
@@ -80,62 +69,4 @@ function requireNoCopy(name: string, volume: PersistentVolume, nodes: readonly N
       `${node.metadata.name} ${isKept === true ? "has" : "may have"} a copy of ${name}: use it with \`bramble volume promote\`, or let it be overwritten with --force`,
     );
   }
-}
-
-export interface Beginning {
-  readonly board: string;
-  /** Identifies the data that the volume starts with: the value of `beginWithAnnotation`. */
-  readonly id: string;
-}
-
-/** A claim that gets a directory. `from` has its volume now. */
-export interface DirectoryChoice extends Beginning {
-  readonly claim: PersistentVolumeClaim;
-  readonly from: string;
-}
-
-/**
- * Gives claims of one namespace their directories in one operation, so that no pod starts on a mixture. With `transfer`,
- * a command that stands in for the leader also clears the boards that the volumes leave.
- */
-export async function giveClaimsDirectories(
-  session: ObjectSession,
-  choices: readonly DirectoryChoice[],
-  { force, keepsPods = false }: { readonly force: boolean; readonly keepsPods?: boolean },
-  transfer?: TransferArchive,
-): Promise<void> {
-  await runOperation(session, {
-    namespace: choices[0]?.claim.metadata.namespace ?? "default",
-    action: "UseDirectory",
-    claims: choices.map(({ claim, from, board, id }) => ({
-      name: claim.metadata.name,
-      directory: id,
-      ...(board !== from && { board }),
-    })),
-    force,
-    keepsPods,
-    ...(transfer && { removeOld: (volume, board) => removeOldDirectory(session, volume, board, transfer) }),
-  });
-}
-
-/** Waits until the board has given the volume the requested data. Throws `UsageError` if the board fails. */
-export async function waitForVolumeData(
-  session: ObjectSession,
-  name: string,
-  { board, id }: Beginning,
-  signal?: AbortSignal,
-): Promise<void> {
-  const timeoutError = () =>
-    new UsageError(
-      `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
-    );
-  await poll(session.io, { everyMs: askEveryMs, timeoutMs: beginMsMax, timeoutError, signal }, async () => {
-    const { metadata } = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, name));
-    // The leader removes the annotation once the board is done. A leader of an earlier release does not.
-    if (metadata.annotations?.[beginWithAnnotation] === undefined) return true;
-    const node = await retryUntilVoterAnswers(session, () => read(session, nodeResource, board));
-    const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
-    if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
-    return answer !== undefined;
-  });
 }

@@ -8,8 +8,8 @@ import { find, list, requireReady } from "../../../api/typed-requests.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { giveClaimsDirectories } from "../contract/give-directories.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
-import { giveClaimsDirectories } from "./begin-volume.ts";
 
 /** Stops no pod, because no file changes. Returns false if `id` does not name the directory of a volume. */
 export async function keepOwnDirectory(session: ObjectSession, id: string): Promise<boolean> {

@@ -9,15 +9,15 @@ import {
 import { find, list, requireReady } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import type { TransferArchive } from "../contract/archive-transfer.ts";
+import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { findSiblingClaims } from "../contract/claim-siblings.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
+import { giveClaimsDirectories } from "../contract/give-directories.ts";
 import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 import type { Trashed } from "../contract/volume-report.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
-import { giveClaimsDirectories } from "./begin-volume.ts";
 import type { ClaimFlags } from "./claim-directory.ts";
 import { type OnBoard, readTrash } from "./loose-directories.ts";
 
@@ -58,7 +58,7 @@ export async function restoreKeptTogether(
     restores.flatMap(({ volume }) => listDataOfVolume(volume)),
   );
   const choices = restores.map(({ claim, from, entry: { board, id } }) => ({ claim, from, board, id }));
-  await giveClaimsDirectories(session, choices, flags, transfer);
+  await giveClaimsDirectories(session, choices, flags, (old, from) => removeOldDirectory(session, old, from, transfer));
   for (const { entry, claim } of restores) {
     session.io.out(`The claim ${claim.metadata.name} in the namespace ${namespace} has its data, on ${entry.board}.\n`);
   }

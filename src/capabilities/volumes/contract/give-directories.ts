@@ -1,0 +1,70 @@
+/** Orders boards to give volumes a trashed, stray or empty directory, and waits until that is done. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { askEveryMs, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { poll } from "../../../lib/poll.ts";
+import { runOperation, type WantedOperation } from "./operations/run-operation.ts";
+import { beginWithAnnotation } from "./volume-names.ts";
+import { volumeReportOf } from "./volume-report.ts";
+
+const beginMsMax = 180_000;
+
+export interface Beginning {
+  readonly board: string;
+  /** Identifies the data that the volume starts with: the value of `beginWithAnnotation`. */
+  readonly id: string;
+}
+
+/** A claim that gets a directory. `from` has its volume now. */
+export interface DirectoryChoice extends Beginning {
+  readonly claim: PersistentVolumeClaim;
+  readonly from: string;
+}
+
+/**
+ * Gives claims of one namespace their directories in one operation, so that no pod starts on a mixture. With `removeOld`,
+ * a command that stands in for the leader also clears the boards that the volumes leave.
+ */
+export async function giveClaimsDirectories(
+  session: RequestSession,
+  choices: readonly DirectoryChoice[],
+  { force, keepsPods = false }: { readonly force: boolean; readonly keepsPods?: boolean },
+  removeOld?: WantedOperation["removeOld"],
+): Promise<void> {
+  await runOperation(session, {
+    namespace: choices[0]?.claim.metadata.namespace ?? "default",
+    action: "UseDirectory",
+    claims: choices.map(({ claim, from, board, id }) => ({
+      name: claim.metadata.name,
+      directory: id,
+      ...(board !== from && { board }),
+    })),
+    force,
+    keepsPods,
+    ...(removeOld && { removeOld }),
+  });
+}
+
+/** Waits until the board has given the volume the requested data. Throws `UsageError` if the board fails. */
+export async function waitForVolumeData(
+  session: RequestSession,
+  name: string,
+  { board, id }: Beginning,
+  signal?: AbortSignal,
+): Promise<void> {
+  const timeoutError = () =>
+    new UsageError(
+      `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
+    );
+  await poll(session.io, { everyMs: askEveryMs, timeoutMs: beginMsMax, timeoutError, signal }, async () => {
+    const { metadata } = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, name));
+    // The leader removes the annotation once the board is done. A leader of an earlier release does not.
+    if (metadata.annotations?.[beginWithAnnotation] === undefined) return true;
+    const node = await retryUntilVoterAnswers(session, () => read(session, nodeResource, board));
+    const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
+    if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
+    return answer !== undefined;
+  });
+}
