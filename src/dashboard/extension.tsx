@@ -110,6 +110,8 @@ interface SectionProps {
   readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
   /** A section on the storage page, after the claims. */
   readonly storage: object;
+  /** Entries at the top of the trash. */
+  readonly trash: object;
   /** Notices and buttons below the description of a claim's safety. */
   readonly claimSafety: { readonly claim: ClaimState };
 }

@@ -260,6 +260,13 @@ const bounded = {
     ageMs: 7 * dayMs,
     updatesMax: 2,
   },
+  deletedApplications: {
+    what: "[the objects and files of a deleted application](design/applications.md#restoring)",
+    how: "Kept while a trash has its data. If it had none, or its claims stayed, kept for {ageMs}. Removed {graceMs} after its data has gone or it runs again. The oldest go when a namespace has more than {namespaceBytes}.",
+    ageMs: 7 * dayMs,
+    graceMs: 10 * minuteMs,
+    namespaceBytes: 8 * mebibyte,
+  },
   trashedFiles: {
     what: "[files that were removed or replaced](design/claim-files.md#the-trash) in a claim",
     how: "As long as the trash keeps a volume, and at most {countMax} for each claim.",

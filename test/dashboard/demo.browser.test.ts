@@ -1,4 +1,5 @@
 /** `bramble demo` as a visitor without root meets it: the built program, and Chromium. */
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -69,6 +70,31 @@ it("keeps the page when the leader's plug is pulled, and tells of it in the hist
     .first()
     .waitFor();
   expect(complaints).toEqual([]);
+});
+
+it("restores a deleted application from the trash, and offers to go on without a lost board", {
+  timeout: 300_000,
+}, async () => {
+  const file = join(visitor.home, "compose.yaml");
+  await writeFile(file, "name: shop\nservices: {db: {image: db, volumes: [db:/db]}}\nvolumes: {db: }\n");
+  await bramble(`apply -f ${file}`);
+  await rm(file);
+  await poll("get pods -n shop").toContain("Running");
+  await bramble("delete app shop --yes --data trash");
+  await open("#/storage");
+  await page.getByRole("button", { name: "Restore shop" }).waitFor();
+  await page.getByRole("button", { name: "Restore shop" }).click();
+  await page.getByText("shop is restored.").waitFor();
+  await poll("get pods -n shop").toContain("Running");
+
+  const [, board] = /^shop +db +(pi-\d)/m.exec((await bramble("volume status")).out) ?? [];
+  await open(`#/boards/${board}`);
+  await button("Pull the plug").click();
+  await poll("get boards").toContain("NotReady");
+  await page.getByRole("button", { name: `Recover the applications of ${board}` }).click();
+  await page.getByText(/shop\/shop \(db\): there is no complete copy of db/).waitFor();
+  await button("Plug in").click();
+  await button("Pull the plug").waitFor();
 });
 
 it("runs beside a second demo, refuses a taken port, and leaves nothing behind", { timeout: 300_000 }, async () => {

@@ -176,6 +176,9 @@ it("warns of a password that an undo restores, and refuses a stolen one", async 
   expect(said).toContain("Warning: This restores the earlier value of DB_PASSWORD");
   expect(said).not.toContain("-secret");
   expect((await get(`secret ${secret.metadata.name} -n shop`)).data).toEqual(secret.data);
+  await run("delete app shop --yes");
+  await create("/api/v1/namespaces/kube-system/secrets", theftRecord("shed", [exposure]));
+  expect(await run("volume trash restore app/shop")).toMatch(/restores DB_PASSWORD .* the stolen board shed had/);
 });
 
 function createWorkload(name: string, pod: object = {}, metadata: object = {}) {
@@ -327,4 +330,44 @@ it("lists applications with the worst verdict of their workloads, unless a custo
   await fleet.pass(2_000);
   expect(await get("apps -A")).toMatchObject({ kind: "List", items: [] });
   expect(await run("get apps.bramble.io -n shop -o name")).toBe("application/shop\n");
+});
+
+it("restores a project with a Job, a port and a folder so that its file finds nothing to change", async () => {
+  const services = {
+    migrate: { image: "migrate:1", restart: "no" },
+    web: {
+      image: "web:1",
+      ports: ["8080:80"],
+      volumes: ["/srv/shop:/data"],
+      depends_on: { migrate: { condition: "service_completed_successfully" } },
+    },
+  };
+  changeFiles(home, { "compose.yaml": JSON.stringify({ name: "shop", services }) });
+  await run(`apply -f ${home}`);
+  const kinds = "deployments,jobs,services,networkpolicies,claims -n shop";
+  const before = await listNames(kinds);
+  expect(before.join()).toMatch(/job\/migrate.*same-board/);
+  await run("delete app shop --yes --data trash");
+  await run("volume trash restore app/shop");
+  expect(await listNames(kinds)).toEqual(before);
+  expect(await bramble(`diff -f ${home}`)).toMatchObject({ code: 0, out: "" });
+});
+
+it("restores an application whose volume was retained, and asks which if it was deleted twice", async () => {
+  const volumeNames: string[] = [];
+  for (let round = 0; round < 2; round += 1) {
+    await run(`compose -f ${home} up`);
+    const { volumeName } = (await get("pvc db -n shop")).spec;
+    volumeNames.push(volumeName);
+    await run(`patch pv ${volumeName} -p {"spec":{"persistentVolumeReclaimPolicy":"Retain"}}`);
+    await run("delete app shop --yes --data trash");
+    await fleet.pass(10_000);
+  }
+  const { err } = await bramble("volume trash restore app/shop");
+  const [, older] = /deleted more than once.*, (app\/\w+) \(in shop/.exec(err) ?? [];
+  await run(`volume trash restore ${older}`);
+  expect(await get("pvc db -n shop")).toMatchObject({
+    spec: { volumeName: volumeNames[0] },
+    status: { phase: "Bound" },
+  });
 });

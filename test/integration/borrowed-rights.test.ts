@@ -278,3 +278,43 @@ it("an administrator's undo or edit gives a user nothing unasked, whatever the u
   await fc.assert(property, { numRuns: repetitions({ usual: 12, long: 200 }), endOnFailure: true });
   expect(Math.min(seen.questions, seen.changes)).toBeGreaterThan(0);
 }, 900_000);
+
+describe("a deleted project that an administrator restores", () => {
+  beforeEach(startFleet);
+  afterEach(() => namespaces.fleet.stop());
+
+  async function deleteAndRestore() {
+    expect(await bramble("delete app notes -n team --yes", { isUser: true })).toMatchObject({ code: 0 });
+    for (const line of ["get secrets -n kube-system", "volume trash restore app/notes -n team"])
+      expect((await bramble(line, { isUser: true })).code).toBe(1);
+    const { code, printed } = await bramble("volume trash restore app/notes -n team");
+    expect(code, printed).toBe(0);
+  }
+
+  it("still has the untrusted files that a user has written", async () => {
+    await plant("present", writeProject(["device"]));
+    await deleteAndRestore();
+    expect((await bramble("edit app notes -n team")).printed).toMatch(reaches.device.shown);
+  });
+
+  it("still has an administrator's trusted files", async () => {
+    await apply(writeProject(["key"]));
+    await deleteAndRestore();
+    expect(await bramble("edit app notes -n team")).toMatchObject({ code: 0, questions: [] });
+  });
+
+  it("does not get a host that another namespace has taken since", async () => {
+    const setHost = async (host: string) => {
+      const { spec } = JSON.parse((await bramble("get ingress all -n shop -o json")).printed);
+      await namespaces.shop.patch("Ingress", "all", { spec: { rules: [{ ...spec.rules[0], host }] } });
+    };
+    await setHost("other.test");
+    await apply(writeProject(["host"]), { isUser: true });
+    await bramble("delete app notes -n team --yes", { isUser: true });
+    await setHost("till.shop.test");
+    expect((await bramble("volume trash restore app/notes -n team")).printed).toMatch(
+      /ingress.* is not restored.*--force/,
+    );
+    expect((await bramble("get ingresses -n team")).printed).not.toContain("till.shop.test");
+  });
+});

@@ -2,11 +2,11 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/api/meta/object-meta.ts";
 import { applyObject } from "../../src/api/requests/apply-object.ts";
+import { recreateObject } from "../../src/api/requests/recreate-object.ts";
 import { backupListPath, backupObjectsPath } from "../../src/capabilities/backups/contract/backup-catalogue.ts";
 import { namespaceManifests } from "../../src/capabilities/backups/leader/namespace-objects.ts";
 import { networkGrant, networkRequest } from "../../src/capabilities/compose/contract/networks.ts";
 import { createSender } from "../../src/client/reply.ts";
-import { recreateObject } from "../../src/dashboard/link/recreate-object.ts";
 import { administrator, type Loose } from "../support/apiserver/test-api.ts";
 import { converted } from "../support/capabilities/compose/contract/converted.ts";
 import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";

@@ -3,7 +3,7 @@ export const slowFiles: readonly string[] = [
   // Each starts a fleet, whole programs or a browser of its own.
   "test/lab/!(stories).lab.test.ts",
   "test/dashboard/*.browser.test.ts",
-  "test/integration/{git-source.root,owner-returns.broker,theft-and-loss.broker}.test.ts",
+  "test/integration/{deleted-application,git-source.root,owner-returns.broker,theft-and-loss.broker}.test.ts",
   "src/daemon/{board/earlier-clock,board/relayed-paths,from-outside,moving}.root.test.ts",
   "src/capabilities/ingress/linux/{acme-authority,protected-sites}.root.test.ts",
 

@@ -2,7 +2,8 @@
 
 # Capabilities. Each also has the tests in its folder of src/capabilities.
 applications:
-  - test/integration/{application-life,borrowed-rights}.*
+  - test/integration/{application-life,borrowed-rights,deleted-application}.*
+  - test/lab/dead-board-volumes.*
 backups:
   - test/lab/{backup,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
   - test/dashboard/backups.*

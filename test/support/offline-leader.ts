@@ -2,6 +2,7 @@
 
 import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange } from "../../src/api/services/service-range.ts";
+import { applicationsLeader } from "../../src/capabilities/applications/leader/reconcile.ts";
 import { readRestoreRequest } from "../../src/capabilities/backups/contract/restoring.ts";
 import { bridgesLeader } from "../../src/capabilities/bridges/leader/reconcile.ts";
 import { composeLeader } from "../../src/capabilities/compose/leader/compose-leader.ts";
@@ -59,6 +60,7 @@ export function offlineLeader(
     bridgesLeader(leader),
     awayLeader(leader, "b1"),
     theftLeader(leader),
+    applicationsLeader(leader),
     {
       controllers: [],
       hooks: { mayRestartSlowly: mayBeOnTrial },

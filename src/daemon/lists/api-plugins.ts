@@ -1,6 +1,7 @@
 /** The capabilities' additions to the API server. Their warnings and refusals come in this order. */
 
 import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
+import { applicationsApiPlugin } from "../../capabilities/applications/leader/keep-deleted.ts";
 import { backupsApiPlugin } from "../../capabilities/backups/leader/api-plugin.ts";
 import { bridgesApiPlugin } from "../../capabilities/bridges/leader/api-plugin.ts";
 import { composeApiPlugin } from "../../capabilities/compose/leader/api-plugin.ts";
@@ -38,4 +39,5 @@ export const apiPlugins: readonly ApiPlugin[] = [
   standbysApiPlugin,
   bridgesApiPlugin,
   chartSettingsApiPlugin,
+  applicationsApiPlugin,
 ];

@@ -1,6 +1,10 @@
 /** The commands of capabilities, in the order of `bramble --help` and of their steps in other commands. */
 
-import { applicationCommands, applicationVerbs } from "../../capabilities/applications/cli/commands.ts";
+import {
+  applicationCommands,
+  applicationRecoveries,
+  applicationVerbs,
+} from "../../capabilities/applications/cli/commands.ts";
 import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
 import { bridgeCommands } from "../../capabilities/bridges/linux/commands.ts";
 import { composeCommands } from "../../capabilities/compose/linux/commands.ts";
@@ -42,7 +46,7 @@ export const commandSets = [
   sourceCommands,
   rolloutCommands(applications),
   bridgeCommands,
-  volumeCommands(otherData),
+  volumeCommands(otherData, applicationRecoveries),
   siteStatusCommands,
   theftCommands(holdingFinders),
   remoteAccessCommands,

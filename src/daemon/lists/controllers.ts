@@ -1,5 +1,6 @@
 /** The controllers, hooks and scheduling rules that capabilities add to the leader. */
 
+import { applicationsLeader } from "../../capabilities/applications/leader/reconcile.ts";
 import { backupsLeader } from "../../capabilities/backups/linux/backups-leader.ts";
 import { bridgesLeader } from "../../capabilities/bridges/leader/reconcile.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
@@ -45,4 +46,5 @@ export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension
   (leader) => awayLeader(leader, leader.board.identity.node),
   theftLeader,
   standbysLeader,
+  applicationsLeader,
 ];

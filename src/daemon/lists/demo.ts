@@ -1,5 +1,6 @@
 /** What runs in `bramble demo`. Nothing here may start a program, open a connection, or use a path of the machine. */
 
+import { applicationsLeader } from "../../capabilities/applications/leader/reconcile.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
 import { composeNetworksLeader } from "../../capabilities/compose/leader/networks/networks-leader.ts";
 import { composePart } from "../../capabilities/compose/linux/compose-part.ts";
@@ -49,6 +50,7 @@ export const demoMachinery: DemoMachinery = {
     (leader) => imagesLeader(leader, noRegistry),
     (leader) => updatesLeader(leader, () => Promise.reject(new Error(explainLimit("ask a registry")))),
     (leader) => awayLeader(leader, node),
+    applicationsLeader,
   ],
   sliceExtensions: sliceExtensions.map((extension) =>
     extension === registryImageSlices ? (context) => imageSlices(context, noRegistry) : extension,

@@ -1,6 +1,6 @@
 /** The extensions of the dashboard. Their pages and sections appear in this order. */
 
-import { applicationsDashboard } from "../../capabilities/applications/dashboard/applications-dashboard.ts";
+import { applicationsDashboard } from "../../capabilities/applications/dashboard/applications-dashboard.tsx";
 import { backupsDashboard } from "../../capabilities/backups/dashboard/backups-dashboard.ts";
 import { bridgesDashboard } from "../../capabilities/bridges/dashboard/bridges-dashboard.tsx";
 import { composeDashboard } from "../../capabilities/compose/dashboard/compose-dashboard.ts";

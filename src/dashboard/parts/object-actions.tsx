@@ -1,8 +1,8 @@
 /** Edit and Delete, for any object that a page lists. */
 import { apiPath, groupOf } from "../../api/api-path.ts";
 import { deleteObject, readObject } from "../../api/requests/plain-objects.ts";
+import { recreateObject } from "../../api/requests/recreate-object.ts";
 import type { KubeApi } from "../link/kube-api.ts";
-import { recreateObject } from "../link/recreate-object.ts";
 import type { ObjectPlace } from "../routes.ts";
 import { ActionButton, type Task } from "./actions.tsx";
 import { EditLink } from "./edit-link.tsx";

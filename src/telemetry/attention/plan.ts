@@ -199,6 +199,6 @@ export function offlineTroubleId(node: string): string {
   return boardTroubleId(node, "offline");
 }
 
-function boardTroubleId(node: string, kind: string): string {
+export function boardTroubleId(node: string, kind: string): string {
   return `node.${node}.${kind}`;
 }

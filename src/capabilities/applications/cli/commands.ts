@@ -1,6 +1,8 @@
 /** Lets the commands for objects take applications. Each loads its code when it is called. */
 import type { CommandSet } from "../../../cli/command-set.ts";
 import type { ApplicationCommands } from "../../../cli/objects/application-words.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { ApplicationRecoveries } from "../../volumes/contract/volume-additions.ts";
 import type { ReadAgeKeys } from "./unlock-inputs.ts";
 
 export function applicationVerbs(readAgeKeys: ReadAgeKeys): ApplicationCommands {
@@ -18,3 +20,8 @@ export function applicationVerbs(readAgeKeys: ReadAgeKeys): ApplicationCommands 
 export function applicationCommands(applications: ApplicationCommands): CommandSet {
   return { extend: () => ({ applications }) };
 }
+
+export const applicationRecoveries: ApplicationRecoveries<ObjectSession> = {
+  restoreApplication: async (...given) => (await import("./restore-application.ts")).restoreApplication(...given),
+  recoverBoard: async (...given) => (await import("./recover-board.ts")).recoverBoard(...given),
+};

@@ -5,7 +5,9 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import { withoutServerWarnings } from "../../../api/typed-requests.ts";
 import type { DeleteApplicationFlags, NamedApplications } from "../../../cli/objects/application-words.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { describeWayBack } from "../../volumes/contract/restore-command.ts";
 import { type DeletionPlan, deleteApplication, planDeletion } from "../contract/deletion.ts";
+import { findKeptSecret } from "../contract/kept-secret.ts";
 import { confirm, printWarnings, readNamed } from "./named-applications.ts";
 
 export async function deleteApplications(named: NamedApplications, flags: DeleteApplicationFlags): Promise<void> {
@@ -32,12 +34,13 @@ export async function deleteApplications(named: NamedApplications, flags: Delete
     await deleteApplication(session, plan, data);
     if (plan.remove.length > 0 || data === "trash") io.out(`application "${name}" deleted\n`);
     const claims = plan.data.map(({ metadata }) => metadata.name).filter((claim) => !isBoardClaim(claim));
-    if (claims.length === 0) continue;
-    io.out(
-      data === "trash"
-        ? "Its data goes to the trash: see `bramble volume trash list`.\n"
-        : `Its data stays in the claims ${claims.join(", ")}. To delete it: bramble delete claims -n ${namespace} ${plan.data.map(({ metadata }) => metadata.name).join(" ")}\n`,
-    );
+    if (claims.length > 0)
+      io.out(
+        data === "trash"
+          ? "Its data goes to the trash: see `bramble volume trash list`.\n"
+          : `Its data stays in the claims ${claims.join(", ")}. To delete it: bramble delete claims -n ${namespace} ${plan.data.map(({ metadata }) => metadata.name).join(" ")}\n`,
+      );
+    if (plan.data.length > 0 || findKeptSecret(application) !== undefined) io.out(`${describeWayBack(application)}\n`);
   }
 }
 

@@ -79,7 +79,7 @@ function isMadeByForm({ metadata }: PlainObject, { isFromForm, name }: ReadAppli
   return isFromForm && metadata.labels?.["app"] === name;
 }
 
-function isVariantOf({ kind, metadata }: PlainObject, base: PlainObject): boolean {
+export function isVariantOf({ kind, metadata }: PlainObject, base: PlainObject): boolean {
   const { name = "", labels } = metadata;
   return kind === base.kind && variantBaseName({ metadata: { name, labels } }) === base.metadata.name;
 }

@@ -16,7 +16,7 @@ export interface ReadApplication extends Application {
   readonly unreadable: readonly string[];
 }
 
-const partResources = [
+export const partResources = [
   "services",
   "ingresses",
   "configmaps",

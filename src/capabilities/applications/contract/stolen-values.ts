@@ -49,6 +49,22 @@ export async function checkRestoredValues(
   });
 }
 
+/** Returns warnings for the objects of a deleted application. It gets them all the same, because its data may need them. */
+export async function listStolenValues(
+  session: RequestSession,
+  namespace: string,
+  objects: readonly PlainObject[],
+): Promise<string[]> {
+  const thefts = await readStolenDigests(session, namespace);
+  return objects.flatMap((object) =>
+    Object.entries(digestObject(object)).flatMap(([key, digest]) => {
+      const board = thefts?.get(digest);
+      const value = `${namePlainValue(key)} in the ${object.kind} ${object.metadata.name}`;
+      return board === undefined ? [] : `This restores ${value}, which the stolen board ${board} had: replace it.`;
+    }),
+  );
+}
+
 /** Returns the stolen boards by the digests of the namespace's values that they had; undefined if that is hidden. */
 async function readStolenDigests(session: RequestSession, namespace: string) {
   const query = { fieldSelector: `type=${theftRecordType}` };

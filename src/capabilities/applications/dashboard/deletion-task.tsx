@@ -1,7 +1,7 @@
 /** The question before an application is deleted: it lists what goes and what stays, and asks about the data. */
 import { type Signal, signal } from "@preact/signals";
+import { recreateObject } from "../../../api/requests/recreate-object.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { recreateObject } from "../../../dashboard/link/recreate-object.ts";
 import type { Task } from "../../../dashboard/parts/actions.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import { type DeletionPlan, deleteApplication, planDeletion } from "../contract/deletion.ts";
@@ -76,6 +76,7 @@ function DeletionDetails({ plan, choice }: { readonly plan: DeletionPlan; readon
           ))}
         </fieldset>
       )}
+      {data.length > 0 && <p>For a while, you can restore the application from the trash, under Storage.</p>}
     </>
   );
 }

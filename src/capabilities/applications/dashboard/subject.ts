@@ -32,6 +32,6 @@ export async function readSubject(
   return { api, session: openRequestSession(api, showWarning), application: { ...found, name, workloads }, isOwned };
 }
 
-function showWarning(line: string): void {
+export function showWarning(line: string): void {
   if (line.startsWith("Warning: ")) showNotice("warning", line);
 }

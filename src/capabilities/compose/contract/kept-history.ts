@@ -57,6 +57,13 @@ export function addHistory(
   return { ...secret, data: Object.values(whole).join("").length <= dataLengthMax ? whole : own };
 }
 
+/** Returns the merge patch of the Secret's data that makes the present files of `earlier` its previous ones. */
+export function patchPreviousFiles(secret: PlainObject, earlier: PlainObject): Record<string, string | null> {
+  const dropped = Object.keys(splitData(secret).previous).map((key) => [key, null] as const);
+  const entries = [...dropped, ...Object.entries(splitData(earlier).present)];
+  return Object.fromEntries(entries.map(([key, value]) => [`${previousPrefix}${key}`, value]));
+}
+
 /** Returns the Secret as it was before the last change of its files; undefined if that is not kept. */
 export function findPreviousSecret(secret: PlainObject): PlainObject | undefined {
   const { previous } = splitData(secret);

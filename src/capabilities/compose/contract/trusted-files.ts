@@ -26,30 +26,38 @@ const unlessForbidden = ignoreStatus(httpStatus.forbidden);
 
 /** Any change of the files by somebody else ends the trust in both versions. Throws `ApiError`. */
 export async function readTrust(send: SendRequest, secret: PlainObject): Promise<Trust> {
-  const record = ownValue(await readRecords(send, secret), secret.metadata.name ?? "");
+  return findTrust(await readNamespace(send, secret), secret);
+}
+
+/** Like `readTrust`, for a Namespace that was read together with the Secret. */
+export async function findTrust(namespace: PlainObject | undefined, secret: PlainObject): Promise<Trust> {
+  const record = ownValue(listRecords(namespace), secret.metadata.name ?? "");
   return record !== undefined && record.digest === (await digestFiles(secret)) ? record : noTrust;
 }
 
 /**
  * Records the trust in the files of `secret`, if the user is an administrator. Other records stay only for the Secrets
- * in `stillUsed`. Throws `ApiError`.
+ * in `stillUsed`, if that is given. Throws `ApiError`.
  */
 export async function recordTrust(
   send: SendRequest,
   secret: PlainObject,
   trust: Trust,
-  stillUsed: ReadonlySet<string>,
+  stillUsed?: ReadonlySet<string>,
 ): Promise<void> {
-  const before = await readRecords(send, secret);
-  const records = Object.fromEntries(Object.entries(before).filter(([name]) => stillUsed.has(name)));
+  const before = listRecords(await readNamespace(send, secret));
+  const records = Object.fromEntries(Object.entries(before).filter(([name]) => stillUsed?.has(name) ?? true));
   records[secret.metadata.name ?? ""] = { ...trust, digest: await digestFiles(secret) };
   if (sameJson(records, before)) return;
   const patch = { metadata: { annotations: trustedFiles.entry(records) } };
   await mergePatch(send, pathOfNamespace(secret), patch, { fieldManager: keptFilesManager }).catch(unlessForbidden);
 }
 
-async function readRecords(send: SendRequest, secret: PlainObject): Promise<z.infer<typeof recordsSchema>> {
-  const namespace = await findObject(send, pathOfNamespace(secret)).catch(unlessForbidden);
+function readNamespace(send: SendRequest, secret: PlainObject): Promise<PlainObject | undefined> {
+  return findObject(send, pathOfNamespace(secret)).catch(unlessForbidden);
+}
+
+function listRecords(namespace: PlainObject | undefined): z.infer<typeof recordsSchema> {
   return (namespace && trustedFiles.read(namespace).value) ?? {};
 }
 

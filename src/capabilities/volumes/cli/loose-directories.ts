@@ -13,6 +13,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { poll } from "../../../lib/poll.ts";
 import { findStrayDirectories } from "../contract/stray-directories.ts";
+import { findApplicationOfOrigin } from "../contract/volume-origin.ts";
 import {
   directoryTitle,
   isRedundantData,
@@ -178,9 +179,10 @@ export function formatTrashTable(trash: readonly OnBoard<Trashed>[], nowMs: numb
   const rows = trash.map((entry) => {
     const { timeMs, keepMs } = entry;
     const age = timeMs === undefined || timeMs > nowMs + 60_000 ? "-" : shortDuration(Math.max(0, nowMs - timeMs));
-    return [...directoryTableCells(entry), age, shortDuration(keepMs), trashReasonText(entry)];
+    const application = toOneLine(findApplicationOfOrigin(entry.origin) ?? "-", 300);
+    return [...directoryTableCells(entry), age, shortDuration(keepMs), application, trashReasonText(entry)];
   });
-  return textTable([[...heads, "AGE", "KEPT FOR", "WHY"], ...rows]);
+  return textTable([[...heads, "AGE", "KEPT FOR", "APPLICATION", "WHY"], ...rows]);
 }
 
 export function formatStraysTable(strays: readonly OnBoard[]): string {

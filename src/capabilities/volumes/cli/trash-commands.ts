@@ -1,11 +1,14 @@
 /** Registers the `bramble volume` commands for data without a claim, and for claims without their data. */
 
 import type { Command } from "commander";
+import { parseApplications } from "../../../cli/objects/application-words.ts";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
+import { UsageError } from "../../../lib/errors.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { forceText } from "../contract/claim-pods.ts";
-import type { OtherData } from "../contract/volume-additions.ts";
+import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
 import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
 import { type ClaimFlags, createClaimFromDirectory } from "./claim-directory.ts";
 import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
@@ -26,6 +29,7 @@ export function addTrashCommands(
   open: Open,
   transferFor: (flags: Flags) => TransferArchive,
   otherData: readonly OtherData[],
+  recoveries: ApplicationRecoveries<ObjectSession>,
 ): void {
   const trash = volume.command("trash").description("the data of deleted claims, which boards keep for a while");
   withNamespaceFilter(trash.command("list").description("show the trash of all boards")).action(
@@ -38,12 +42,20 @@ export function addTrashCommands(
     },
   );
   claimCreationCommand(
-    trash.command("restore").description("bring a deleted claim back with its data, or give an MqttBridge its backlog"),
+    trash
+      .command("restore")
+      .description("bring a deleted application or claim back with its data, or give an MqttBridge its backlog"),
   )
-    .argument("<claim>", "its name, or an ID from the list")
+    .argument("<claim>", "its name, an ID from the list, or app/NAME for an application with all its claims and files")
     .option("--only", "of data that was kept before an update: leave the other claims as they are", false)
     .action(async (name: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
+      const [application] = (name.includes("/") && parseApplications(session, [name], flags)?.names) || [];
+      if (application !== undefined) {
+        if (flags.as !== undefined || flags.only)
+          throw new UsageError("--as and --only are for one claim: an application returns whole, under its name");
+        return recoveries.restoreApplication(session, application, flags);
+      }
       const namespace = session.namespace ?? "default";
       await waitUntilTrashed(session, name, namespace);
       const entry = await findInTrash(session, name, namespace);

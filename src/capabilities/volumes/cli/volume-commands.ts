@@ -3,11 +3,13 @@
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { formatMegabytes } from "../../../lib/byte-text.ts";
+import { UsageError } from "../../../lib/errors.ts";
 import type { ArchiveRequest, TransferArchive } from "../contract/archive-transfer.ts";
 import { forceText } from "../contract/claim-pods.ts";
-import type { OtherData } from "../contract/volume-additions.ts";
+import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
 import { readOverview } from "../contract/volume-requests.ts";
 import { formatDataLossTable } from "./claim-losses.ts";
 import { restoreVolume, saveVolume } from "./copy-volume.ts";
@@ -27,6 +29,7 @@ export function addVolumeCommands(
   actions: CliActions & VolumeActions,
   io: CliContext,
   otherData: readonly OtherData[],
+  recoveries: ApplicationRecoveries<ObjectSession>,
 ): void {
   const open = sessionOpener(actions, io);
   // Opens a session that also works with the rights of one namespace. Do not use it to write archives, which are
@@ -57,7 +60,8 @@ export function addVolumeCommands(
   namespacedCommand(
     volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
   )
-    .argument("<claim>")
+    .argument("[claim]")
+    .option("--board <board>", "instead of a claim: all applications of this lost board, from copies or else backups")
     .option("--to <board>", "the board whose copy is used; by default the one with the newest")
     .option("--yes", "do not ask", false)
     .option(
@@ -65,7 +69,17 @@ export function addVolumeCommands(
       "promote even if the copy is damaged, the claim's board is online, or its standby is offline; the claim goes back to the state of the copy",
       false,
     )
-    .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await openShare(flags), claim, flags));
+    .action(async (claim: string | undefined, flags: Flags & PromoteFlags & { readonly board?: string }) => {
+      const { board } = flags;
+      if (claim !== undefined && board === undefined) return promoteCopy(await openShare(flags), claim, flags);
+      if (claim !== undefined || board === undefined)
+        throw new UsageError("name either a claim, or a board with --board");
+      if (flags.force || flags.namespace !== undefined)
+        throw new UsageError(
+          "--force and -n are for one claim: leave them out, or name the claim instead of the board",
+        );
+      await recoveries.recoverBoard(await open(flags), board, flags);
+    });
   namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
     .argument("<claim>")
     .requiredOption("--to <board>", "the board that gets the data; its present board calls a move off")
@@ -122,7 +136,7 @@ export function addVolumeCommands(
       followClaimOperation(await open(flags), claim, flags),
     );
   addFilesCommands(volume, open, actions, io);
-  addTrashCommands(volume, open, (flags) => createArchiveTransfer(actions, flags, io), otherData);
+  addTrashCommands(volume, open, (flags) => createArchiveTransfer(actions, flags, io), otherData, recoveries);
 }
 
 export function createArchiveTransfer(

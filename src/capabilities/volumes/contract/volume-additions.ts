@@ -51,3 +51,18 @@ export interface OtherData {
     choice: { readonly namespace?: string; readonly as?: string },
   ): Promise<void>;
 }
+
+/** The commands of `bramble volume` that act on whole applications. `Session` is that of a command. */
+export interface ApplicationRecoveries<Session extends RequestSession> {
+  /** Carries out `bramble volume trash restore app/NAME`. */
+  restoreApplication(session: Session, name: string, flags: ApplicationRestoreFlags): Promise<void>;
+  /** Carries out `bramble volume promote --board`. */
+  recoverBoard(session: Session, board: string, flags: { readonly to?: string; readonly yes: boolean }): Promise<void>;
+}
+
+export interface ApplicationRestoreFlags {
+  readonly namespace?: string;
+  /** Agrees that the data of an application that was applied again goes to the trash. */
+  readonly replace: boolean;
+  readonly force: boolean;
+}

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { shortDuration } from "../../../api/printing.ts";
+import { Sections } from "../../../dashboard/extension.tsx";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { listAll } from "../../../dashboard/link/list-objects.ts";
 import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
@@ -10,6 +11,7 @@ import { Ago } from "../../../dashboard/parts/figures.tsx";
 import { Nothing } from "../../../dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { formatBytes } from "../../../dashboard/state/format-values.ts";
+import { findApplicationOfOrigin } from "../contract/volume-origin.ts";
 import { directoryTitle, type Trashed, trashReasonText, volumeReportOf } from "../contract/volume-report.ts";
 
 const askEveryMs = 10_000;
@@ -29,6 +31,7 @@ export function StorageTrash() {
   return (
     <section class="card" aria-labelledby="trash">
       <h2 id="trash">Trash</h2>
+      <Sections at="trash" props={{}} />
       <Answered answer={answer}>{list}</Answered>
     </section>
   );
@@ -36,10 +39,12 @@ export function StorageTrash() {
 
 function Entry({ entry }: { readonly entry: TrashedOnBoard }) {
   const { id, node, isCopy, bytes, timeMs, keepMs } = entry;
+  const application = findApplicationOfOrigin(entry.origin);
   return (
     <li>
       <span>
         <strong>{directoryTitle(entry)}</strong>
+        {application !== undefined && ` of ${application}`}
         {isCopy && " (copy)"} on <BoardLink node={node} />
         {bytes !== undefined && `, ${formatBytes(bytes)}`}
         <span class="reason">

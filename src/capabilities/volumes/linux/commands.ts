@@ -2,14 +2,19 @@
 
 import { Option } from "commander";
 import type { CommandSet } from "../../../cli/command-set.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { formatDataLossTable } from "../cli/claim-losses.ts";
 import { addDrainCommand } from "../cli/drain-command.ts";
 import { moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";
 import type { VolumeActions } from "../cli/volume-actions.ts";
 import { addVolumeCommands, createArchiveTransfer } from "../cli/volume-commands.ts";
-import type { OtherData } from "../contract/volume-additions.ts";
+import { warnBeforeDeletingObjects } from "../contract/trash-space.ts";
+import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
 
-export function volumeCommands(otherData: readonly OtherData[]): CommandSet<VolumeActions> {
+export function volumeCommands(
+  otherData: readonly OtherData[],
+  recoveries: ApplicationRecoveries<ObjectSession>,
+): CommandSet<VolumeActions> {
   return {
     actions: {
       checkVolumeFile: async (path, purpose) => (await import("./copy-volume.ts")).checkVolumeFile(path, purpose),
@@ -23,7 +28,7 @@ export function volumeCommands(otherData: readonly OtherData[]): CommandSet<Volu
     extend: (actions, io) => ({
       commands: {
         afterUncordon: (program) => addDrainCommand(program, actions, io, otherData),
-        afterExec: (program) => addVolumeCommands(program, actions, io, otherData),
+        afterExec: (program) => addVolumeCommands(program, actions, io, otherData, recoveries),
       },
       beforeBoardRemoval: {
         option: new Option("--leave-claims", "disconnect the board at once, without moving its claims first").default(
@@ -34,6 +39,7 @@ export function volumeCommands(otherData: readonly OtherData[]): CommandSet<Volu
             await moveClaimsBeforeRemoval(fleet, board, io, createArchiveTransfer(actions, flags, io), otherData);
         },
       },
+      beforeDeletion: warnBeforeDeletingObjects,
       statusSection: formatDataLossTable,
     }),
   };

@@ -1,6 +1,7 @@
 /** `bramble compose down`: deletes a project's objects by their label. Its claims stay, unless `--volumes` is given. */
 
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
 import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
 import { planPrune } from "../../../../api/rules/manifests/plan-prune.ts";
 import type { CliActions } from "../../../../cli/cli-actions.ts";
@@ -8,6 +9,7 @@ import { deleteObjects } from "../../../../cli/objects/delete-command.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
 import { deviceResource } from "../../../devices/contract/device.ts";
+import { describeWayBack } from "../../../volumes/contract/restore-command.ts";
 import { warnBeforeDeletingClaims } from "../../../volumes/contract/trash-space.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
@@ -86,6 +88,8 @@ export async function removeProject(
     .filter((claim) => !volumes.includes(claim) && !isBoardClaim(claim.metadata.name))
     .map(({ metadata }) => metadata.name);
   if (kept.length > 0) session.io.out(`The data stays in these claims of ${project.namespace}: ${kept.join(", ")}\n`);
+  if (isWhole && !dryRun && volumes.length > 0)
+    session.io.out(`${describeWayBack({ name: projectNameFromKey(project.key), namespace: project.namespace })}\n`);
 }
 
 /** Lists the project's objects other than workloads and claims. */

@@ -23,8 +23,8 @@ const viewableKinds = [
   "Pod",
   "Service",
 ];
-/** The records of sign-ins, and Helm's own. */
-const ignoredSecretType = /^(bramble\.io\/dashboard-|helm\.sh\/release)/;
+/** The records of sign-ins and of deleted applications, and Helm's own. */
+const ignoredSecretType = /^(bramble\.io\/dashboard-|bramble\/deleted-application|helm\.sh\/release)/;
 /** A grant's binding tells of it; its account and token would only repeat that. */
 const grantNamespaces = [accessGrants.namespace, telemetryGrants.namespace];
 const differencesMax = 12;

@@ -4,6 +4,7 @@ import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
 import type { MeasuredClaim } from "../../../../telemetry/attention/plan.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
@@ -40,6 +41,16 @@ export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | 
 interface Fleet {
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
+}
+
+/** Adds the way to go on without an offline board, if that has data and the fleet has another board. */
+export function adviseOnLostBoard(offline: Trouble | undefined, board: string, fleet: Fleet): Trouble | undefined {
+  const isOnBoard = ({ metadata, status }: PersistentVolume) =>
+    metadata.labels?.[boardLabel] === board && status.phase === "Bound";
+  if (offline === undefined || fleet.nodes.length < 2 || !fleet.volumes.some(isOnBoard)) return undefined;
+  const command = `bramble volume promote --board ${board}`;
+  const advice = `${offline.advice} If it is lost, \`${command}\` shows how its applications can go on elsewhere.`;
+  return { ...offline, advice, command };
 }
 
 /**

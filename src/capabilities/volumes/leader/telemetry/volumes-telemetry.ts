@@ -5,7 +5,7 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../../api
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { epochMs } from "../../../../lib/dates.ts";
-import type { TroubleSource } from "../../../../telemetry/attention/plan.ts";
+import { boardTroubleId, type TroubleSource } from "../../../../telemetry/attention/plan.ts";
 import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
 import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
@@ -13,6 +13,7 @@ import { listBoardDirectories } from "./board-directories.ts";
 import { listCopiesWithAges } from "./claim-copies.ts";
 import { findCopyTrouble, listBoardsOfDelayedCopy } from "./copy-troubles.ts";
 import {
+  adviseOnLostBoard,
   findFullClaimTrouble,
   findHaltedOperationTrouble,
   findMissingDataTrouble,
@@ -47,7 +48,12 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
 };
 
 export const volumeTroubles: TroubleSource = {
-  findInBoard: (found, node, view) => found.add(`node.${node.metadata.name}.strays`, findStrayDataTrouble(node, view)),
+  findInBoard(found, node, view) {
+    const { name } = node.metadata;
+    found.add(`node.${name}.strays`, findStrayDataTrouble(node, view));
+    const id = boardTroubleId(name, "offline");
+    found.add(id, adviseOnLostBoard(found.troubles.get(id), name, view));
+  },
   findInFleet(found, { nodes, volumes, claims, allClaims = [] }) {
     for (const volume of volumes)
       found.add(`volume.${volume.metadata.name}`, findUnclaimedVolumeTrouble(volume, nodes));

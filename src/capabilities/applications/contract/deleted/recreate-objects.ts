@@ -1,0 +1,125 @@
+/** Creates the objects of a deleted application again. Objects that exist stay as they are. */
+
+import { z } from "zod";
+import { ApiError } from "../../../../api/api-error.ts";
+import { pathOfObject } from "../../../../api/api-path.ts";
+import { isPlainObject } from "../../../../api/meta/schema.ts";
+import { findObject, formatPlainName, mergePatch } from "../../../../api/requests/plain-objects.ts";
+import { recreateObject } from "../../../../api/requests/recreate-object.ts";
+import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { applyOrderOf } from "../../../../api/rules/manifests/plan-prune.ts";
+import type { RequestSession } from "../../../../api/typed-requests.ts";
+import { withinNamespaceQuery } from "../../../../api/within-namespace.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { hasSameFiles, keptFilesManager, patchPreviousFiles } from "../../../compose/contract/kept-history.ts";
+import { findTrust, readTrust, recordTrust } from "../../../compose/contract/trusted-files.ts";
+import { isClaimObject } from "../../../compose/contract/workload-data.ts";
+import { type DeletedApplication, findFile, isWorkload } from "./deleted-application.ts";
+
+/** Returns the Secret with the project's present files, if the project was applied again with other ones. */
+export async function findOtherFiles(
+  session: RequestSession,
+  deleted: DeletedApplication,
+): Promise<PlainObject | undefined> {
+  const file = findFile(deleted);
+  const present = file && (await findObject(session.request, pathOfObject(file)));
+  return file === undefined || present === undefined || hasSameFiles(file, present) ? undefined : present;
+}
+
+/** Makes the deleted files the previous version of the `present` ones, so that an undo returns to them. */
+export async function keepAsPreviousFiles(
+  { request }: RequestSession,
+  deleted: DeletedApplication,
+  present: PlainObject,
+): Promise<void> {
+  const file = findFile(deleted);
+  if (file === undefined) return;
+  const trust = { ...(await readTrust(request, present)), previous: (await findTrust(deleted.home, file)).present };
+  const { resourceVersion } = present.metadata;
+  const body = { metadata: { resourceVersion }, data: patchPreviousFiles(present, file) };
+  await recordTrust(
+    request,
+    await mergePatch(request, pathOfObject(present), body, { fieldManager: keptFilesManager }),
+    trust,
+  );
+}
+
+/**
+ * Starts no workload while an object that it reads, or that isolates it, is missing. Throws `UsageError` after it has
+ * tried all others.
+ */
+export async function recreateObjects(
+  session: RequestSession,
+  deleted: DeletedApplication,
+  force: boolean,
+): Promise<void> {
+  const { name, type, objects, home } = deleted;
+  // A project's services wait for its Jobs. Any other Job has done its work, and must not do it twice.
+  const wanted = objects.filter((object) => !isClaimObject(object) && (object.kind !== "Job" || type === "compose"));
+  const failed: PlainObject[] = [];
+  for (const object of wanted.sort((one, other) => applyOrderOf(one) - applyOrderOf(other))) {
+    if (isWorkload(object) && failed.some((each) => !isWorkload(each) && !isEntrance(each))) break;
+    // Another namespace may have got the host meanwhile, and a user of this one may have written the Ingress.
+    const isLimited = object.kind === "Ingress" && !force;
+    const query = isLimited ? withinNamespaceQuery : {};
+    try {
+      if (!(await createIfMissing(session, object, query)) || object !== findFile(deleted)) continue;
+      const created = await findObject(session.request, pathOfObject(object));
+      // Files that a user of the namespace may have written stay untrusted.
+      if (created !== undefined && sameJson(created["data"], object["data"]))
+        await recordTrust(session.request, created, await findTrust(home, object));
+    } catch (thrown) {
+      failed.push(object);
+      const isRefused = isLimited && thrown instanceof ApiError && thrown.reason === "Forbidden";
+      const remedy = isRefused ? ". To give it your own rights, restore with --force" : "";
+      session.io.err(`Warning: ${formatPlainName(object)} is not restored: ${messageOf(thrown)}${remedy}\n`);
+    }
+  }
+  if (failed.length > 0)
+    throw new UsageError(
+      `${name} has its data, but lacks ${failed.map(formatPlainName).join(", ")}: remove the causes, then run this again`,
+    );
+}
+
+function isEntrance({ kind }: PlainObject): boolean {
+  return kind === "Service" || kind === "Ingress";
+}
+
+/** Returns whether it has created the object. */
+export async function createIfMissing(
+  session: RequestSession,
+  object: PlainObject,
+  query: Readonly<Record<string, string>> = {},
+): Promise<boolean> {
+  const present = await findObject(session.request, pathOfObject(object));
+  if (present?.metadata.deletionTimestamp !== undefined) throw new UsageError("it is still being deleted");
+  if (present !== undefined) return false;
+  await recreateObject(session.request, withoutAllocations(object), query);
+  session.io.out(`${formatPlainName(object)} created\n`);
+  return true;
+}
+
+const jobSpecSchema = z.looseObject({
+  template: z.looseObject({ metadata: z.looseObject({ labels: z.record(z.string(), z.string()) }) }),
+});
+
+/** Leaves out what the fleet chooses for each new object. Another Service may have the address by now. */
+function withoutAllocations(object: PlainObject): PlainObject {
+  const { kind, metadata, spec } = object;
+  if (kind === "Service" && isPlainObject(spec) && spec["clusterIP"] !== "None")
+    return { ...object, spec: { ...spec, clusterIP: undefined, clusterIPs: undefined } };
+  const job = kind === "Job" ? jobSpecSchema.safeParse(spec).data : undefined;
+  if (job === undefined) return object;
+  const withoutUid = (labels: Record<string, string> = {}) =>
+    Object.fromEntries(Object.entries(labels).filter(([, value]) => value !== metadata.uid));
+  const template = {
+    ...job.template,
+    metadata: { ...job.template.metadata, labels: withoutUid(job.template.metadata.labels) },
+  };
+  return {
+    ...object,
+    metadata: { ...metadata, labels: withoutUid(metadata.labels) },
+    spec: { ...job, selector: undefined, template },
+  };
+}

@@ -1,0 +1,140 @@
+/** Brings a deleted application back with its data, for `bramble volume trash restore` and for the dashboard. */
+
+import { pathOfObject } from "../../../../api/api-path.ts";
+import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { deleteObject, findObject, mergePatch, readObject } from "../../../../api/requests/plain-objects.ts";
+import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
+import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { patch, type RequestSession } from "../../../../api/typed-requests.ts";
+import { selectedNodeAnnotation } from "../../../../api/volume-names.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { findSavedClaim } from "../../../backups/contract/backup-catalogue.ts";
+import { prepareReturn } from "../../../volumes/contract/return-directories.ts";
+import { isBoundAnnotation } from "../../../volumes/contract/volume-origin.ts";
+import { readFleetBackups } from "../fleet-backups.ts";
+import { listStolenValues } from "../stolen-values.ts";
+import { buildRecordData, type DeletedApplication, type StoredRecord } from "./deleted-application.ts";
+import { type LocatedClaim, locateData } from "./locate-data.ts";
+import { createIfMissing, findOtherFiles, keepAsPreviousFiles, recreateObjects } from "./recreate-objects.ts";
+
+export interface ApplicationRestore {
+  /** The effects to which a person must agree. Empty if the restore only brings back what is gone. */
+  readonly questions: readonly string[];
+  readonly warnings: readonly string[];
+  /** Can be run again after any failure. Returns what is left for the person to do. Throws `UsageError`. */
+  run(): Promise<string | undefined>;
+}
+
+interface RestoreOptions {
+  /** Also stops pods that would not start again, and creates Ingresses for hosts that another namespace has. */
+  readonly force: boolean;
+}
+
+/** Changes nothing. Throws `UsageError` unless the data of all claims is there. */
+export async function prepareApplicationRestore(
+  session: RequestSession,
+  { secret, deleted }: StoredRecord,
+  options: RestoreOptions,
+): Promise<ApplicationRestore> {
+  const { name, namespace, home } = deleted;
+  const claims = await locateData(session, deleted);
+  await requireAllData(session, deleted, claims);
+  const trashed = claims.flatMap(({ name, place }) =>
+    place.type === "trash" ? { namespace, name, directory: place.entry, present: place.present } : [],
+  );
+  const returning = await prepareReturn(session, trashed, options);
+  const replaced = returning.replaced.filter((claim) => !isBoardClaim(claim));
+  const presentHome = await findObject(session.request, pathOfObject(home));
+  const questions: string[] = [];
+  if (replaced.length > 0)
+    questions.push(
+      `${name} was applied again, and has new data in ${replaced.join(", ")}. Its pods stop, and that data goes to the trash.`,
+    );
+  if (presentHome !== undefined && presentHome.metadata.uid !== home.metadata.uid)
+    questions.push(
+      `The namespace ${namespace} was created again. Its present users get the data and Secrets of ${name}.`,
+    );
+  const run = async () => {
+    if (await createIfMissing(session, home)) await noteNewNamespace(session, secret, deleted);
+    for (const claim of claims) await createClaimWithoutTrash(session, claim);
+    await returning.run();
+    const result = await restoreObjects(session, deleted, options);
+    await deleteObject(session.request, secret);
+    return result;
+  };
+  const stolen = await listStolenValues(session, namespace, deleted.objects);
+  return { questions, warnings: [...returning.warnings, ...stolen], run };
+}
+
+/** A second attempt then knows that the namespace has no other users. */
+async function noteNewNamespace({ request }: RequestSession, secret: PlainObject, deleted: DeletedApplication) {
+  const { uid } = (await readObject(request, pathOfObject(deleted.home))).metadata;
+  const home = { ...deleted.home, metadata: { ...deleted.home.metadata, uid } };
+  await mergePatch(request, pathOfObject(secret), { data: buildRecordData({ ...deleted, home }) });
+}
+
+async function restoreObjects(
+  session: RequestSession,
+  deleted: DeletedApplication,
+  { force }: RestoreOptions,
+): Promise<string | undefined> {
+  const { name, namespace } = deleted;
+  if (deleted.isTooLarge === true) return `The objects of ${name} were too large to keep: apply its files.`;
+  const otherFiles = await findOtherFiles(session, deleted);
+  if (otherFiles === undefined) {
+    await recreateObjects(session, deleted, force);
+    return undefined;
+  }
+  await keepAsPreviousFiles(session, deleted, otherFiles);
+  return `${name} keeps the files that were applied since. To return to the deleted files and values: bramble rollout undo app/${name} -n ${namespace}`;
+}
+
+/** Data from different moments may not fit together, so a person must choose such a mixture claim by claim. */
+async function requireAllData(
+  session: RequestSession,
+  { name, namespace }: DeletedApplication,
+  claims: readonly LocatedClaim[],
+): Promise<void> {
+  const missing = claims.flatMap((claim) =>
+    claim.place.type === "missing" ? { ...claim.place, claim: claim.name } : [],
+  );
+  if (missing.length === 0) return;
+  const { backups, problems } = await readFleetBackups(session);
+  const lines = missing.map(({ claim, why }) => {
+    const { backup } = backups.find((each) => findSavedClaim(each.backup, `${namespace}/${claim}`)) ?? {};
+    const saved = backup && `the backup ${backup.id} of ${formatTime(backup.timeMs)} has it`;
+    const command = backup && `: \`bramble backup restore claim ${claim} -n ${namespace} --backup ${backup.id}\``;
+    return `The claim ${claim} ${why}, and ${saved ?? problems[0] ?? "no backup has it"}${command ?? ""}.`;
+  });
+  const ids = claims.flatMap(({ name, place }) => (place.type === "trash" ? `${place.entry.id} for ${name}` : []));
+  const rest =
+    ids.length > 0 ? ` To take only the rest, run \`bramble volume trash restore ID\` with ${ids.join(", ")}.` : "";
+  throw new UsageError(`${name} is not restored, because a part of its data is missing. ${lines.join(" ")}${rest}`);
+}
+
+/** Creates a claim that has had no data, or whose volume was retained. */
+async function createClaimWithoutTrash(session: RequestSession, { manifest, place }: LocatedClaim): Promise<void> {
+  if (place.type !== "none" && place.type !== "retained") return;
+  const { metadata, spec } = persistentVolumeClaimResource.schema.parse(manifest);
+  const annotations = Object.fromEntries(
+    Object.entries(metadata.annotations ?? {}).filter(([key]) => !isBoundAnnotation(key)),
+  );
+  // The project's folders are on that board.
+  if (place.type === "none" && place.board !== undefined && isBoardClaim(metadata.name))
+    annotations[selectedNodeAnnotation] = place.board;
+  const volume = place.type === "retained" ? place.volume.metadata : undefined;
+  // The volume keeps the claim's name, so that no other claim can take it.
+  if (volume !== undefined)
+    await patch(session, persistentVolumeResource, volume, {
+      metadata: { resourceVersion: volume.resourceVersion },
+      spec: { claimRef: { uid: null, resourceVersion: null } },
+    });
+  const claim: PlainObject = {
+    ...manifest,
+    metadata: { ...manifest.metadata, annotations },
+    spec: { ...spec, volumeName: volume?.name, hold: undefined, operation: undefined },
+  };
+  await createIfMissing(session, claim);
+}

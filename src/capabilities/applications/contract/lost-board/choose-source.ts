@@ -1,0 +1,149 @@
+/** Chooses where the data of a lost board's application comes from. It is never a mixture of copies and backups. */
+import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { shortDuration } from "../../../../api/printing.ts";
+import { list, type RequestSession } from "../../../../api/typed-requests.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { isWithin } from "../../../../lib/is-within.ts";
+import { describeLostChanges, listCompleteCopies } from "../../../../protocol/telemetry/data-losses.ts";
+import type { ClaimOverview } from "../../../../protocol/telemetry/overview.ts";
+import { type Backup, containsAllClaims } from "../../../backups/contract/backup-catalogue.ts";
+import { parsePathKey } from "../../../backups/contract/path-key.ts";
+import { prepareRestore } from "../../../backups/contract/restore/restore-group.ts";
+import { readVolumeAndBoard } from "../../../volumes/contract/claim-operations.ts";
+import { joinClaimNames, type PlacedClaim } from "../../../volumes/contract/claim-siblings.ts";
+import { type PreparedPromotion, preparePromotion } from "../../../volumes/contract/prepare-promotion.ts";
+import { rankSuitableBoards } from "../../../volumes/contract/suited-boards.ts";
+import type { FleetBackups } from "../fleet-backups.ts";
+import type { LostApplication } from "./lost-applications.ts";
+
+export interface DataSource {
+  /** Where the data comes from, and what is lost. */
+  readonly text: string;
+  readonly warnings: readonly string[];
+  /** True for a backup, whose data may take hours to arrive. */
+  readonly isSlow: boolean;
+  run(): Promise<void>;
+}
+
+export interface RecoveryContext {
+  readonly nodes: readonly Node[];
+  readonly overview: readonly ClaimOverview[];
+  /** The board for all data that comes from backups, if a person has chosen one. Copies are then used only there. */
+  readonly to: string | undefined;
+}
+
+/** Throws `UsageError` unless all lost claims have usable copies. Changes nothing. */
+export async function prepareFromCopies(
+  session: RequestSession,
+  application: LostApplication,
+  { overview, to }: RecoveryContext,
+): Promise<DataSource> {
+  const { claims, folders } = application;
+  if (folders.length > 0) throw new UsageError(`the folder ${folders.join(", ")} has no copy`);
+  const copiesOf = (placed: PlacedClaim) => listCompleteCopies(findOverview(overview, placed) ?? { copies: [] });
+  const lacking = claims.filter((each) => copiesOf(each).length === 0);
+  if (lacking.length > 0) throw new UsageError(`there is no complete copy of ${joinClaimNames(lacking)}`);
+  const warnings: string[] = [];
+  const note = (text: string) => warnings.push(text.replace(/^Warning: /, "").trimEnd());
+  const quiet = { request: session.request, io: { ...session.io, out() {}, err: note } };
+  const promotions: PreparedPromotion[] = [];
+  const starts: { readonly claim: PlacedClaim["claim"]; readonly to: string }[] = [];
+  const findPromotion = ({ claim }: PlacedClaim) =>
+    promotions.find((each) => each.claims.includes(claim.metadata.name));
+  for (const placed of claims) {
+    if (findPromotion(placed) !== undefined) continue;
+    const promotion = await preparePromotion(quiet, placed.claim, { force: false, ...(to !== undefined && { to }) });
+    const neighbours = application.listNeighbours(placed);
+    const left = claims
+      .filter(({ claim }) => neighbours.includes(claim.metadata.name))
+      .filter(({ claim }) => promotion?.claims.includes(claim.metadata.name) !== true);
+    if (promotion === undefined || left.length > 0)
+      throw new UsageError(`no board has copies of all of ${neighbours.join(", ")}`);
+    promotions.push(promotion);
+    starts.push({ claim: placed.claim, to: promotion.to });
+    for (const { name, hasController } of promotion.stuckPods)
+      note(`pod ${name} ${hasController ? `may not run on ${promotion.to}` : "has no controller to start it again"}`);
+  }
+  const ages = claims.map((each) => copiesOf(each).find(({ node }) => node === findPromotion(each)?.to)?.ageMs);
+  const ageMs = ages.includes(undefined) ? undefined : Math.max(...ages.map(Number));
+  const boards = [...new Set(promotions.map((each) => each.to))].join(" and ");
+  return {
+    text: `from the copies on ${boards}${describeLoss(findOverview(overview, claims[0]), ageMs)}`,
+    warnings,
+    isSlow: false,
+    async run() {
+      // Each is prepared again, because the one before may have taken some of its claims along.
+      for (const { claim, to } of starts) {
+        if ((await readVolumeAndBoard(session, claim)).board === claims[0].board)
+          await (await preparePromotion(quiet, claim, { force: false, to }))?.run();
+      }
+    },
+  };
+}
+
+function findOverview(overview: readonly ClaimOverview[], { claim: { metadata } }: PlacedClaim) {
+  return overview.find(({ namespace, name }) => namespace === metadata.namespace && name === metadata.name);
+}
+
+function describeLoss(claim: ClaimOverview | undefined, ageMs: number | undefined): string {
+  if (ageMs === undefined) return ", whose age is not known yet. Lost: all changes since then";
+  return `, ${shortDuration(ageMs)} old. Lost: ${describeLostChanges(claim ?? { copies: [] }, ageMs)}`;
+}
+
+/** Throws `UsageError` unless one backup has all lost claims and folders. Changes nothing. */
+export async function prepareFromBackup(
+  session: RequestSession,
+  application: LostApplication,
+  { backups, problems }: FleetBackups,
+  context: RecoveryContext,
+): Promise<DataSource> {
+  const { namespace, claims, folders } = application;
+  const [first] = claims;
+  const key = `${namespace}/${first.claim.metadata.name}`;
+  const keys = claims.map(({ claim }) => `${namespace}/${claim.metadata.name}`);
+  const findFolder = (backup: Backup, folder: string) =>
+    backup.claims.find(({ claim }) => {
+      const saved = parsePathKey(claim);
+      return saved?.board === first.board && isWithin(folder, saved.path);
+    })?.claim;
+  const found = backups.find(
+    ({ backup }) => containsAllClaims(backup, keys) && folders.every((folder) => findFolder(backup, folder)),
+  );
+  if (found === undefined)
+    throw new UsageError(problems[0] ?? `no backup has ${[joinClaimNames(claims), ...folders].join(" and ")}`);
+  const { backup, schedule } = found;
+  const others = new Set([...keys.slice(1), ...folders.flatMap((folder) => findFolder(backup, folder) ?? [])]);
+  const choice = { key, schedule, backup, isForeign: false, others: [...others], left: [], formerBackup: undefined };
+  const flags = { force: true, to: context.to ?? (await chooseBoard(session, application, context)) };
+  const { newerData } = await prepareRestore(session, choice, flags);
+  const ageMs = Math.max(0, session.io.nowMs() - backup.timeMs);
+  const loss = describeLoss(findOverview(context.overview, first), ageMs);
+  return {
+    text: `on ${flags.to}, from the backup ${backup.id} of ${formatTime(backup.timeMs)}${loss}`,
+    warnings: [...problems, ...newerData],
+    isSlow: true,
+    // Other applications may have taken long, so this looks at the pods again.
+    run: async () => (await prepareRestore(session, choice, flags)).run(),
+  };
+}
+
+async function chooseBoard(
+  session: RequestSession,
+  { claims, others, pods, listNeighbours }: LostApplication,
+  { nodes }: RecoveryContext,
+): Promise<string> {
+  const [{ volume, board }] = claims;
+  if (nodes.some((node) => node.metadata.name === board && isNodeReady(node))) return board;
+  const neighbours = claims.flatMap(listNeighbours);
+  const tied = others.find(({ claim }) => neighbours.includes(claim.metadata.name));
+  if (tied !== undefined) return tied.board;
+  const classes = await list(session, storageClassResource);
+  const storageClass = classes.find(({ metadata }) => metadata.name === volume.spec.storageClassName);
+  const volumes = await list(session, persistentVolumeResource);
+  const [best] = rankSuitableBoards({ volume, storageClass, pods, nodes, volumes });
+  if (best !== undefined) return best.metadata.name;
+  throw new UsageError("it has a backup, but no other board can take its data: add a board, or name one with --to");
+}

@@ -1,0 +1,187 @@
+/** Lets all applications of a lost board go on elsewhere, for `bramble volume promote --board` and for the dashboard. */
+import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
+import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { askEveryMs, find, list, type RequestSession, requireReady } from "../../../../api/typed-requests.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { Lazy } from "../../../../lib/lazy.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
+import { poll } from "../../../../lib/poll.ts";
+import { toShellWord } from "../../../../lib/quote-for-shell.ts";
+import type { Overview } from "../../../../protocol/telemetry/overview.ts";
+import { standbyResource } from "../../../sites/contract/standby.ts";
+import { deletePod } from "../../../volumes/contract/claim-pods.ts";
+import { joinClaimNames } from "../../../volumes/contract/claim-siblings.ts";
+import { writableHostPaths } from "../../../volumes/contract/host-paths.ts";
+import { readOverview } from "../../../volumes/contract/volume-requests.ts";
+import { type FleetBackups, readFleetBackups } from "../fleet-backups.ts";
+import { type DataSource, prepareFromBackup, prepareFromCopies, type RecoveryContext } from "./choose-source.ts";
+import { findLostApplications, type LostApplication } from "./lost-applications.ts";
+
+export interface BoardRecovery {
+  /** One line for each application that goes on, and one for the pods that are freed. Empty if nothing can be done. */
+  readonly steps: readonly string[];
+  /** One line for each piece of data that stays as it is, with the reason. */
+  readonly left: readonly string[];
+  readonly warnings: readonly string[];
+  /** What a person does once no data is left. */
+  readonly nextSteps: readonly string[];
+  /** Goes on after the failure of an application. Returns one line for each failure. */
+  run(): Promise<readonly string[]>;
+}
+
+interface Step extends DataSource {
+  readonly application: LostApplication;
+}
+
+const settlingMsMax = 60_000;
+
+/** Changes nothing. Throws `UsageError` for a board that works, and for one of which the fleet has no trace. */
+export async function prepareBoardRecovery(
+  session: RequestSession,
+  board: string,
+  to?: string,
+): Promise<BoardRecovery> {
+  const overview = await readSettledOverview(session, board);
+  const nodes = await list(session, nodeResource);
+  const node = nodes.find(({ metadata }) => metadata.name === board);
+  const isOnline = node !== undefined && isNodeReady(node);
+  if (to !== undefined) await requireReady(session, to);
+  const lost = await findLostApplications(session, board, isOnline);
+  if (lost.length === 0 && isOnline)
+    throw new UsageError(`${board} is online and has its data: \`bramble drain ${board}\` moves it, and loses nothing`);
+  if (lost.length === 0 && node === undefined)
+    throw new UsageError(`the fleet has no board ${board}, and no claim on it: see \`bramble get boards\``);
+  const context = { nodes, overview: overview.claims ?? [], to };
+  const backups = new Lazy(() => readFleetBackups(session));
+  const steps: Step[] = [];
+  const left = isOnline ? [] : listOtherData(overview, board, lost);
+  for (const application of lost) {
+    const source = await chooseSource(session, application, context, () => backups.get());
+    if (typeof source === "string") left.push(`${nameWithClaims(application)}: ${source}`);
+    else steps.push({ ...source, application });
+  }
+  steps.sort((one, other) => Number(one.isSlow) - Number(other.isSlow));
+  const stuck = await listStuckPods(session, board);
+  const freeing = `${stuck.length === 1 ? "a pod" : `${stuck.length} pods`} without data on ${board}: started elsewhere`;
+  return {
+    steps: [
+      ...steps.map(({ application, text }) => `${nameWithClaims(application)}: ${text}`),
+      ...(stuck.length > 0 ? [freeing] : []),
+    ],
+    left,
+    warnings: [...new Set(steps.flatMap(listWarnings))],
+    nextSteps: isOnline ? [] : listNextSteps(board, node !== undefined),
+    run: () => session.io.interruptible((signal) => runSteps(session, board, steps, signal)),
+  };
+}
+
+/** The alert that names this command comes some seconds before the board's Node stops being Ready. */
+function readSettledOverview(session: RequestSession, board: string): Promise<Overview> {
+  return poll(session.io, { everyMs: askEveryMs, timeoutMs: settlingMsMax }, async (isLate) => {
+    const overview = await readOverview(session);
+    const node = await find(session, nodeResource, board);
+    const isSilent = overview.claims?.some((claim) => claim.node === board && claim.offlineMs !== undefined) === true;
+    return isSilent && node !== undefined && isNodeReady(node) && !isLate() ? undefined : overview;
+  });
+}
+
+/** Returns the reasons if there is no source. */
+async function chooseSource(
+  session: RequestSession,
+  application: LostApplication,
+  context: RecoveryContext,
+  readBackups: () => Promise<FleetBackups>,
+): Promise<DataSource | string> {
+  const copies = await prepareFromCopies(session, application, context).catch(messageOf);
+  if (typeof copies !== "string") return copies;
+  try {
+    const backup = await prepareFromBackup(session, application, await readBackups(), context);
+    return { ...backup, text: `${backup.text}. Not from copies, because ${copies}` };
+  } catch (thrown) {
+    return `${copies}; ${messageOf(thrown)}`;
+  }
+}
+
+function nameWithClaims({ title, claims }: LostApplication): string {
+  return `${title} (${joinClaimNames(claims)})`;
+}
+
+function listWarnings({ application: { title, others }, warnings }: Step): string[] {
+  const mixture = `${joinClaimNames(others)} is on another board and keeps its newer data, so check that the data fits together`;
+  return [...warnings, ...(others.length > 0 ? [mixture] : [])].map((warning) => `${title}: ${warning}`);
+}
+
+/** Folders that no claim goes with are restored by name, because only a person knows the board that needs them. */
+function listOtherData({ paths = [] }: Overview, board: string, lost: readonly LostApplication[]): string[] {
+  return paths
+    .filter(({ node, path }) => node === board && !lost.some(({ folders }) => folders.includes(path)))
+    .map(({ path, backupAgeMs }) => {
+      const restore = `restore it with \`bramble backup restore path ${toShellWord(path)} --board ${board} --to BOARD\``;
+      return `the folder ${toOneLine(path)}: ${backupAgeMs === undefined ? "no backup has it" : restore}`;
+    });
+}
+
+function listNextSteps(board: string, isMember: boolean): string[] {
+  return [
+    ...(isMember ? [`bramble boards remove ${board} --leave-claims`] : []),
+    `bramble boards add USER@${board}.local`,
+    `bramble voters add ${board}      # if it was a voter`,
+  ];
+}
+
+async function runSteps(session: RequestSession, board: string, steps: readonly Step[], signal: AbortSignal) {
+  const failures: string[] = [];
+  const attempt = async (title: string, action: () => Promise<void>) => {
+    signal.throwIfAborted();
+    await action().catch((thrown: unknown) => {
+      signal.throwIfAborted();
+      failures.push(`${title}: ${messageOf(thrown)}`);
+    });
+  };
+  const freePods = async () => {
+    for (const pod of await listStuckPods(session, board))
+      await attempt(`the pod ${pod.metadata.namespace}/${pod.metadata.name}`, () => deletePod(session, pod, true));
+  };
+  // A restore may take hours, and these pods need not wait for it.
+  await freePods();
+  for (const { application, run } of steps) {
+    await attempt(application.title, async () => {
+      await run();
+      session.io.out(`${application.title} has its data again.\n`);
+    });
+  }
+  await freePods();
+  return [...new Set(failures)];
+}
+
+/** Lists the pods of an offline board that their controllers replace once they are gone, and that leave no data there. */
+async function listStuckPods(session: RequestSession, board: string): Promise<readonly Pod[]> {
+  const node = await find(session, nodeResource, board);
+  if (node !== undefined && isNodeReady(node)) return [];
+  const volumes = await list(session, persistentVolumeResource);
+  const standbys = await list(session, standbyResource);
+  const isOnBoard = (pod: Pod, claim: string) =>
+    volumes.some(
+      ({ metadata, spec }) =>
+        spec.claimRef?.namespace === pod.metadata.namespace &&
+        spec.claimRef?.name === claim &&
+        spec.nfs === undefined &&
+        (metadata.labels?.[boardLabel] ?? board) === board,
+    );
+  // Its standby may be running it already, at a site that is away.
+  const hasStandby = ({ metadata: { namespace, name } }: Pod) =>
+    standbys.some(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
+  return (await list(session, podResource, { fieldSelector: `spec.nodeName=${board}` })).filter(
+    (pod) =>
+      !["DaemonSet", "Node", undefined].includes(controllerOf(pod)?.kind) &&
+      !isPodFinished(pod) &&
+      !hasStandby(pod) &&
+      writableHostPaths(pod).length === 0 &&
+      claimsOfPod(pod).every(({ name, isEphemeral }) => isEphemeral || !isOnBoard(pod, name)),
+  );
+}

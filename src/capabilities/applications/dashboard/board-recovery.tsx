@@ -1,0 +1,47 @@
+/** The button that lets all applications of a lost board go on elsewhere. */
+import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
+import { openRequestSession } from "../../../dashboard/link/request-session.ts";
+import { ActionButton, type Task } from "../../../dashboard/parts/actions.tsx";
+import { UsageError } from "../../../lib/errors.ts";
+import { prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
+import { DialogList } from "./dialog-list.tsx";
+import { showWarning } from "./subject.ts";
+
+export function BoardRecoveryButton({ node }: { readonly node: string }) {
+  return (
+    <ActionButton
+      label="Recover"
+      spokenLabel={`Recover the applications of ${node}`}
+      isDestructive
+      action={{ verb: "patch", group: "", resource: "persistentvolumes" }}
+      plan={(api) => planRecovery(api, node)}
+    />
+  );
+}
+
+async function planRecovery(api: KubeApi, node: string): Promise<Task> {
+  const { steps, left, warnings, run } = await prepareBoardRecovery(openRequestSession(api, showWarning), node);
+  if (steps.length === 0)
+    throw new UsageError(
+      left.length === 0 ? `No application waits for ${node}.` : `Nothing can go on: ${left.join(". ")}`,
+    );
+  const details = (
+    <>
+      <DialogList label="Applications that go on" lines={steps} />
+      {left.length > 0 && <p>These are left as they are:</p>}
+      <DialogList label="Data that is left" lines={left} />
+      <p>If {node} returns with its data, it puts that aside. Nothing is merged or deleted.</p>
+    </>
+  );
+  const rest =
+    left.length > 0 ? "Some data is only on that board, so keep its card." : "Now remove it, and add a new board.";
+  return {
+    confirm: { title: `Go on without ${node}?`, details, warnings },
+    async run() {
+      const failures = await run();
+      if (failures.length > 0) throw new UsageError(`The others go on, but these have failed: ${failures.join(". ")}`);
+    },
+    begun: `The applications of ${node} are being recovered. Keep this tab open.`,
+    done: `The applications go on without ${node}. ${rest}`,
+  };
+}

@@ -1,0 +1,261 @@
+/** `bramble volume trash restore app/NAME`, with the real voters, agents and trash of the demo's three boards. */
+
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { DemoFleet } from "../../src/capabilities/demo/linux/demo-fleet.ts";
+import { demoMachinery } from "../../src/daemon/lists/demo.ts";
+import { silentLogger } from "../../src/lib/logger.ts";
+import { HttpsTransport } from "../../src/platform/host/clients/https-transport.ts";
+import { readKubeconfig } from "../../src/platform/host/clients/read-kubeconfig.ts";
+import { waitUntil } from "../lab/wait-until.ts";
+import type { Loose } from "../support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo, type Trial } from "../support/cli/bramble-command.ts";
+import { changeFiles } from "../support/git-server.ts";
+
+const timeout = 240_000;
+const directory = mkdtempSync(join(tmpdir(), "bramble-deleted-"));
+let isDiskFull = false;
+let transport: HttpsTransport;
+const fleet = new DemoFleet({
+  directory,
+  port: 0,
+  machinery: {
+    ...demoMachinery,
+    boardParts(system) {
+      const space = async (path: string) => {
+        const usual = await system.calls.space(path);
+        return isDiskFull ? { ...usual, freeBytes: 0.08 * usual.sizeBytes } : usual;
+      };
+      return demoMachinery.boardParts({ ...system, calls: { ...system.calls, space } });
+    },
+  },
+  log: silentLogger,
+  fail: (error) => void Promise.reject(error),
+});
+
+function bramble(line: string, trial: Trial = {}) {
+  const connect = async () => connectionTo(transport);
+  return brambleCommand(line, {
+    ...trial,
+    actions: { connect, ...trial.actions },
+    nowMs: Date.now(),
+    meanwhile: pause,
+  });
+}
+
+async function run(line: string, trial?: Trial): Promise<string> {
+  const { code, out, err } = await bramble(line, trial);
+  expect(code, `${line}: ${err}`).toBe(0);
+  return `${out}${err}`;
+}
+
+const get = async (words: string): Promise<Loose> => JSON.parse(await run(`get ${words} -o json`));
+
+beforeAll(async () => {
+  const { port, kubeconfigPath } = await fleet.start();
+  const { caPem, certificatePem, keyPem }: Loose = readKubeconfig(readFileSync(kubeconfigPath, "utf8"), kubeconfigPath);
+  transport = new HttpsTransport({ server: `127.0.0.1:${port}`, caPem, certificatePem, keyPem });
+  await waitUntil("the boards take pods", timeout, async () => {
+    const { items = [] } = await get("nodes").catch(() => ({}));
+    return items.filter(({ spec }: Loose) => spec.podCIDR && !spec.taints?.length).length === 3;
+  });
+}, timeout);
+afterAll(async () => {
+  await fleet[Symbol.asyncDispose]();
+  rmSync(directory, { recursive: true });
+});
+
+/** A project of two services, each with a claim. */
+class Project {
+  readonly name: string;
+  readonly folder: string;
+
+  constructor(name: string) {
+    this.name = name;
+    this.folder = join(directory, name);
+  }
+
+  async apply(password: string, image = "web:1"): Promise<void> {
+    const text = `# Kept with its comments
+name: ${this.name}
+services:
+  web: {image: "${image}", volumes: [uploads:/uploads], environment: {DB_PASSWORD: "$PASSWORD"}}
+  db: {image: "db:1", volumes: [db:/db]}
+volumes: {db: , uploads: }
+`;
+    changeFiles(this.folder, { "compose.yaml": text, ".env": `PASSWORD=${password}` });
+    await run(`compose -f ${this.folder} up`);
+    await this.waitUntilRunning();
+  }
+
+  async waitUntilRunning(): Promise<void> {
+    await waitUntil(`${this.name} runs`, timeout, async () => {
+      const pods = (await get(`pods -n ${this.name}`)).items;
+      const volumes = (await get("pv")).items.filter(({ spec }: Loose) => spec.claimRef.namespace === this.name);
+      const isRunning = pods.length === 2 && pods.every(({ status }: Loose) => status.phase === "Running");
+      return isRunning && volumes.every(({ status }: Loose) => status.position !== undefined);
+    });
+  }
+
+  async #findNotes(): Promise<string[]> {
+    const notes: string[] = [];
+    for (const { spec } of (await get(`pvc -n ${this.name}`)).items) {
+      const board = (await get(`pv ${spec.volumeName}`)).metadata.labels["bramble.io/board"];
+      notes.push(join(directory, board, "volumes", spec.volumeName, "note"));
+    }
+    return notes;
+  }
+
+  async write(text: string): Promise<void> {
+    for (const path of await this.#findNotes()) writeFileSync(path, text);
+  }
+
+  async read(): Promise<string[]> {
+    return (await this.#findNotes()).map((path) => readFileSync(path, "utf8"));
+  }
+
+  async readPassword(): Promise<string | undefined> {
+    const secrets = (await get(`secrets -n ${this.name} -l bramble.io/compose-project`)).items;
+    return secrets.flatMap(({ data }: Loose) => (data.DB_PASSWORD ? atob(data.DB_PASSWORD) : []))[0];
+  }
+
+  async waitUntilTrashed(): Promise<string[]> {
+    const listIds = async () =>
+      Array.from(
+        (await run("volume trash list")).matchAll(new RegExp(`^(\\w+) .* ${this.name} +its volume was deleted`, "gm")),
+        ([, id = ""]) => id,
+      );
+    await waitUntil("both claims are in the trash", timeout, async () => {
+      const isGone = !(await run("get namespaces")).includes(this.name);
+      return isGone && (await listIds()).length === 2;
+    });
+    return listIds();
+  }
+}
+
+describe.concurrent("a deleted application", { timeout }, () => {
+  it.each([
+    ["shop", "delete app shop --yes --data trash"],
+    ["kept", "delete app kept --yes --data keep"],
+    ["down", "compose -p down down -v"],
+    ["whole", "delete namespace whole --wait=false"],
+  ])("%s returns with its data, files and values, by the command that `%s` prints", async (name, deletion) => {
+    const project = new Project(name);
+    await project.apply("first");
+    await project.write("precious");
+    const [, restore = ""] = /back: bramble (.*)/.exec(await run(deletion)) ?? [];
+    expect(await run(restore)).toContain(`The application ${name} in the namespace ${name} is restored.`);
+    await project.waitUntilRunning();
+    expect([await project.read(), await project.readPassword()]).toEqual([["precious", "precious"], "first"]);
+    const runEditor = async (path: string) => writeFileSync(path, readFileSync(path, "utf8").replace("db:1", "db:2"));
+    await run(`edit app ${name}`, { actions: { runEditor } });
+    expect((await get(`deployment db -n ${name}`)).spec.template.spec.containers[0].image).toBe("db:2");
+    await project.apply("second", "web:2");
+    expect(await project.read()).toEqual(["precious", "precious"]);
+  });
+
+  it("that was applied again is a question, and its new data goes to the trash", async () => {
+    const project = new Project("again");
+    await project.apply("first");
+    await project.write("precious");
+    await run("delete app again --yes --data trash");
+    await project.waitUntilTrashed();
+    await project.apply("second");
+    await project.write("new");
+    const refused = await bramble("volume trash restore app/again");
+    expect(refused).toMatchObject({ code: 1, out: expect.stringContaining("has new data in db, uploads") });
+    expect(await project.read()).toEqual(["new", "new"]);
+    const said = await run("volume trash restore app/again", { ask: async () => true });
+    expect(await project.read()).toEqual(["precious", "precious"]);
+    // The demo's boards take no order to clear the directory of a volume that has left them.
+    const trashed = globSync(["*/volumes/.trash/*/note", "*/volumes/*/note"].map((each) => join(directory, each))).map(
+      (path) => readFileSync(path, "utf8"),
+    );
+    expect(trashed.filter((text) => text === "new")).toHaveLength(2);
+    expect(await project.readPassword()).toBe("second");
+    await run(`${/values: bramble (.*)/.exec(said)?.[1]} --yes`);
+    expect(await project.readPassword()).toBe("first");
+  });
+
+  it("whose data is incomplete is refused, and nothing is created", async () => {
+    const project = new Project("half");
+    await project.apply("first");
+    await run("delete app half --yes --data trash");
+    const [gone, left] = await project.waitUntilTrashed();
+    await run(`volume trash empty ${gone} --yes`);
+    const { code, err } = await bramble("volume trash restore app/half");
+    expect(err).toMatch(new RegExp(`The claim \\w+ is in no board's trash, and no backup has it.* with ${left} for`));
+    expect([code, await run("get namespaces")]).toEqual([1, expect.not.stringContaining("half")]);
+  });
+
+  it("goes on where a failed restore has stopped", async () => {
+    const project = new Project("twice");
+    await project.apply("first");
+    await project.write("precious");
+    await run("delete app twice --yes --data trash");
+    const failing: Loose = {
+      request: (request: Loose, signal: Loose) =>
+        request.method === "POST" && request.path.endsWith("/secrets")
+          ? { status: 403, body: { message: "refused" } }
+          : transport.request(request, signal),
+    };
+    const failed = await bramble("volume trash restore app/twice", {
+      actions: { connect: async () => connectionTo(failing) },
+    });
+    expect(failed.err).toContain("twice has its data, but lacks secret/");
+    expect((await get("deployments -n twice")).items).toEqual([]);
+    await run("volume trash restore app/twice");
+    await project.waitUntilRunning();
+    expect(await project.read()).toEqual(["precious", "precious"]);
+  });
+
+  it("of plain manifests returns too, and the trash names it", async () => {
+    const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "pages" } }];
+    const template = {
+      metadata: { labels: { app: "wiki" } },
+      spec: { volumes, containers: [{ name: "a", image: "a" }] },
+    };
+    const items = [
+      {
+        apiVersion: "apps/v1",
+        kind: "Deployment",
+        metadata: { name: "wiki" },
+        spec: { selector: { matchLabels: { app: "wiki" } }, template },
+      },
+      { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "pages" }, spec: claim },
+    ];
+    const file = join(directory, "wiki.json");
+    writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    await run(`apply -f ${file}`);
+    await waitUntil("wiki runs", timeout, async () => (await run("get pods")).includes("Running"));
+    await run(`delete -f ${file}`);
+    await waitUntil("the trash names it", timeout, async () =>
+      /pages .* wiki +its volume/.test(await run("volume trash list")),
+    );
+    await run("volume trash restore app/wiki");
+    await run("rollout status deployment/wiki");
+  });
+});
+
+it("a disk that has filled a moment ago gives a warning before anything is deleted", { timeout }, async () => {
+  await new Project("full").apply("first");
+  isDiskFull = true;
+  const warning = "is nearly full, so its trash may not keep the data of full/db";
+  expect(await bramble("delete app full --data trash")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(warning),
+  });
+  for (const words of ["pvc db -n full", "namespace full"]) {
+    // The API server's own warning would come with the deletion.
+    const readOnly: Loose = {
+      request: (request: Loose, signal: Loose) =>
+        request.method === "GET" ? transport.request(request, signal) : { status: 403, body: {} },
+    };
+    const { err } = await bramble(`delete ${words}`, { actions: { connect: async () => connectionTo(readOnly) } });
+    expect(err).toContain(warning);
+  }
+});
