@@ -1,11 +1,10 @@
 /** `bramble delete`: by name, by selector or by manifest, waiting until the objects are gone. */
 
-import { groupOf } from "../../api/api-path.ts";
+import { type ApiPlace, groupOf } from "../../api/api-path.ts";
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { poll } from "../../lib/poll.ts";
-import type { CliExtension } from "../command-set.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
@@ -36,7 +35,7 @@ export async function deleteObjects(
   words: readonly string[],
   manifests: readonly PlainObject[],
   flags: DeleteFlags,
-  beforeDeletion?: CliExtension["beforeDeletion"],
+  beforeDeletion?: (session: ObjectSession, places: readonly ApiPlace[]) => Promise<void>,
 ): Promise<void> {
   const targets = [
     ...targetsOfManifests(session, manifests),

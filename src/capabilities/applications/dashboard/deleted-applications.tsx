@@ -34,7 +34,10 @@ export function DeletedApplications() {
 function Entry({ record, onRestored }: { readonly record: StoredRecord; readonly onRestored: () => void }) {
   const { name, namespace, deletedMs, volumes } = record.deleted;
   const claims = volumes.map(({ claim }) => claim).filter((claim) => !isBoardClaim(claim));
-  const contents = [...(findFile(record.deleted) ? ["its Compose file"] : []), ...(claims.length > 0 ? [`the data of ${claims.join(", ")}`] : [])];
+  const contents = [
+    ...(findFile(record.deleted) ? ["its Compose file"] : []),
+    ...(claims.length > 0 ? [`the data of ${claims.join(", ")}`] : []),
+  ];
   return (
     <li>
       <span>
