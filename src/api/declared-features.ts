@@ -46,6 +46,7 @@ export const firstReleases = {
   SourceVariables: "0.8.0",
   VolumeFiles: "0.8.0",
   ClaimOperations: "0.9.0",
+  KeptApplicationData: "0.9.0",
 } as const;
 
 export type FeatureName = keyof typeof firstReleases;
