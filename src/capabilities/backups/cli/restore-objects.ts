@@ -4,9 +4,8 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
 import { formatTime } from "../../../api/meta/time.ts";
-import { createUnlessExists, list } from "../../../api/typed-requests.ts";
+import { createUnlessExists } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
@@ -15,7 +14,7 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { valuesWarnings } from "../../rollouts/contract/annotations.ts";
 import { splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { normalizeAbsolutePath } from "../../volumes/contract/host-paths.ts";
-import { type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
+import { areSavedAtOneMoment, type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { pathKey } from "../contract/path-key.ts";
 import {
@@ -23,6 +22,7 @@ import {
   chooseRestore,
   chooseScheduleBackup,
   type RestoreChoice,
+  refuseNewBeginning,
   type ScheduleBackups,
 } from "../contract/restore/choose-restore.ts";
 import { findNewerData } from "../contract/restore/find-newer-data.ts";
@@ -46,9 +46,10 @@ import {
   isClaimManifest,
   listClaimsUsedWith,
   prepareRestore,
+  readTiesOfNamespace,
 } from "../contract/restore/restore-group.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
-import { parseClaimKey } from "../contract/source-entries.ts";
+import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { restorePodSecurity } from "./restore-pod-security.ts";
 import { findSchedule, listBackups } from "./schedule-requests.ts";
 
@@ -92,6 +93,10 @@ async function restoreGroup(
     io.err(
       `Pods use ${key} together with ${others.join(", ")}, so all are restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}. With --only, the others would stay as they are.\n`,
     );
+  if (!areSavedAtOneMoment(backup, [key, ...others]))
+    io.err(
+      `Warning: the backup ${backup.id} has not saved them at one moment, so check that their data fits together\n`,
+    );
   if (left.length > 0)
     io.err(
       `Warning: pods use ${key} together with ${left.join(", ")}, which is not restored, and may not fit that data\n`,
@@ -109,7 +114,7 @@ async function restoreGroup(
  * A user's pod can name any claim of a deleted namespace, and so lead the group to a backup of that namespace. `own` is
  * the backup that the claim would get alone.
  */
-async function refuseEarlierGroup(session: ObjectSession, { key, backup, others }: RestoreChoice, own: Backup) {
+export async function refuseEarlierGroup(session: ObjectSession, { key, backup, others }: RestoreChoice, own: Backup) {
   const namespace = parseClaimKey(key)?.namespace;
   if (namespace === undefined || backup.id === own.id) return;
   if (!(await opensEarlierBackups(session, namespace, backup)) || (await opensEarlierBackups(session, namespace, own)))
@@ -124,7 +129,10 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
   const { namespace = "", io } = session;
   const source = await readScheduleBackups(session, flags);
   const { backups, authority } = source;
-  const backup = chooseScheduleBackup(source, flags.backup, (claim) => claim.startsWith(`${namespace}/`));
+  const isWanted = (claim: string) => claim.startsWith(`${namespace}/`);
+  if (flags.backup === undefined)
+    refuseNewBeginning(source, Array.from(statusEntriesByKey(source.schedule.status).keys()).filter(isWanted));
+  const backup = chooseScheduleBackup(source, flags.backup, isWanted);
   const request = { schedule: source.schedule.metadata.name, backup: backup.id };
   const [itself, ...objects] = await fetchBackupObjects(session, request, namespace);
   if (itself === undefined) throw missingNamespaceError(backup, namespace);
@@ -150,8 +158,8 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
     else if (present === undefined) created.push(claim);
     else existing.push({ claim: present, request: own });
   }
-  const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${namespace}` });
-  for (const group of splitIntoClaimGroups(existing, ({ claim }) => ({ namespace, name: claim.metadata.name }), pods)) {
+  const ties = await readTiesOfNamespace(session, namespace);
+  for (const group of splitIntoClaimGroups(existing, ({ claim }) => ({ namespace, name: claim.metadata.name }), ties)) {
     const replacements: Replacement[] = [];
     for (const each of group) replacements.push(await planReplacement(session, each, flags));
     await restoreClaimsTogether(session, replacements, flags);
@@ -186,7 +194,7 @@ function warnOfRepeatedState(io: ObjectSession["io"], { id, stateTimeMs }: Backu
   );
 }
 
-async function readScheduleBackups(session: ObjectSession, flags: ClaimFlags): Promise<ScheduleBackups> {
+export async function readScheduleBackups(session: ObjectSession, flags: ClaimFlags): Promise<ScheduleBackups> {
   const schedule = await findSchedule(session, flags.schedule);
   return { schedule, ...(await listBackups(session, schedule)) };
 }

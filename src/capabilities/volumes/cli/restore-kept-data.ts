@@ -39,7 +39,8 @@ export async function restoreKeptTogether(
   const namespace = chosen.origin?.namespace;
   const isInPlace = flags.replace && flags.as === undefined && (flags.namespace ?? namespace) === namespace;
   const restores = isInPlace && !flags.only && chosen.update !== undefined ? await listRestores(session, chosen) : [];
-  if (!restores.some(({ entry }) => entry.id === chosen.id)) return false;
+  const isKeptHere = restores.some(({ entry }) => entry.id === chosen.id);
+  if (!isKeptHere && (!isInPlace || flags.only || chosen.keptClaims === undefined)) return false;
   for (const { claim } of restores) {
     const refusal = explainRefusedHold(claim, {
       action: "UseDirectory",
@@ -48,7 +49,7 @@ export async function restoreKeptTogether(
     if (refusal !== undefined) throw new UsageError(refusal);
   }
   await requireWholeSet(session, chosen, restores);
-  if (restores.length < 2) return false;
+  if (!isKeptHere || restores.length < 2) return false;
   for (const { entry, volume } of restores) {
     requireReadablePlan(volume);
     await requireReady(session, entry.board);
@@ -76,12 +77,12 @@ async function requireWholeSet(session: ObjectSession, chosen: OnBoard<Trashed>,
     keptVolumes.includes(spec.volumeName ?? ""),
   );
   for (const { claim } of restores) expected.push(...(await findSiblingClaims(session, claim)).map((one) => one.claim));
-  const names = new Set(expected.map(({ metadata }) => metadata.name));
+  const names = new Set([...(chosen.keptClaims ?? []), ...expected.map(({ metadata }) => metadata.name)]);
   for (const { claim } of restores) names.delete(claim.metadata.name);
   if (names.size === 0) return;
   const missing = [...names].sort().join(", ");
   throw new UsageError(
-    `the trash has no data of ${missing} from before that update, so the pods would start on data of two moments: restore a backup, look at this data with --as, or accept the mixture with --only`,
+    `${missing} cannot return to the time before that update: no board's trash has that data, or the claim has another volume. The rest would not fit it. Restore a backup, accept the mixture with --only, or get this part as a new claim: \`bramble volume trash restore ${chosen.id} --as NAME\``,
   );
 }
 

@@ -12,7 +12,7 @@ import { getCopyPlan } from "../copy-plan.ts";
 import { forMove, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
 import { describeHold } from "../operations/claim-holds.ts";
 import { formatMoveReason, type Hold, isHeldBy, readHold } from "../operations/released-holds.ts";
-import { boardOf, type FleetState, findNode, listGroup, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
+import { boardOf, type FleetState, findNode, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
 import {
   findMoveObstacle,
   isConnected,
@@ -22,6 +22,7 @@ import {
   readMove,
   reportOn,
 } from "./move-obstacles.ts";
+import { listMovingVolumes } from "./moving-volumes.ts";
 
 export interface MoveFacts {
   readonly fleet: FleetState;
@@ -83,7 +84,7 @@ export function isStatusOf(order: MoveOrder, status: MoveStatus | undefined): bo
 }
 
 function planStart({ fleet, volume, isStored }: MoveFacts, order: MoveOrder): MoveStep {
-  const members = listGroup(fleet, volume);
+  const members = listMovingVolumes(fleet, volume, order).moving;
   const from = boardOf(volume) ?? "";
   const note = order.archive === "Always" ? undefined : findNeedForArchive(fleet, from, order.to, members, isStored);
   const status: MoveStatus = {

@@ -116,7 +116,7 @@ describe("a restore of several claims", () => {
     await answer();
     const { code, err } = await run(restoreBoth);
     expect([code, data, fleet.ended]).toEqual([1, { db: "new-db", files: "new-files" }, []]);
-    expect(err).toContain("the trash has no data of files from before that update");
+    expect(err).toContain("files cannot return");
     expect([(await run(`${restoreBoth} --only`)).code, data["db"]]).toEqual([0, "old-db"]);
   });
 
