@@ -1,10 +1,11 @@
 /** Keeps a schedule's question about another fleet's backups open until a person has answered it. Pure. */
+
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { withCondition } from "../../../api/meta/condition.ts";
+import { restoredAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type BackupSchedule, olderBackupsCondition, releasedBackupsAnnotation } from "../contract/backup-schedule.ts";
 import { formatFleetRestoreCommand } from "../contract/older-backups.ts";
 import { pathRestoreReport } from "../contract/path-restore.ts";
-import { restoredAnnotation } from "../contract/restoring.ts";
 import { statusEntriesByKey, toStatusLists } from "../contract/source-entries.ts";
 
 const keysNamedMax = 4;

@@ -11,7 +11,7 @@ import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
-import { findSiblingClaims } from "../contract/claim-siblings.ts";
+import { findTiedClaims } from "../contract/claim-siblings.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
 import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
@@ -76,13 +76,14 @@ async function requireWholeSet(session: ObjectSession, chosen: OnBoard<Trashed>,
   const expected = (await list(session, persistentVolumeClaimResource, {}, namespace)).filter(({ spec }) =>
     keptVolumes.includes(spec.volumeName ?? ""),
   );
-  for (const { claim } of restores) expected.push(...(await findSiblingClaims(session, claim)).map((one) => one.claim));
+  for (const { claim } of restores)
+    expected.push(...(await findTiedClaims(session, claim)).siblings.map((one) => one.claim));
   const names = new Set([...(chosen.keptClaims ?? []), ...expected.map(({ metadata }) => metadata.name)]);
   for (const { claim } of restores) names.delete(claim.metadata.name);
   if (names.size === 0) return;
   const missing = [...names].sort().join(", ");
   throw new UsageError(
-    `${missing} cannot return to the time before that update: no board's trash has that data, or the claim has another volume. The rest would not fit it. Restore a backup, accept the mixture with --only, or get this part as a new claim: \`bramble volume trash restore ${chosen.id} --as NAME\``,
+    `this data was kept with other claims, but ${missing} cannot return: no board's trash has that data, or the claim has another volume. The rest would not fit it. Restore a backup, accept the mixture with --only, or get this part as a new claim: \`bramble volume trash restore ${chosen.id} --as NAME\``,
   );
 }
 
