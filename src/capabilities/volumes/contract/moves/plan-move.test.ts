@@ -5,7 +5,11 @@ import { planMove } from "./plan-move.ts";
 
 it.each([
   ["a command", [], /wait, or call that off with `bramble annotate pvc/],
-  ["the search for its newest data", [{ type: dataSearchCondition, status: "True" }], /wait until it has its newest data/],
+  [
+    "the search for its newest data",
+    [{ type: dataSearchCondition, status: "True" }],
+    /wait until it has its newest data/,
+  ],
 ])("a move says what to do about a claim that is held by %s", (_, conditions, advice) => {
   const claim = makeClaim("data", {
     metadata: { annotations: { "bramble.io/copying": "held" } },

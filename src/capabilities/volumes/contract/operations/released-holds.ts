@@ -75,7 +75,7 @@ export function readHold({ metadata, spec }: HoldableClaim): Hold | undefined {
   return { text, purpose: readHoldPurpose(text), owner: spec?.hold?.text === text ? spec.hold : undefined };
 }
 
-export function readHoldPurpose(text: string): HoldPurpose {
+function readHoldPurpose(text: string): HoldPurpose {
   if (text === searchHold) return { type: "search" };
   const [, to] = /^moving to (.*)$/.exec(text) ?? [];
   if (to !== undefined) return { type: "move", to };
