@@ -24,6 +24,7 @@ import { volumesController } from "../../../../src/capabilities/volumes/leader/c
 import { volumeCopiesController } from "../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
 import { volumeDataController } from "../../../../src/capabilities/volumes/leader/data/reconcile.ts";
 import { drainsController, movesController } from "../../../../src/capabilities/volumes/leader/moves/reconcile.ts";
+import { claimOperationsController } from "../../../../src/capabilities/volumes/leader/operations/reconcile.ts";
 import { splitClaimsController } from "../../../../src/capabilities/volumes/leader/split/reconcile.ts";
 import { ApiClient } from "../../../../src/client/api-client.ts";
 import type { Controller, Environment } from "../../../../src/client/controller.ts";
@@ -262,6 +263,7 @@ export class SimulatedVoter {
       drainsController(context, noArchives, volumeAdditions.otherData),
       volumeDataController(context, volumeAdditions.backups),
       splitClaimsController(context),
+      claimOperationsController(context, noArchives),
       dataSearchController(context),
       ...(rollouts?.controllers ?? []),
       ...updates.controllers,
