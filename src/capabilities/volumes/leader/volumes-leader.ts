@@ -11,6 +11,7 @@ import { volumeCopiesController } from "./copies/reconcile.ts";
 import { volumeDataController } from "./data/reconcile.ts";
 import { earlierWritersPlugin } from "./earlier-writers.ts";
 import { drainsController, movesController } from "./moves/reconcile.ts";
+import { claimOperationsController } from "./operations/reconcile.ts";
 import { splitClaimsController } from "./split/reconcile.ts";
 
 export function volumesLeader<Backups extends ApiObject, Standby extends ApiObject>(
@@ -26,6 +27,7 @@ export function volumesLeader<Backups extends ApiObject, Standby extends ApiObje
       splitClaimsController(context),
       volumeCopiesController(context, standbys),
       movesController(context, context.boardStreams),
+      claimOperationsController(context, context.boardStreams),
       drainsController(context, context.boardStreams, otherData),
     ],
     scheduling: earlierWritersPlugin(context),
