@@ -140,6 +140,20 @@ it("a restore that a person has asked for is no problem, nor is the data that it
   await soon(listProblems).toMatchObject([{ name: "db-aside-b1-2" }]);
 });
 
+it.each([
+  { action: "RestoreFile", claims: [{ name: "db" }], command: { state: "Working", beat: 1 } },
+  { action: "UseDirectory", claims: [{ name: "db", board: "b1", directory: "77a5b1" }] },
+])("the operation $action is no problem until it halts", async (order) => {
+  const { send, soon, read, listProblems } = await startShop();
+  await send("PATCH", `${claimsPath}/db`, { spec: { operation: { id: "1", ...order } } });
+  const operation = { id: "1", attempt: 0, phase: "Acting", message: "", claims: [], pods: [] };
+  await send("PATCH", `${claimsPath}/db/status`, { status: { operation } });
+  await soon(() => read(verdictTopic).verdict).toEqual({ state: "Updating", reason: "its data is being restored" });
+  await soon(listProblems).toEqual([]);
+  await send("PATCH", `${claimsPath}/db/status`, { status: { operation: { phase: "Halted" } } });
+  await soon(() => read(verdictTopic).verdict.state).toBe("Down");
+});
+
 it("a Compose volume is not full at a size that nobody has chosen", async () => {
   const { send, soon, listProblems, createClaim, measure } = await startFleet();
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });

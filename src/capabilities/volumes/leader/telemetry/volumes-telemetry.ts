@@ -31,6 +31,9 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
   return {
     ...volumeTroubles,
     judgeData(claim) {
+      const { phase } = claim.status.operation ?? {};
+      const isUnderWay = phase !== undefined && !["Halted", "Succeeded", "Failed"].includes(phase);
+      if (isUnderWay && claim.spec.operation?.action !== "Save") return "restoring";
       if (!isConditionTrue(claim.status.conditions, dataMissingCondition)) return undefined;
       return isDataBehind(claim) ? "undecided" : "missing";
     },
