@@ -1,4 +1,4 @@
-/** The pages for backups and claims, with a real API server. The test plays the leader and the board. */
+/** The pages for backups and claims, with a real API server. The test plays the board, and a leader of 0.8.0. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { backupListPath } from "../../src/capabilities/backups/contract/backup-catalogue.ts";
@@ -89,6 +89,9 @@ beforeAll(async () => {
   fixture = await FixtureFleet.open();
   sampleFleet(fixture, 3, 1);
   await fillBackups(fixture);
+  // With this voter, the page takes the steps of a restore itself.
+  const status = { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.8.0" } };
+  await fixture.create("/api/v1/nodes", { metadata: { name: "b1" }, status });
   browser = await Browser.open();
   token = await fixture.token("administrator", mayDoAll);
   await openTab(token, "#/backups");
@@ -147,13 +150,13 @@ it("keeps the password when the place changes, and never overwrites it", async (
   expect(atob(former.data.password)).toBe(before.secret["password"]);
 });
 
-it("lets the application go on with its data if the voter is lost before a pod stops", async () => {
+it("lets the application go on with its data if a pod may not be stopped", async () => {
   await openRestore("orders", { hasPod: true });
   const effects = await page.getByRole("list", { name: "What will happen" }).textContent();
   expect(effects).toMatch(/1 pod will be stopped.*till-1 on pi-2.*shop\/orders and shop\/pictures.*orders-aside-pi-2/s);
-  await page.route(`**${podPath}`, (route) => route.abort(), { times: 1 });
+  await page.route(`**${podPath}`, (route) => route.fulfill({ status: 403, json: {} }), { times: 1 });
   await button("Stop and restore").click();
-  await page.getByRole("alert").getByText("The voter is unreachable").waitFor();
+  await page.getByRole("alert").getByText("till-1 cannot be stopped").waitFor();
   expect(await readHolds()).toEqual([undefined, undefined]);
   await button("Back to the form").click();
   await page.getByRole("list", { name: "What will happen" }).waitFor();
@@ -177,7 +180,7 @@ it("offers to continue a restore whose tab was closed, and outlasts a short loss
   await expect.poll(readHolds, patiently).toEqual(claimNames.map(() => "restoring from backup nightly/3f9a01c2"));
 
   const lost = page.waitForEvent("requestfailed");
-  await page.route("**/persistentvolumeclaims/*", (route) => route.abort(), { times: 2 });
+  await page.route(/shop\/persistentvolumeclaims\?$/, (route) => route.abort(), { times: 2 });
   await lost;
   const metadata = { annotations: { "bramble.io/restored": "<b>done</b>", "bramble.io/copying": null } };
   for (const name of claimNames) {
@@ -258,6 +261,31 @@ it("says that a claim's board is removed, and deletes data that was put aside", 
   await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await page.getByText(`${name} is deleted.`).waitFor();
   await expect.poll(async () => (await read(`${path}/${name}`)).reason, patiently).toBe("NotFound");
+});
+
+it("says that a claim's data is missing, offers Restore, and shows all of an advice", async () => {
+  const claim = { phase: "Bound", node: "pi-2", isMissing: true, created: "2026-01-01T00:00:00Z" };
+  fixture.say({ about: "claim", namespace: "shop", name: "absent" }, claim);
+  await go("#/storage/shop/absent");
+  await page.getByText("Its data is missing").waitFor();
+  await page.getByRole("link", { name: "Restore", exact: true }).waitFor();
+  expect(await page.getByText("If the card or disk").count()).toBe(0);
+  const advice = "Look at it with `bramble volume save`, and delete it once you have all.";
+  const problem = { severity: "warning", title: "Aside", advice, command: "bramble volume save", since: claim.created };
+  fixture.say({ about: "attention", id: "aside" }, problem);
+  await go("#/attention");
+  await page.getByText(advice).waitFor();
+});
+
+it("shows another fleet's backups, with the command for the whole and a restore of an application's data", async () => {
+  const backups = backupAnswers[backupListPath].backups.map((backup) => ({ ...backup, timeMs: 0 }));
+  await page.route(`**${backupListPath}`, (route) => route.fulfill({ json: { authority: "new", backups } }));
+  await go("#/backups");
+  const notice = page.getByRole("region", { name: "Backups of another fleet" });
+  await notice.getByText(/bramble backup restore fleet --repository .* --backup 3f9a01c2/).waitFor();
+  const link = notice.getByRole("link", { name: "Restore shop/orders, shop/pictures" });
+  expect(await link.getAttribute("href")).toBe("#/backups/restore/shop/orders/nightly/3f9a01c2");
+  await openTab(token, "#/");
 });
 
 it("offers the backups of a suspended schedule that has never run, and keeps its Secret when it is deleted", async () => {

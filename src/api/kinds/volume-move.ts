@@ -6,14 +6,16 @@ const prefix = definitionPrefix.bramble;
 
 export const moveOrderSchema = define(
   `${prefix}.MoveOrder`,
-  "Asks the leader to move the volume, and the other volumes of its pods. Removing the order calls the move off.",
+  "Asks the leader to move the volume, and those of its application on the same board. Removing the order calls the move off.",
   {
     id: requiredText,
     to: requiredText,
     force: z.boolean().default(false),
     archive: z.enum(["Never", "IfNeeded", "Always"]).default("Never"),
     paused: z.boolean().default(false),
+    only: z.boolean().optional(),
     drain: text,
+    by: text,
   },
   {
     id: "Any text that tells this order from the one before. The status repeats it.",
@@ -21,10 +23,18 @@ export const moveOrderSchema = define(
     force: "Also stops pods that no controller starts again, and pods of offline boards.",
     archive: "Whether the data may pass through a voter, with the pods stopped for the whole copy.",
     paused: "Waits after the copy, and stops no pod yet.",
+    only: "Takes along only the volumes that the same pods use.",
     drain: "The board whose drain has given this order.",
+    by: "The user who has given this order.",
   },
 );
 export type MoveOrder = z.infer<typeof moveOrderSchema>;
+
+export const stoppedPodSchema = define(`${prefix}.StoppedPod`, "A pod that stops for a move or an operation.", {
+  name: z.string(),
+  uid: z.string(),
+  stopped: z.boolean(),
+});
 
 export const moveStatusSchema = define(
   `${prefix}.MoveStatus`,
@@ -47,13 +57,7 @@ export const moveStatusSchema = define(
     message: z.string(),
     namespace: z.string(),
     volumes: z.array(define(`${prefix}.MovedVolume`, "A volume, and its claim.", { name: z.string(), claim: text })),
-    pods: z.array(
-      define(`${prefix}.StoppedPod`, "A pod that stops for a move.", {
-        name: z.string(),
-        uid: z.string(),
-        stopped: z.boolean(),
-      }),
-    ),
+    pods: z.array(stoppedPodSchema),
     byArchive: z.boolean(),
     note: text,
   },

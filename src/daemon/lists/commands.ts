@@ -1,6 +1,10 @@
 /** The commands of capabilities, in the order of `bramble --help` and of their steps in other commands. */
 
-import { applicationCommands, applicationVerbs } from "../../capabilities/applications/cli/commands.ts";
+import {
+  applicationCommands,
+  applicationRecoveries,
+  applicationVerbs,
+} from "../../capabilities/applications/cli/commands.ts";
 import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
 import { bridgeCommands } from "../../capabilities/bridges/linux/commands.ts";
 import { composeCommands } from "../../capabilities/compose/linux/commands.ts";
@@ -37,12 +41,12 @@ export const commandSets = [
   historyCommands,
   monitoringCommands,
   upgradeCommands(uploadFile),
-  backupCommands(async (...given) => (await import("../commands/restore.ts")).restoreFleet(...given), applications),
+  backupCommands(async () => (await import("../commands/replace-fleet.ts")).restoringBoard, applications),
   composeCommands({ loadBuiltImage, offerLogins, warnOfSource }),
   sourceCommands,
   rolloutCommands(applications),
   bridgeCommands,
-  volumeCommands(otherData),
+  volumeCommands(otherData, applicationRecoveries),
   siteStatusCommands,
   theftCommands(holdingFinders),
   remoteAccessCommands,

@@ -1,7 +1,8 @@
-/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays the leader. */
+/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays a leader of 0.8.0. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import { successBody } from "../../../client/reply.ts";
 import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
@@ -38,7 +39,10 @@ const copying = async (name: string): Promise<string | undefined> =>
   (await api.get(`${claimsPath}/${name}`)).body.metadata.annotations?.["bramble.io/copying"];
 
 /** The restores of `failing` fail. Returns also what each claim has asked for. */
-async function restore(flags: string, failing: readonly string[] = [], refusedMethod?: string) {
+const restore = (flags: string, failing: readonly string[] = [], refusedMethod?: string) =>
+  run(`backup restore claim db --force ${flags}`, failing, refusedMethod);
+
+async function run(line: string, failing: readonly string[] = [], refusedMethod?: string) {
   const transport = api.api.asTransport(administrator);
   const withBackups = Object.assign(Object.create(transport), {
     request(request: Loose, signal: Loose) {
@@ -47,7 +51,7 @@ async function restore(flags: string, failing: readonly string[] = [], refusedMe
     },
   });
   const asked: Record<string, string> = {};
-  const said = await brambleCommand(`backup restore claim db --force ${flags}`, {
+  const said = await brambleCommand(line, {
     actions: { connect: async () => connectionTo(withBackups) },
     async meanwhile() {
       for (const name of names) {
@@ -81,7 +85,10 @@ beforeEach(async () => {
   list = { backups };
   api = await TestApi.open();
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
-  await send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
+  await send("PATCH", "/api/v1/nodes/b1/status", {
+    status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo },
+  });
   const spec = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups" };
   await send("POST", "/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
   const accessModes = ["ReadWriteOnce"];
@@ -114,6 +121,59 @@ it("restores the claims of one pod from the newest backup that has both, and say
     /^Pods use default\/db together with default\/files, so all are restored from the backup 0000000a/,
   );
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+});
+
+it("asks which data is meant if the claim began anew beside another fleet's backup, and marks the fleets", async () => {
+  const claims = [{ namespace: "default", name: "files", olderBackup: "0000000f" }];
+  await send("PATCH", "/apis/bramble.io/v1/backupschedules/nightly/status", { status: { claims } });
+  const { err, asked } = await restore("");
+  expect(err).toMatch(/default\/files began anew .* --backup 0000000f .* this fleet's with --backup 0000000a/);
+  expect(asked).toEqual({});
+  expect((await run("backup restore namespace default")).err).toContain("default/files began anew");
+  expect((await restore("--backup 0000000f")).asked).toEqual({ db: "0000000f", files: "0000000f" });
+  expect((await run("backup list")).out).toMatch(
+    /0000000f .* home \(another fleet, ee\) .*\n0000000b .* home \(this fleet\)/,
+  );
+});
+
+describe("a stopped application of two services", () => {
+  beforeEach(async () => {
+    await api.send("DELETE", "/api/v1/namespaces/default/pods/app", { gracePeriodSeconds: 0 });
+    for (const name of names) {
+      const volumes = [{ name, persistentVolumeClaim: { claimName: name } }];
+      const template = { metadata: { labels: { name } }, spec: { volumes, containers: [{ name, image: "app" }] } };
+      await send("POST", "/apis/apps/v1/namespaces/default/deployments", {
+        metadata: { name, labels: { [composeProjectLabel]: "shop" } },
+        spec: { replicas: 0, selector: { matchLabels: { name } }, template },
+      });
+    }
+  });
+
+  it.each(["app/shop", "app shop"])("gets all its claims from one backup, as %s", async (words) => {
+    const { err, code, asked } = await run(`backup restore ${words}`);
+    expect([code, asked], err).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+  });
+
+  it("is refused a backup that lacks one of them", async () => {
+    const { err, asked } = await run("backup restore app/shop --backup 0000000b");
+    expect(err).toMatch(/0000000b lacks default\/files.*--backup 0000000a/);
+    expect(asked).toEqual({});
+  });
+
+  it("is not meant by another word", async () => {
+    expect((await run("backup restore clam shop")).err).toContain("say what to restore: app/NAME, claim NAME");
+  });
+});
+
+it("takes the claim of another service along, also without pods, and says if a release has saved them apart", async () => {
+  for (const { metadata } of (await api.get("/api/v1/pods")).body.items)
+    await api.send("DELETE", `/api/v1/namespaces/default/pods/${metadata.name}?gracePeriodSeconds=0`);
+  for (const name of names)
+    await send("PATCH", `${claimsPath}/${name}`, { metadata: { labels: { "bramble.io/compose-project": "shop" } } });
+  list = { backups: [{ ...backupOf("0000000a", names), groups: [] }] };
+  const { code, asked, err } = await restore("");
+  expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+  expect(err).toContain("the backup 0000000a has not saved them at one moment");
 });
 
 describe("a restore says when the trash has newer data than the backup, and not when it has older data", () => {
@@ -204,7 +264,7 @@ it.each(["--only", "--backup 0000000b"])("restores one claim with %s, and warns 
 
 it("keeps the pods waiting while only a part of their data is back", async () => {
   const { code, err } = await restore("", ["files"]);
-  expect(err).toContain("the pods wait until all of their data is back");
+  expect(err).toContain("wait until all of their data is back");
   expect([code, await copying("files")]).toEqual([1, "restoring from backup nightly/0000000a"]);
 });
 
@@ -247,7 +307,7 @@ it("keeps a group held if the results of its claims cannot be read", async () =>
   const { code, err } = await restoreWithLostAnswers(
     async ({ method }) => method === "GET" && (await copying("files"))?.startsWith("restoring") === true,
   );
-  expect(err).toContain("the pods wait until all of their data is back");
+  expect(err).toContain("wait until all of their data is back");
   const waiting = "restoring from backup nightly/0000000a";
   expect([code, await copying("db"), await copying("files")]).toEqual([1, waiting, waiting]);
 });
@@ -265,7 +325,7 @@ describe("a group with a path", () => {
     const { code, err } = await restoreWithLostAnswers(
       async ({ path }) => path === schedulePath && (await readOrder()) !== undefined,
     );
-    expect(err).toMatch(/the pods wait, because.*it is unknown whether \/srv\/app is restored: no answer/s);
+    expect(err).toMatch(/The pods wait until.*it is unknown whether \/srv\/app is restored: no answer/s);
     expect([code, await copying("db")]).toEqual([1, "preparing a restore from backup nightly/0000000a"]);
   });
 

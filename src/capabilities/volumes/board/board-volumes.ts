@@ -16,6 +16,7 @@ import { isAtLeast } from "../contract/position.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { KeptReport, LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
+import { isTakingOver } from "../contract/volume-state.ts";
 import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 import { toKnownVolume } from "./positions/start-gate.ts";
@@ -41,6 +42,8 @@ export interface WantedVolumes {
   readonly disks: readonly string[];
   /** The host paths that the board's unfinished pods use, directly or through a volume made by hand. */
   readonly hostPaths?: readonly string[];
+  /** The ID of the search for data that the board must answer. */
+  readonly search?: string | undefined;
   /** True once a voter has confirmed the desired state. Until then no order runs, and no directory is stray. */
   readonly isInStep: boolean;
 }
@@ -77,6 +80,8 @@ export class BoardVolumes {
   readonly #news: TrashNews;
   /** The directories that belong to no volume, by ID. */
   #strays = new Map<string, SeenStray>();
+  /** When the board first looked for stray directories under the present search. */
+  #searchSeenMs: number | undefined;
   #isCounting = false;
   #isOrderWaiting = false;
 
@@ -110,8 +115,9 @@ export class BoardVolumes {
 
   async #reconcile(): Promise<Outcome> {
     const { directories, wanted, clock, onReport } = this.#options;
-    const { volumes, discarded, isInStep } = wanted();
+    const { volumes, discarded, isInStep, search } = wanted();
     const failures = await this.#readDisks(volumes, isInStep);
+    this.#searchSeenMs = isInStep && search !== undefined ? (this.#searchSeenMs ?? clock.monotonicMs()) : undefined;
     const news = await this.#news.read(volumes);
     this.#collector.wake();
     const findings: Findings = { created: [], missing: [], begun: [], positions: [] };
@@ -124,10 +130,13 @@ export class BoardVolumes {
     }
     const strays = Array.from(this.#strays.values());
     const lasting = strays.filter(({ seenMs }) => clock.monotonicMs() - seenMs >= strayAfterMs);
+    // By then the directories that were stray when the search arrived are reported, and the copies have been read.
+    const isAnswered = clock.monotonicMs() - (this.#searchSeenMs ?? Number.POSITIVE_INFINITY) >= strayAfterMs;
     if (isInStep) {
       const trash = directories.trash.entries.filter(({ note }) => note.keepMs > 0);
       onReport({
         ...findings,
+        search: isAnswered && lasting.length === strays.length ? search : undefined,
         kept: await this.#options.followKeepOrders(volumes),
         ...news,
         trash: trash.map((entry) => this.#toTrashReportEntry(entry)),
@@ -139,7 +148,8 @@ export class BoardVolumes {
     }
     this.#measureNextDirectory();
     if (failures.length > 0) throw failures[0];
-    return { againMs: this.#isOrderWaiting || lasting.length < strays.length ? soonMs : checkMs };
+    const isWaiting = this.#isOrderWaiting || (this.#searchSeenMs !== undefined && !isAnswered);
+    return { againMs: isWaiting || lasting.length < strays.length ? soonMs : checkMs };
   }
 
   /** Rereads each disk's trash and stray directories. Returns the errors of unreadable disks. */
@@ -186,7 +196,8 @@ export class BoardVolumes {
     const directory = findProvisionedDirectory(volume, directories.volumesDirectory);
     if (directory === undefined || labels?.[boardLabel] !== node || deletionTimestamp !== undefined) return;
     // Until the copy has become the volume, the volume's path may hold an older directory.
-    if (getCopyPlan(volume)?.takeover !== undefined) return;
+    const plan = getCopyPlan(volume);
+    if (plan !== undefined && isTakingOver(plan)) return;
     const id = annotations?.[beginWithAnnotation];
     try {
       let state = await directories.readState(volume, directory);
@@ -273,8 +284,8 @@ export class BoardVolumes {
   }
 
   #toTrashReportEntry({ id, disk, note }: TrashEntry): Trashed {
-    const { reason, timeMs, keepMs, update } = note;
-    return { ...this.#toLooseDirectory({ ...note, id, disk }), reason, timeMs, keepMs, update };
+    const { reason, timeMs, keepMs, update, keptClaims } = note;
+    return { ...this.#toLooseDirectory({ ...note, id, disk }), reason, timeMs, keepMs, update, keptClaims };
   }
 
   #toLooseDirectory({ id, name, disk, isCopy, origin, position, bytes }: LooseDirectory): LooseDirectory {

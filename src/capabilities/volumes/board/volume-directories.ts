@@ -5,6 +5,7 @@
 
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { type FreeSpace, isBelowFreeSpaceReserve } from "../../../agent/disk/free-space.ts";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
 import { makeDirectories, makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { listDirectory, pathExists } from "../../../agent/volumes/path-exists.ts";
@@ -23,13 +24,13 @@ import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts"
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import { buildVolumeOrigin } from "../contract/volume-origin.ts";
-import type { TrashReason } from "../contract/volume-report.ts";
+import type { Trashed, TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
 import { DataPositions } from "./positions/data-positions.ts";
 import { createPositionFiles } from "./positions/position-files.ts";
-import { isBelowFreeSpaceReserve, type TrashEntry } from "./trash/plan.ts";
+import type { TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
 import type { VolumeSpace } from "./trash/volume-space.ts";
 import { markerPrefix, readMarker, readValidMarker, type VolumeMarker } from "./volume-marker.ts";
@@ -38,6 +39,7 @@ export interface VolumeDirectoriesOptions {
   /** The default parent of volume directories: `<data directory>/volumes`. */
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
+  readonly freeSpace: FreeSpace;
   readonly clock: Clock;
   readonly random: Random;
   /** Returns the PersistentVolumes in this board's desired state. */
@@ -63,6 +65,7 @@ export type DirectoryState = "present" | "new" | "missing" | "ordered";
 export class VolumeDirectories implements DirectoryAccess {
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
+  readonly freeSpace: FreeSpace;
   readonly trash: Trash;
   readonly disks: KnownDisks;
   readonly positions: DataPositions;
@@ -73,7 +76,9 @@ export class VolumeDirectories implements DirectoryAccess {
   /** One lock per volume directory. A replacement has two steps, and no caller may see the state between them. */
   readonly #turns = new KeyedMutex();
 
-  constructor({ volumesDirectory, calls, clock, random, volumes, openKeptData, onError }: VolumeDirectoriesOptions) {
+  constructor(options: VolumeDirectoriesOptions) {
+    const { volumesDirectory, calls, clock, random, volumes, openKeptData, onError } = options;
+    this.freeSpace = options.freeSpace;
     this.volumesDirectory = volumesDirectory;
     this.calls = calls;
     this.#clock = clock;
@@ -202,9 +207,9 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Puts `path`, which has the present data of the volume at `directory`, into the trash. Returns the entry's ID. */
-  keepInTrash(path: string, directory: string, update: string): Promise<string> {
+  keepInTrash(path: string, directory: string, update: string, keptClaims?: readonly string[]): Promise<string> {
     return this.#turns.run(directory, async () => {
-      await this.#putInTrash(path, directory, "updated", update);
+      await this.#putInTrash(path, directory, "updated", { update, keptClaims });
       const entry = this.trash.entries.find(({ note }) => note.name === basename(directory) && note.update === update);
       if (entry === undefined) throw new Error("the trash has no room for it");
       return entry.id;
@@ -235,6 +240,10 @@ export class VolumeDirectories implements DirectoryAccess {
     this.changes.send({ type: "changed" });
   }
 
+  /**
+   * Empties the trash until `bytes` fit on the disk of `path`. If they still do not fit, returns the reason. It takes any
+   * namespace's data, so whatever a user can order needs `spaceFor`.
+   */
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const before = await this.calls.space(path);
     const isShort = (space: DiskSpace) => isBelowFreeSpaceReserve(space, bytes);
@@ -249,7 +258,8 @@ export class VolumeDirectories implements DirectoryAccess {
   async spaceFor(directory: string, file?: string): Promise<VolumeSpace> {
     const { VolumeSpace } = await import("./trash/volume-space.ts");
     const namespace = this.#findVolume(directory)?.spec.claimRef?.namespace;
-    return new VolumeSpace({ trash: this.trash, calls: this.calls, clock: this.#clock, directory, namespace, file });
+    const { trash, calls, freeSpace } = this;
+    return new VolumeSpace({ trash, calls, freeSpace, clock: this.#clock, directory, namespace, file });
   }
 
   #findVolume(directory: string): PersistentVolume | undefined {
@@ -314,7 +324,12 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Moves `path` to the trash. `directory` is the directory of the volume to which `path` belongs. */
-  async #putInTrash(path: string, directory: string, reason: TrashReason, update?: string): Promise<void> {
+  async #putInTrash(
+    path: string,
+    directory: string,
+    reason: TrashReason,
+    kept?: Pick<Trashed, "update" | "keptClaims">,
+  ): Promise<void> {
     const volume = this.#findVolume(directory);
     const isCopy = basename(path).startsWith(copyPrefix);
     const isReplaced = basename(path).startsWith(replacedPrefix);
@@ -329,7 +344,7 @@ export class VolumeDirectories implements DirectoryAccess {
       position,
       origin: (volume && buildVolumeOrigin(volume)) ?? (await readValidMarker(directory))?.origin,
       reason,
-      update,
+      ...kept,
       keepMs: volume === undefined ? defaultTrashMs : trashRetentionMs(volume),
     });
   }

@@ -1,4 +1,4 @@
-/** Promotes the copies of a pod's claims, for `bramble volume promote` and for the dashboard. */
+/** Promotes the copies of an application's claims, for `bramble volume promote` and for the dashboard. */
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -7,22 +7,22 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import { askEveryMs, list, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { describeLostChanges, listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
 import { OptionNeededError, readVolumeAndBoard } from "./claim-operations.ts";
-import { type BoundClaim, findSiblingClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
+import { listPodsUsingClaims } from "./claim-pods.ts";
+import { type BoundClaim, findTiedClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "./copy-plan.ts";
 import { areFromSameMoment, hasUnreadableReport, readCopyReports, unreadableReportText } from "./copy-report.ts";
 import { isDataBehind, isPositionUnknown } from "./data-instances.ts";
 import { describeRemedyWithoutCopy, findAsideClaims } from "./lost-data.ts";
+import { describeHold } from "./operations/claim-holds.ts";
 import { type ApplicationPlace, findApplicationOfPod } from "./pod-application.ts";
 import { canRunPodsOn, sortByPenalties } from "./suited-boards.ts";
 import { dataMissingCondition, promoteDamagedAnnotation, promoteToAnnotation } from "./volume-names.ts";
 import { annotateVolume, readCopyReport, readOverview } from "./volume-requests.ts";
-import { listPodsUsingClaims } from "./without-pods.ts";
 
 export interface PromotionOptions {
   readonly to?: string;
@@ -38,6 +38,8 @@ export interface PreparedPromotion {
   /** False if the volume's board is online and has the newest data, which only `force` allows. */
   readonly isLost: boolean;
   readonly stuckPods: readonly StuckPod[];
+  /** Set if no copy is promoted, because the claims go on with their present volumes. */
+  readonly keepsVolumes?: boolean;
   /** Asks the leader for the promotion, waits, and returns a sentence about the result. Throws `UsageError`. */
   run(): Promise<string>;
 }
@@ -76,10 +78,16 @@ export async function preparePromotion(
   const { name, namespace } = claim.metadata;
   const { volume, board } = await readVolumeAndBoard(session, claim);
   requireUnblocked({ claim, volume });
+  if (flags.to === board && (await isStandbyUnknown(session, volume)))
+    return prepareOverruling(session, { claim, volume, board }, flags);
   const overview = (await readOverview(session)).claims ?? [];
   const own = await readGroupMember(session, { claim, volume, board }, overview);
-  const placed = (await findSiblingClaims(session, claim)).filter((sibling) => sibling.board === board);
-  const siblings = await Promise.all(placed.map((sibling) => readGroupMember(session, sibling, overview)));
+  const tied = await findTiedClaims(session, claim);
+  const readMembers = (placed: readonly PlacedClaim[]) =>
+    Promise.all(placed.filter((one) => one.board === board).map((one) => readGroupMember(session, one, overview)));
+  const needed = await readMembers(tied.siblings);
+  const companions = await readMembers(tied.companions);
+  const siblings = [...needed, ...companions.filter((one) => getCopyPlan(one.volume) !== undefined)];
   const isLost = [own, ...siblings].some((member) => member.isLost);
   const hasArrived = !isLost && siblings.length > 0 && (getCopyPlan(volume)?.epoch ?? 1) > 1;
   const asksForNoOther = flags.to === undefined ? !flags.force || own.copies.length === 0 : flags.to === board;
@@ -104,10 +112,12 @@ export async function preparePromotion(
   }
   await checkUnseenStandby(session, volume, flags);
   const along = siblings.filter((sibling) => findCopyOnBoard(sibling, to) !== undefined);
-  const left = siblings.filter((sibling) => !along.includes(sibling));
+  const left = needed.filter((sibling) => !along.includes(sibling));
   const members = [own, ...along];
   for (const member of members) requirePromotable(session, member, to, flags);
   await printSiblingClaims(session, own, along, left, to);
+  for (const companion of companions.filter((one) => !along.includes(one)))
+    io.err(describeCompanionLeft(companion, to));
   io.out(
     isDataBehind(claim) ? describeDataBehind(claim, board) : describePromotionLoss(own.known, copy, board, io.nowMs()),
   );
@@ -120,6 +130,55 @@ export async function preparePromotion(
       await io.interruptible((signal) => promoteGroup(session, members, to, signal));
       return describeResult(members, left, to);
     },
+  };
+}
+
+async function isStandbyUnknown(session: RequestSession, volume: PersistentVolume): Promise<boolean> {
+  const { standby } = getCopyPlan(volume) ?? {};
+  return standby !== undefined && (standby.isAsked || !isNodeReady(await read(session, nodeResource, standby.board)));
+}
+
+/** Lets the pods of a group start on its present volumes, although the standby has not said whether it has taken over. */
+async function prepareOverruling(
+  session: RequestSession,
+  own: PlacedClaim,
+  { force }: PromotionOptions,
+): Promise<PreparedPromotion> {
+  const { board } = own;
+  const { board: standby, pod } = getCopyPlan(own.volume)?.standby ?? {};
+  const risk = `the standby ${standby} has not answered, and may be running the pod with newer data`;
+  if (!force) throw new OptionNeededError("force", risk, "wait until it is back; if it is lost, use --force");
+  session.io.err(`Warning: ${risk}. When it returns, it puts that data aside in a claim of its own.\n`);
+  const { siblings, companions } = await findTiedClaims(session, own.claim);
+  const members = [own, ...siblings, ...companions].filter(
+    (member) => member.board === board && getCopyPlan(member.volume)?.standby?.pod === pod,
+  );
+  const claims = members.map(({ claim }) => claim.metadata.name);
+  const see = `see \`bramble describe pvc ${claims[0]} -n ${own.claim.metadata.namespace}\``;
+  const timeoutError = () => new UsageError(`the leader has not taken the request: ${see}`);
+  const isDecided = async ({ volume: { metadata } }: PlacedClaim) => {
+    const volume = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, metadata.name));
+    if (getCopyPlan(volume)?.source !== board)
+      throw new UsageError(`${standby} has answered meanwhile, and the claim goes on with its newer data: ${see}`);
+    return volume.metadata.annotations?.[promoteToAnnotation] === undefined;
+  };
+  const overrule = async (signal: AbortSignal) => {
+    const limits = { everyMs: askEveryMs, timeoutMs: promotionMsMax, timeoutError, signal };
+    try {
+      for (const { volume } of members) await annotateVolume(session, volume, { [promoteToAnnotation]: board });
+      for (const member of members) await poll(session.io, limits, () => isDecided(member));
+    } finally {
+      for (const { volume } of members) await annotateVolume(session, volume, { [promoteToAnnotation]: null });
+    }
+    return `The pods of ${claims.join(", ")} go on with the data on ${board}.`;
+  };
+  return {
+    to: board,
+    claims,
+    isLost: false,
+    stuckPods: [],
+    keepsVolumes: true,
+    run: () => session.io.interruptible(overrule),
   };
 }
 
@@ -153,11 +212,10 @@ function findCopyOnBoard({ copies }: Member, board: string): Copy | undefined {
   return copies.find(({ node }) => node === board);
 }
 
-function requireUnblocked({ claim: { metadata }, volume }: BoundClaim): void {
+function requireUnblocked({ claim, volume }: BoundClaim): void {
   requireReadablePlan(volume);
-  const hold = metadata.annotations?.[holdAnnotation];
-  if (hold !== undefined)
-    throw new UsageError(`${metadata.name} is held (${hold}): wait, or remove its annotation ${holdAnnotation}`);
+  const held = describeHold(claim);
+  if (held !== undefined) throw new UsageError(held);
 }
 
 /** Refuses, or with `--force` warns, while a standby that is offline may be running the pod with its own copy. */
@@ -210,7 +268,9 @@ async function printSiblingClaims(
     const moment = areFromSameMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
       ? "The copies show one moment."
       : "The copies may be from different moments, so check that their data fits together.";
-    io.out(`${own.name} is promoted together with ${joinClaimNames(along)}, which the same pods use. ${moment}\n`);
+    io.out(
+      `${own.name} is promoted together with ${joinClaimNames(along)}, which the same application uses. ${moment}\n`,
+    );
   }
   for (const { name, claim, volume, isLost } of left) {
     if (getCopyPlan(volume)?.takeover?.from === to && !reports.get(volume.metadata.name)?.isMissing) {
@@ -224,6 +284,14 @@ async function printSiblingClaims(
       `Warning: the same pods use ${name}, which has no copy on ${to}. They start when it is there, too: \`${command} -n ${claim.metadata.namespace}\`\n`,
     );
   }
+}
+
+function describeCompanionLeft({ name, claim, board, copies: [copy], isLost }: Member, to: string): string {
+  const warning = `Warning: the same application uses ${name}, which has no copy on ${to}. It stays on ${board}, so its data is from another moment`;
+  const named = `${name} -n ${claim.metadata.namespace}`;
+  const command =
+    copy === undefined ? `backup restore claim ${named} --to ${to} --only --force` : `volume promote ${named}`;
+  return isLost ? `${warning}. To go on without ${board}: \`bramble ${command}\`\n` : `${warning}\n`;
 }
 
 /** Requests the promotion of each volume separately, as a leader of release 0.6.0 needs, and waits. */

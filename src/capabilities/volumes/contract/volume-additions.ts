@@ -1,4 +1,5 @@
 /** What other capabilities add to volumes. It comes from `volume-additions.ts` and `other-data.ts` in `daemon/lists`. */
+import type { Node } from "../../../api/kinds/node.ts";
 import type { DataLeft } from "../../../api/kinds/node-drain.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -41,8 +42,10 @@ export interface StandbyRoles {
 
 /** A type of data that lies on boards outside of volumes, and that goes to their trash when it is deleted. */
 export interface OtherData {
-  /** Lists the data that a drain would leave on the board. */
-  listLeft(session: RequestSession, board: string): Promise<readonly DataLeft[]>;
+  /** Lists the data that a drain would leave on the board. `drain` is its ID, if the board sees the order. */
+  listLeft(session: RequestSession, node: Node, drain: string | undefined): Promise<readonly DataLeft[]>;
+  /** Names the data about which the board has yet to answer that drain, as in `its backlogs`. */
+  findUnanswered(node: Node, drain: string): string | undefined;
   ownsTrashEntry(entry: Trashed): boolean;
   /** Carries out `bramble volume trash restore` for an entry that it owns. `choice` has that command's flags. */
   restore(
@@ -50,4 +53,19 @@ export interface OtherData {
     entry: Trashed & { readonly board: string },
     choice: { readonly namespace?: string; readonly as?: string },
   ): Promise<void>;
+}
+
+/** The commands of `bramble volume` that act on whole applications. `Session` is that of a command. */
+export interface ApplicationRecoveries<Session extends RequestSession> {
+  /** Carries out `bramble volume trash restore app/NAME`. */
+  restoreApplication(session: Session, name: string, flags: ApplicationRestoreFlags): Promise<void>;
+  /** Carries out `bramble volume promote --board`. */
+  recoverBoard(session: Session, board: string, flags: { readonly to?: string; readonly yes: boolean }): Promise<void>;
+}
+
+export interface ApplicationRestoreFlags {
+  readonly namespace?: string;
+  /** Agrees that the data of an application that was applied again goes to the trash. */
+  readonly replace: boolean;
+  readonly force: boolean;
 }

@@ -7,12 +7,14 @@ import { localClassName } from "../../../api/rules/volumes/storage-class-name.ts
 import { localProvisioner } from "../../../api/volume-names.ts";
 import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
 import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
+import { trashSpaceSchema } from "../contract/trash-space.ts";
 import { readTrashTimeAnnotation, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
 import { asideOfAnnotation } from "../contract/volume-names.ts";
 import { openArchiveTransfer, transferRights } from "./archives/serve-volume-copy.ts";
 import { filesStream } from "./files/files-stream.ts";
 import { guardOrders } from "./moves/guard-orders.ts";
+import { guardOperations } from "./operations/guard-operations.ts";
 import { volumeShareRoutes } from "./volume-share.ts";
 import { warnOfFullTrashOnDeletion } from "./warn-of-full-trash.ts";
 
@@ -24,7 +26,7 @@ export const volumesApiPlugin: ApiPlugin = {
       validateSubmitted: (object) => [...validateCopySettings(object), ...validateTrashTime(object)],
     },
   ],
-  admission: { beforeDefaults: [guardOrders], validate: [warnOfFullTrashOnDeletion] },
+  admission: { beforeDefaults: [guardOrders, guardOperations], validate: [warnOfFullTrashOnDeletion] },
   fleetReports: [asideOfAnnotation],
   features: [
     {
@@ -32,6 +34,11 @@ export const volumesApiPlugin: ApiPlugin = {
       needs: "LeaderDrains",
       isUsedBy: (object) =>
         (isNode(object) && object.spec.drain !== undefined) || (isVolume(object) && object.spec.move !== undefined),
+    },
+    {
+      name: "operations on claims by the leader",
+      needs: "ClaimOperations",
+      isUsedBy: (object) => isClaim(object) && object.spec.operation !== undefined,
     },
     {
       name: "copies of claims",
@@ -55,6 +62,7 @@ export const volumesApiPlugin: ApiPlugin = {
     buildLocalStorageClass(copiedClassName, { [copiesAnnotation]: "1" }),
   ],
   streams: [{ prefix: volumesPath, rights: transferRights, open: openArchiveTransfer }, filesStream],
+  boardQueries: { "/trash-space": { request: { type: "trashSpace" }, answer: trashSpaceSchema, answerMsMax: 5_000 } },
   shareRoutes: volumeShareRoutes,
 };
 

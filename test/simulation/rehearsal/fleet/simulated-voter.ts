@@ -24,6 +24,7 @@ import { volumesController } from "../../../../src/capabilities/volumes/leader/c
 import { volumeCopiesController } from "../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
 import { volumeDataController } from "../../../../src/capabilities/volumes/leader/data/reconcile.ts";
 import { drainsController, movesController } from "../../../../src/capabilities/volumes/leader/moves/reconcile.ts";
+import { claimOperationsController } from "../../../../src/capabilities/volumes/leader/operations/reconcile.ts";
 import { splitClaimsController } from "../../../../src/capabilities/volumes/leader/split/reconcile.ts";
 import { ApiClient } from "../../../../src/client/api-client.ts";
 import type { Controller, Environment } from "../../../../src/client/controller.ts";
@@ -243,6 +244,7 @@ export class SimulatedVoter {
       timeMs: () => epochMs(environment.clock.now()),
     };
     const rollouts = this.#hasRollouts ? rolloutsLeader(leader, createTheftFinder(leader.informers)) : undefined;
+    const updates = updatesLeader(leader, this.registry.open);
     // Those that pods and volumes depend on. The others would only cost time.
     const controllers = [
       deploymentController(context, rollouts?.hooks),
@@ -261,11 +263,12 @@ export class SimulatedVoter {
       drainsController(context, noArchives, volumeAdditions.otherData),
       volumeDataController(context, volumeAdditions.backups),
       splitClaimsController(context),
+      claimOperationsController(context, noArchives),
       dataSearchController(context),
       ...(rollouts?.controllers ?? []),
-      ...updatesLeader(leader, this.registry.open).controllers,
+      ...updates.controllers,
       ...(this.#additions.controllers?.(context) ?? []),
-      schedulerController(context, [{ scheduling: backupScheduling }]),
+      schedulerController(context, [{ scheduling: backupScheduling }, updates]),
     ];
     void runControllers(context, controllers, signal);
   }

@@ -1,4 +1,5 @@
 /** Decides which data a claim goes on with after a restore of the fleet (`docs/design/backups.md`). Pure. */
+
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -8,15 +9,17 @@ import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
 import { readCopyReports } from "../../../volumes/contract/copy-report.ts";
 import { type DataInstance, listDataInstances, quoteCommandToUse } from "../../../volumes/contract/data-instances.ts";
 import { provisionedVolumeName } from "../../../volumes/contract/local-volume.ts";
+import { searchOwner } from "../../../volumes/contract/operations/claim-holds.ts";
+import { readHold } from "../../../volumes/contract/operations/released-holds.ts";
 import { isAhead, mayReplace, parsePosition, supersedes } from "../../../volumes/contract/position.ts";
 import { hadDirectory } from "../../../volumes/contract/volume-creation.ts";
 import { beginWithAnnotation } from "../../../volumes/contract/volume-names.ts";
 import {
+  firstWaits,
   hasSearchReason,
   isSearching,
   noNewerDataMessage,
   type SearchReason,
-  searchHold,
 } from "../../contract/data-search.ts";
 import { describeInstance, isNewerThanBackup } from "../../contract/newer-data.ts";
 import { formatRestoreOptions, type RestoreRequest, readRestoreRequest } from "../../contract/restoring.ts";
@@ -28,6 +31,8 @@ export interface SearchFacts {
   readonly nodes: readonly Node[];
   /** False while boards may still be connecting, or a connected one may not have reported all its directories. */
   readonly haveBoardsReported: boolean;
+  /** The connected boards whose answer is overdue. */
+  readonly lateBoards?: readonly string[];
   /** How long the claim has had this volume and this phase. */
   readonly unchangedMs: number;
 }
@@ -49,9 +54,11 @@ export type SearchStep =
 export function planSearch(facts: SearchFacts): SearchStep {
   const { claim, volume } = facts;
   const request = readRestoreRequest(claim);
+  const hold = readHold(claim);
+  // A person's restore has taken the hold over, and gives it back if it fails.
+  if (hold?.owner !== undefined && hold.owner.id !== searchOwner.id) return { step: "wait" };
   // The claim is released, or a person has chosen its data.
-  if (request?.unlessNewer === undefined && claim.metadata.annotations?.[holdAnnotation] !== searchHold)
-    return { step: "removeCondition" };
+  if (request?.unlessNewer === undefined && hold?.purpose.type !== "search") return { step: "removeCondition" };
   // Until the claim is bound, the scheduler could place its pods away from its volume.
   if (volume !== undefined && claim.status.phase !== "Bound") return awaitBinding(facts, volume);
   if (volume?.metadata.annotations?.[beginWithAnnotation] !== undefined) return { step: "release" };
@@ -90,7 +97,7 @@ function explainUnbound(facts: SearchFacts, volume: PersistentVolume): string {
 function findWait(facts: SearchFacts, request: RestoreRequest | undefined): SearchStep | undefined {
   const { claim, volume, nodes } = facts;
   if (!isSearching(claim)) return undefined;
-  if (!facts.haveBoardsReported) return { step: "wait" };
+  if (!facts.haveBoardsReported) return awaitReports(facts, request);
   if (!hasSearchReason(claim, "WaitingForKeptBoards", "KeptBoardAway", "ClaimNotBound")) return undefined;
   // Any board may have a lost board's claim. Another claim can have left its directory behind only for a copy.
   const keepers = (volume && getCopyPlan(volume)?.keepers) ?? [];
@@ -102,6 +109,15 @@ function findWait(facts: SearchFacts, request: RestoreRequest | undefined): Sear
   const boards = away.sort().join(", ");
   const message = `the fleet was restored, and ${boards} may have newer data of the claim, but has not returned: start it. ${describeGoingOn(facts, request)}`;
   return { step: "setCondition", reason: "KeptBoardAway", message };
+}
+
+/** Keeps the reason, which records whether kept boards are awaited, or a person. */
+function awaitReports(facts: SearchFacts, request: RestoreRequest | undefined): SearchStep {
+  const { claim, lateBoards = [] } = facts;
+  const reason = firstWaits.find((each) => hasSearchReason(claim, each));
+  if (reason === undefined || lateBoards.length === 0) return { step: "wait" };
+  const message = `the fleet was restored, and ${lateBoards.join(", ")} is connected, but has not reported its data: see \`bramble doctor\` on it. ${describeGoingOn(facts, request)}`;
+  return { step: "setCondition", reason, message };
 }
 
 function chooseData(facts: SearchFacts, request: RestoreRequest | undefined): SearchStep {
@@ -133,7 +149,11 @@ function chooseAgainstBackup(
   strays: readonly DataInstance[],
 ): SearchStep {
   const saved = parsePosition(request.unlessNewer?.position ?? "");
-  const left = found.filter((each) => each.kind !== "volume" && isNewerThanBackup(each, saved) !== "no");
+  const isUnrelated = ({ position }: DataInstance) => position?.lineage !== saved?.lineage;
+  const isGivenUp = (each: DataInstance) => each.board === request.unlessNewer?.replacedOn && isUnrelated(each);
+  const left = found
+    .filter((each) => each.kind !== "volume" && !isGivenUp(each) && isNewerThanBackup(each, saved) !== "no")
+    .sort((one, other) => Number(isUnrelated(one)) - Number(isUnrelated(other)));
   const rivals = strays.filter((stray) => left.includes(stray));
   const newest = findNewest(left, rivals, (each) => isNewerThanBackup(each, saved) === "yes");
   if (newest !== undefined && newest.kind !== "copy") return { step: "adopt", instance: newest };
@@ -192,9 +212,15 @@ function hasNode(nodes: readonly Node[], { metadata: { labels } }: PersistentVol
   return nodes.some(({ metadata }) => metadata.name === labels?.[boardLabel]);
 }
 
+/** Data that does not stem from the known data is named last, because it may be no more than an empty start. */
 function askPerson(facts: SearchFacts, request: RestoreRequest | undefined, instance: DataInstance): SearchStep {
   const use = quoteCommandToUse(instance, claimNameOf(facts));
-  const message = `the fleet was restored, and cannot tell whether ${describeInstance(instance)} has the claim's newest data, so no pod starts. To use it: ${use}. ${describeGoingOn(facts, request)}`;
+  const goOn = describeGoingOn(facts, request);
+  const known = parsePosition(request?.unlessNewer?.position ?? "") ?? facts.volume?.status.position;
+  const isUnrelated = known && instance.position && instance.position.lineage !== known.lineage;
+  const message = isUnrelated
+    ? `the fleet was restored, and ${describeInstance(instance)} has other data under the claim's name, which began anew, so no pod starts. ${goOn}. That keeps the other data. To use that instead: ${use}`
+    : `the fleet was restored, and cannot tell whether ${describeInstance(instance)} has the claim's newest data, so no pod starts. To use it: ${use}. ${goOn}`;
   return { step: "setCondition", reason: "NewestUnknown", message };
 }
 

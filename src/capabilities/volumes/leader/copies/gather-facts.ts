@@ -1,26 +1,29 @@
 /** Reads the facts about a volume's copies from the fleet's objects. Pure. */
 
+import { lacksFeature } from "../../../../api/declared-features.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { isMoveUnderWay } from "../../../../api/kinds/volume-move.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import type { ClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
-import { findSiblingClaimNames } from "../../contract/claim-groups.ts";
+import { findNeededClaimNames } from "../../contract/claim-groups.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../../contract/copy-report.ts";
 import { effectiveCopySettings } from "../../contract/copy-settings.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
 import { findAsideClaims } from "../../contract/lost-data.ts";
+import { formatMoveReason } from "../../contract/operations/released-holds.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards } from "../../contract/suited-boards.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
 import {
-  formatMoveReason,
   moveToAnnotation,
   moveWithAnnotation,
   promoteDamagedAnnotation,
@@ -28,12 +31,14 @@ import {
 } from "../../contract/volume-names.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
+import { isCopiedWithApplication } from "./group.ts";
 
 export interface FleetObjects {
   /** All Nodes, sorted by name so that every leader chooses the same boards. */
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
   readonly classes: readonly StorageClass[];
+  readonly ties: ClaimTies;
   readonly awayMs: ReadonlyMap<string, number>;
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
   /** Returns undefined if the pod has no standby. */
@@ -59,20 +64,40 @@ export function gatherCopyFacts(claimed: ClaimedVolume, fleet: FleetObjects): Co
   const namespace = claimed.claim?.metadata.namespace;
   if (namespace === undefined) return own;
   const { pods } = claimed;
-  const volumeOf = (name: string) =>
-    volumeOfClaim(fleet.claim(namespace, name), (named) =>
-      fleet.volumes.find(({ metadata }) => metadata.name === named),
-    );
-  // Add the claims that move with this one. Their pods stop one by one, and then no longer show the group.
-  const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
-  const names = new Set([...findSiblingClaimNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
-  names.delete(own.claim);
-  const siblings = [...names].sort().flatMap((name) => {
+  const volumes = new Map(fleet.volumes.map((volume) => [volume.metadata.name, volume]));
+  const volumeOf = (name: string) => volumeOfClaim(fleet.claim(namespace, name), (named) => volumes.get(named));
+  const gathered = new Map([[own.claim, own]]);
+  const gather = (name: string): readonly CopyFacts[] => {
     const volume = volumeOf(name);
     if (volume?.metadata.labels?.[boardLabel] === undefined) return [];
-    return gatherVolumeFacts({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
-  });
-  return { ...own, siblings };
+    const facts = gathered.get(name) ?? gatherVolumeFacts({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
+    gathered.set(name, facts);
+    return [facts];
+  };
+  const withSiblings = (facts: CopyFacts): CopyFacts => {
+    const names = findNeededClaimNames({ namespace, name: facts.claim }, pods, fleet.ties, volumeOf);
+    return { ...facts, siblings: names.flatMap(gather) };
+  };
+  const whole = withSiblings(own);
+  const application = fleet.ties.ofOneMoment({ namespace, name: own.claim });
+  const hasTakenOwnAlong = (name: string) => {
+    const volume = volumeOf(name);
+    return volume !== undefined && getCopyPlan(volume)?.takeover?.along?.includes(own.claim) === true;
+  };
+  // The claims that change their board with this one. Their pods stop one by one, and then no longer show the group.
+  const changing = [
+    ...(own.moveWith ?? []),
+    ...(own.plan?.takeover?.along ?? []),
+    ...application.filter(hasTakenOwnAlong),
+  ];
+  const beside = application.filter((name) => volumeOf(name)?.metadata.labels?.[boardLabel] === own.board);
+  const companions = [...new Set([...changing, ...(isCopiedWithApplication(whole) ? beside : [])])]
+    .filter((name) => ![own, ...whole.siblings].some(({ claim }) => claim === name))
+    .sort()
+    .flatMap(gather)
+    .map(withSiblings)
+    .filter((companion) => changing.includes(companion.claim) || isCopiedWithApplication(companion));
+  return { ...whole, companions };
 }
 
 function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
@@ -87,6 +112,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     runsPods: areReplaced && canRunPodsOn(pods, node),
     report: readCopyReports(node).get(name),
     isUnreadable: hasUnreadableReport(node, name),
+    lacksNamedAnswers: lacksFeature(node, "NamedAnswers"),
   });
   const { namespace = "", name: claimName = "" } = volume.spec.claimRef ?? {};
   const source = fleet.nodes.find(({ metadata }) => metadata.name === labels?.[boardLabel]);
@@ -105,6 +131,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     isBehind: reported?.behind !== undefined,
     hold: claim === undefined ? findHoldWithoutClaim(volume) : claim.metadata.annotations?.[holdAnnotation],
     moveTo: annotations?.[moveToAnnotation],
+    moveId: findMoveId(name, fleet.volumes),
     moveWith: annotations?.[moveWithAnnotation]?.split(","),
     promoteTo: annotations?.[promoteToAnnotation],
     promotesDamaged: annotations?.[promoteDamagedAnnotation],
@@ -113,9 +140,16 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
       .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
       .map(({ metadata }) => metadata.name),
     usedOn: pods.flatMap(({ spec }) => spec.nodeName ?? []),
+    pods: pods.map(({ metadata }) => metadata.uid ?? ""),
     standbys: pods.flatMap((pod) => fleet.standby(pod) ?? []),
     siblings: [],
   };
+}
+
+/** Only one volume of a group has the move's status. */
+function findMoveId(volume: string, volumes: readonly PersistentVolume[]): string | undefined {
+  const moves = volumes.flatMap(({ status: { move } }) => (move !== undefined && isMoveUnderWay(move) ? move : []));
+  return moves.find((move) => move.volumes.some(({ name }) => name === volume))?.id;
 }
 
 /** A volume without a claim has no pods to stop, so its move needs no annotation before the last pass. */

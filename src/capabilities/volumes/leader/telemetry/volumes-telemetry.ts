@@ -5,15 +5,18 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../../api
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { epochMs } from "../../../../lib/dates.ts";
-import type { TroubleSource } from "../../../../telemetry/attention/plan.ts";
+import { boardTroubleId, type TroubleSource } from "../../../../telemetry/attention/plan.ts";
 import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
 import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
+import { isDataBehind } from "../../contract/data-instances.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
 import { listBoardDirectories } from "./board-directories.ts";
 import { listCopiesWithAges } from "./claim-copies.ts";
 import { findCopyTrouble, listBoardsOfDelayedCopy } from "./copy-troubles.ts";
 import {
+  adviseOnLostBoard,
   findFullClaimTrouble,
+  findHaltedOperationTrouble,
   findMissingDataTrouble,
   findSplitClaimTrouble,
   findStrayDataTrouble,
@@ -27,13 +30,21 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
     listCopiesWithAges(volume, { node: (name) => nodes.get(name), ages: (node) => boards.copyAges(node), nowMs });
   return {
     ...volumeTroubles,
-    claimFields(_claim, volume) {
+    judgeData(claim) {
+      const { phase } = claim.status.operation ?? {};
+      const isUnderWay = phase !== undefined && !["Halted", "Succeeded", "Failed"].includes(phase);
+      if (isUnderWay && claim.spec.operation?.action !== "Save") return "restoring";
+      if (!isConditionTrue(claim.status.conditions, dataMissingCondition)) return undefined;
+      return isDataBehind(claim) ? "undecided" : "missing";
+    },
+    claimFields(claim, volume) {
       const nowMs = epochMs(clock.now());
       const copies = copiesAt(volume, nowMs).map(({ ageMs, ...copy }) => ({
         ...copy,
         ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
       }));
-      return copies.length === 0 ? {} : { copies };
+      const isMissing = isConditionTrue(claim.status.conditions, dataMissingCondition);
+      return { ...(copies.length > 0 && { copies }), ...(isMissing && { isMissing }) };
     },
     overviewFields: () => ({
       directories: listBoardDirectories({ nodes: Array.from(nodes.values()), volumes: Array.from(volumes.values()) }),
@@ -46,7 +57,12 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
 };
 
 export const volumeTroubles: TroubleSource = {
-  findInBoard: (found, node, view) => found.add(`node.${node.metadata.name}.strays`, findStrayDataTrouble(node, view)),
+  findInBoard(found, node, view) {
+    const { name } = node.metadata;
+    found.add(`node.${name}.strays`, findStrayDataTrouble(node, view));
+    const id = boardTroubleId(name, "offline");
+    found.add(id, adviseOnLostBoard(found.troubles.get(id), name, view));
+  },
   findInFleet(found, { nodes, volumes, claims, allClaims = [] }) {
     for (const volume of volumes)
       found.add(`volume.${volume.metadata.name}`, findUnclaimedVolumeTrouble(volume, nodes));
@@ -64,5 +80,7 @@ export const volumeTroubles: TroubleSource = {
       found.add(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataTrouble(claim));
     for (const claim of allClaims)
       found.add(`split.${claim.metadata.namespace}.${claim.metadata.name}`, findSplitClaimTrouble(claim));
+    for (const claim of allClaims)
+      found.add(`halted.${claim.metadata.namespace}.${claim.metadata.name}`, findHaltedOperationTrouble(claim));
   },
 };

@@ -1,4 +1,4 @@
-/** A real API with the controllers of drains, moves and copies. Its boards b1 and b2 answer plans without any files. */
+/** A real API with the controllers of drains, moves, operations and copies. Its boards b1 and b2 answer plans without any files. */
 
 import type { Identity } from "../../../../../src/api/exchange.ts";
 import { nodeResource } from "../../../../../src/api/kinds/node.ts";
@@ -8,9 +8,11 @@ import { nodeAffinityForBoard } from "../../../../../src/api/rules/volumes/volum
 import { boardLabel, localVolumeFinalizer } from "../../../../../src/api/volume-names.ts";
 import { getCopyPlan } from "../../../../../src/capabilities/volumes/contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../../../../src/capabilities/volumes/contract/copy-report.ts";
+import { verificationRequests } from "../../../../../src/capabilities/volumes/contract/copy-verification.ts";
 import { copyReportsAnnotation } from "../../../../../src/capabilities/volumes/contract/volume-names.ts";
 import { volumeCopiesController } from "../../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
 import { drainsController, movesController } from "../../../../../src/capabilities/volumes/leader/moves/reconcile.ts";
+import { claimOperationsController } from "../../../../../src/capabilities/volumes/leader/operations/reconcile.ts";
 import { ApiClient } from "../../../../../src/client/api-client.ts";
 import { SharedInformers } from "../../../../../src/client/shared-informers.ts";
 import { runControllers } from "../../../../../src/controllers/start-controllers.ts";
@@ -28,7 +30,7 @@ export const volumesPath = "/api/v1/persistentvolumes";
 const boards = ["b1", "b2"];
 const noStreams: BoardStreams = { open: () => Promise.reject(new Error("this fleet sends no archives")) };
 
-/** Starts the controllers of drains, moves and copies, until the signal aborts. */
+/** Starts the controllers of drains, moves, operations and copies, until the signal aborts. */
 export function leadMoves(api: TestApi, signal: AbortSignal, streams: BoardStreams = noStreams): void {
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
   const client = new ApiClient(api.api.asTransport(administrator));
@@ -36,6 +38,7 @@ export function leadMoves(api: TestApi, signal: AbortSignal, streams: BoardStrea
   const controllers = [
     volumeCopiesController(context, volumeAdditions.standbys),
     movesController(context, streams),
+    claimOperationsController(context, streams),
     drainsController(context, streams, volumeAdditions.otherData),
   ];
   void runControllers(context, controllers, signal);
@@ -53,6 +56,8 @@ export class MovingFleet implements Disposable {
   readonly api: TestApi;
   /** While false, no copy gets complete. */
   isCopying = true;
+  /** The boards that are Ready, but send no new reports. */
+  readonly silent = new Set<string>();
   /** The names of the pods that the boards have ended, in that order. */
   readonly ended: string[] = [];
   readonly #client: ApiClient;
@@ -156,7 +161,7 @@ export class MovingFleet implements Disposable {
       await this.#client.remove(podResource, pod, { gracePeriodSeconds: 0 });
     }
     const { items } = await this.#client.list(persistentVolumeResource);
-    for (const name of boards) {
+    for (const name of boards.filter((board) => !this.silent.has(board))) {
       const reports = items.flatMap((volume) => {
         const report = this.#reportOn(volume, name);
         return report === undefined ? [] : [[volume.metadata.name, report] as const];
@@ -172,7 +177,11 @@ export class MovingFleet implements Disposable {
     const { epoch, round, stage, takeover } = plan;
     if (board === plan.source) return { cleared: epoch, ...(takeover && { took: epoch }) };
     if (plan.moveTo !== board) return takeover ? {} : { cleared: epoch };
-    const copy = { epoch, verified: ["move"], ...(stage === "lastPass" && { round }) };
+    const copy = {
+      epoch,
+      verified: [...verificationRequests(plan, undefined, board)],
+      ...(stage === "lastPass" && { round }),
+    };
     return { isKept: true, ...(this.isCopying && { copy }) };
   }
 }
