@@ -6,9 +6,11 @@ export const publicKeyAnnotation = "bramble.io/wireguard-public-key";
 export const nextKeyAnnotation = "bramble.io/wireguard-next-public-key";
 /** On Nodes, by the board: the address and port of its tunnel. */
 export const endpointAnnotation = "bramble.io/wireguard-endpoint";
-/** On Nodes, by the board: the voters that can relay its traffic, best first. Empty if it needs no relay. */
+/** On Nodes, by the board: its LAN, and the paths that differ from what that suggests. All boards plan their paths from it. */
+export const placeAnnotation = "bramble.io/wireguard-place";
+/** On Nodes, by the board: the voters that can relay its traffic with boards of earlier releases, best first. */
 export const relaysAnnotation = "bramble.io/wireguard-relays";
-/** On Nodes, by the board: the boards that it reaches only through a relay. */
+/** On Nodes, by the board: the boards that it reaches only through a relay, if either has an earlier release. */
 export const relayedAnnotation = "bramble.io/wireguard-relayed";
 /** On Nodes, by the board: the last request for a new key that it has accepted. */
 export const rotatedKeyAnnotation = "bramble.io/rotated-wireguard-key";

@@ -17,6 +17,7 @@ import { type BoardLinks, helloSchema, reportSchema, tokenRequestSchema } from "
 import { fleetQuestionSchema } from "../protocol/fleet-part.ts";
 import type { FormerVoters } from "../protocol/recovery-exchange.ts";
 import { partQuestionSchema } from "../protocol/slice-parts.ts";
+import { sentNoteSchema, type VoterNoteCarrier } from "../protocol/tunnel-notes.ts";
 import { FleetSender } from "./fleet-part/fleet-sender.ts";
 import { FleetStream } from "./fleet-part/fleet-stream.ts";
 import { feedFromInformers } from "./fleet-part/informed-stream.ts";
@@ -31,6 +32,7 @@ import { SliceSender } from "./slice/slice-sender.ts";
 import type { SliceExtension } from "./slice-extension.ts";
 import type { SliceHooks } from "./slice-hooks.ts";
 import { answerTokenRequest } from "./tokens/token-issuer.ts";
+import { passTunnelNotes } from "./tunnel-notes.ts";
 import { Turns } from "./turns.ts";
 import { maintainVoterLabel } from "./voter-label.ts";
 
@@ -41,6 +43,8 @@ export interface BoardsOptions extends Environment {
   readonly informers: SharedInformers;
   readonly links: BoardLinks;
   readonly presence: PresenceChannel;
+  /** Without it, notes about tunnels reach only the boards of this voter. */
+  readonly notes?: VoterNoteCarrier;
   /** Returns the time to which boards set their clocks; undefined while this voter's clock has no source. */
   readonly trustedNowMs?: () => number | undefined;
   /** Calls back when this voter's clock has been set. Returns a function that ends this. */
@@ -110,6 +114,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const nodesWithKey = source.nodeInformer.cache.indexBy(wireGuardKeysOf).get;
   const turns = new Turns(clock);
   const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, hooks });
+  const passNote = passTunnelNotes(links, options.notes);
 
   links.onMessage((board, kind, payload) => {
     if (signal.aborted) return;
@@ -132,6 +137,10 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
           () => turns.enqueue(answer),
           () => {},
         );
+      } else if (kind === "tunnel") {
+        // A voter of an earlier release closes a connection on which it gets a note.
+        if (source.voters().every(({ passesNotes }) => passesNotes))
+          passNote({ ...sentNoteSchema.parse(body), from: board });
       } else if (kind === "report") {
         desk.receive(board, reportSchema.parse(body));
       } else {

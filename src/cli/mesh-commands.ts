@@ -39,7 +39,7 @@ function peerTable(peers: readonly MeshPeerStatus[], nowMs: number): string {
     node,
     via === undefined ? "direct" : `through ${via}`,
     endpoint,
-    lastHandshake === undefined ? "never" : `${formatAge(lastHandshake, nowMs)} ago`,
+    lastHandshake === undefined ? "idle" : `${formatAge(lastHandshake, nowMs)} ago`,
     String(receivedBytes),
     String(sentBytes),
   ]);

@@ -10,12 +10,17 @@ const voter = (index: number): Endpoint => ({ address: `10.99.0.${index}`, port:
 function doorTo(alive: Set<string>) {
   const clock = new VirtualClock();
   const chosen: string[] = [];
+  const asked: string[] = [];
   const door = new ApiServerSelector({
-    answers: async ({ address }) => alive.has(address),
+    async answers({ address }) {
+      asked.push(address);
+      return alive.has(address);
+    },
+    isMetered: false,
     onVoter: ({ address }) => chosen.push(address),
     ...partContext(clock),
   });
-  return { clock, chosen, door };
+  return { clock, chosen, asked, door };
 }
 
 describe("a board's way to the API", () => {
@@ -32,12 +37,22 @@ describe("a board's way to the API", () => {
     await door.stop();
   });
 
-  it("finds a voter's death by itself, and its own first choice again", async () => {
+  it("asks its first choice once, however long the board is idle", async () => {
+    const { clock, chosen, asked, door } = doorTo(new Set(["10.99.0.1", "10.99.0.2"]));
+    door.setVoters([voter(1), voter(2)]);
+    await eventually("a voter is chosen", () => chosen.length === 1);
+    clock.advance(3_600_000);
+    await door.stop();
+    expect(asked).toEqual(["10.99.0.1"]);
+  });
+
+  it("finds its own first choice again", async () => {
     const alive = new Set(["10.99.0.1", "10.99.0.2"]);
     const { clock, chosen, door } = doorTo(alive);
     door.setVoters([voter(1), voter(2)]);
     await eventually("a voter is chosen", () => chosen.length === 1);
     alive.delete("10.99.0.1");
+    door.check();
     await eventually("another is chosen", () => {
       clock.advance(1_000);
       return chosen.length === 2;

@@ -1,16 +1,20 @@
-/** Chooses the voter through which a board's pods reach the API: the first that answers, in this board's order. */
+/**
+ * Chooses the voter through which a board's pods reach the API: the first that answers, in this board's order. That order
+ * begins with the voter of the board's own link, which notices its failure. So that voter is asked only once.
+ */
+import { doublingMs } from "../lib/backoff.ts";
 import type { Fault } from "../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../lib/parts/part-loop.ts";
 import type { Endpoint } from "./render/rule-table.ts";
 
-/** The check interval. It can be long, because the board's link usually uses the same voter and notices problems first. */
-const checkEveryMs = 60_000;
-/** Interval while no voter answers. */
-const offlineCheckMs = 2_000;
+/** The pauses between checks while the first voter does not answer. */
+const retries = { delayMsMin: 2_000, delayMsMax: 60_000 };
+const meteredRetries = { delayMsMin: 2_000, delayMsMax: 3_600_000 };
 
 export interface ApiServerSelectorOptions extends PartContext {
   /** Whether a server accepts connections there. Resolves within seconds and never rejects. */
   readonly answers: (endpoint: Endpoint) => Promise<boolean>;
+  readonly isMetered: boolean;
   /** Calls back with the voter whenever another one is chosen. */
   readonly onVoter: (voter: Endpoint) => void;
 }
@@ -20,6 +24,7 @@ export class ApiServerSelector {
   readonly #loop: PartLoop;
   #voters: readonly Endpoint[] = [];
   #current: Endpoint | undefined;
+  #failures = 0;
 
   constructor(options: ApiServerSelectorOptions) {
     this.#options = options;
@@ -44,6 +49,7 @@ export class ApiServerSelector {
 
   /** Checks the current voter again, because something may have happened to it. */
   check(): void {
+    this.#failures = 0;
     if (this.#voters.length > 0) this.#loop.wake();
   }
 
@@ -52,8 +58,10 @@ export class ApiServerSelector {
   }
 
   async #selectVoter(signal: AbortSignal): Promise<Outcome> {
-    const { answers, onVoter, log } = this.#options;
-    for (const voter of this.#voters) {
+    const { answers, isMetered, onVoter, log } = this.#options;
+    const againMs = doublingMs(isMetered ? meteredRetries : retries, this.#failures);
+    this.#failures += 1;
+    for (const [index, voter] of this.#voters.entries()) {
       if (!(await answers(voter))) continue;
       signal.throwIfAborted();
       if (formatEndpoints([voter]) !== formatEndpoints(this.#current === undefined ? [] : [this.#current])) {
@@ -61,10 +69,10 @@ export class ApiServerSelector {
         log.info("pods reach the API through this voter", { voter: `${voter.address}:${voter.port}` });
         onVoter(voter);
       }
-      return { againMs: checkEveryMs };
+      return index === 0 ? {} : { againMs };
     }
     // Being offline is not a fault. The selection stays, because the last voter may be the first to return.
-    return { againMs: offlineCheckMs };
+    return { againMs };
   }
 }
 

@@ -13,7 +13,9 @@ import {
   type Links,
   mtuBytes,
   type NetworkProbes,
+  type PeerNote,
   type PeerRecord,
+  type QuietPathPorts,
   type RuleTable,
   rulesProbeMs,
   stepMsMax,
@@ -22,9 +24,11 @@ import {
   type TunnelTraffic,
   tunnelName,
 } from "./ports.ts";
+import { PathKeeper } from "./reachability/path-keeper.ts";
 import { PathWatch } from "./reachability/path-watch.ts";
+import type { QuietPathsOptions } from "./reachability/quiet-paths.ts";
 import { reconcileBridge, reconcileRoutingRules, reconcileTunnel } from "./reconcile-mesh.ts";
-import { type Mesh, type MeshNode, type MeshPeer, meshFingerprint, planMesh } from "./render/mesh.ts";
+import { type Mesh, type MeshNode, type MeshPeer, type MeshVoter, meshFingerprint, planMesh } from "./render/mesh.ts";
 import { renderKeepalives, renderPeerResets } from "./render/peer-changes.ts";
 import { readPathReport, writePathReport } from "./render/relays.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./render/rule-table.ts";
@@ -45,8 +49,10 @@ export interface BoardMeshOptions {
   readonly podCidrFleet: string;
   /** The range of Service addresses, such as `10.43.0.0/16`. */
   readonly serviceCidr: string;
-  /** Interval of keep-alive packets to peers, which keep the mapping of a NAT router open. */
+  /** Interval of keep-alive packets on the paths that are always kept alive. */
   readonly keepaliveSeconds?: number;
+  /** Without this, the board must not publish a place. */
+  readonly quietPaths?: QuietPathPorts & QuietPathsOptions;
   /** Called with annotations for the board's Node when its key or its paths to other boards have changed. */
   readonly onAnnotations?: (annotations: Readonly<Record<string, string>>) => void;
   /** Called for each object that does not work as declared, because the kernel refuses its rules. */
@@ -86,20 +92,24 @@ export class BoardMesh {
   readonly #onChecked: (podCidr: string) => void;
   readonly #rotation: KeyRotation;
   readonly #paths: PathWatch;
+  readonly #keeper: PathKeeper | undefined;
   readonly #loop: PartLoop;
   /** The peers' endpoints by public key, as their Nodes had them at the last check. */
   readonly #declared = new Map<string, string>();
   #publicKey: string;
   #routes: Routes;
   #nodes: readonly MeshNode[] | undefined;
-  #voters: readonly string[] = [];
+  #voters: readonly MeshVoter[] = [];
   #knownFacts = "";
   #podCidr: string | undefined;
   #peersByKey: ReadonlyMap<string, MeshPeer> = new Map();
   #loggedRejections = "";
   #refusal: RulesRefused | undefined;
+  #filterFaults: readonly Fault[] = [];
   #probes = 0;
   #lightChecksLeft = 0;
+  /** Whether packets wait for the next check. */
+  #isUrgent = false;
   /** The board's own addresses, as of the last full check. */
   #addresses: readonly InterfaceAddress[] = [];
   /** Whether the tunnel had too few peers when its counters were last read. */
@@ -123,6 +133,9 @@ export class BoardMesh {
     this.#routes = found.routes;
     this.#rotation = new KeyRotation(ports.tunnel);
     this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
+    const { quietPaths, onAnnotations = () => {} } = options;
+    const hurry = () => this.#hurry();
+    this.#keeper = quietPaths && new PathKeeper({ ...quietPaths, clock: ports.clock, onAnnotations, hurry });
     const probe = { everyMs: rulesProbeMs, runsBeforeReconcile: true, run: () => this.#probeForDamage() };
     const reconcile = (damage: string | undefined) =>
       this.#reconcile(damage).catch((error: unknown) => {
@@ -157,8 +170,8 @@ export class BoardMesh {
   }
 
   /** Sets the fleet's Nodes and voters, and updates the mesh if a relevant field has changed. */
-  update(nodes: readonly MeshNode[], voters: readonly string[]): void {
-    const facts = `${meshFingerprint(nodes)}\n${voters.join()}`;
+  update(nodes: readonly MeshNode[], voters: readonly MeshVoter[]): void {
+    const facts = `${meshFingerprint(nodes)}\n${JSON.stringify(voters)}`;
     // The slice changes with every pod, but the mesh depends only on a few fields of Nodes.
     if (facts === this.#knownFacts) return;
     this.#knownFacts = facts;
@@ -169,11 +182,27 @@ export class BoardMesh {
 
   setUnreachable(nodes: ReadonlySet<string>): void {
     this.#paths.setUnreachable(nodes);
+    this.#keeper?.paths.setUnreachable(nodes);
+    this.#hurry();
     this.check();
   }
 
+  setConnected(isConnected: boolean): void {
+    this.#keeper?.setConnected(isConnected);
+    this.#hurry();
+  }
+
+  hear(from: string, note: PeerNote): void {
+    this.#keeper?.paths.hear(from, note);
+    this.#hurry();
+  }
+
   async greetPeers(): Promise<void> {
-    const args = renderKeepalives(this.#peersByKey.keys(), this.#options.keepaliveSeconds);
+    const args = Array.from(this.#peersByKey.values()).flatMap(({ node, publicKey, via, quiet }) => {
+      if (quiet === undefined) return renderKeepalives([publicKey], this.#options.keepaliveSeconds);
+      const isDirect = via === undefined || quiet.isVoter;
+      return isDirect ? renderKeepalives([publicKey], this.#keeper?.keepaliveSecondsOf(node) ?? 0) : [];
+    });
     if (args.length === 0) return;
     await this.#ports.tunnel.setFromNewAddress(args).catch((error: unknown) => {
       this.#ports.log.warn("cannot send this board's address to its peers", { cause: messageOf(error) });
@@ -183,6 +212,7 @@ export class BoardMesh {
   async readTraffic(): Promise<readonly NodeTraffic[]> {
     const counters = await this.#ports.tunnel.traffic();
     this.#lacksPeers = counters.length < this.#peersByKey.size;
+    if (this.#keeper?.paths.hasWoken(counters)) this.#hurry();
     return counters.flatMap(({ publicKey, ...traffic }) => {
       const peer = this.#peersByKey.get(publicKey);
       if (peer === undefined) return [];
@@ -205,6 +235,7 @@ export class BoardMesh {
   /** Resets a board's peer, after it has not answered packets for a long time. */
   giveUp(node: string): void {
     this.#givenUp.add(node);
+    this.#keeper?.paths.giveUp(node);
     this.#loop.wake();
   }
 
@@ -237,8 +268,16 @@ export class BoardMesh {
     return Array.from(this.#peersByKey.values()).find((peer) => peer.node === node)?.podCidr;
   }
 
-  stop(): Promise<void> {
-    return this.#loop.stop();
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    this.#keeper?.stop();
+  }
+
+  /** Checks the tunnel before anything else. */
+  #hurry(): void {
+    if (this.#podCidr === undefined) return;
+    this.#isUrgent = true;
+    this.#loop.wake();
   }
 
   async #probeForDamage(): Promise<string | undefined> {
@@ -266,13 +305,12 @@ export class BoardMesh {
     const nodes = this.#nodes;
     if (nodes === undefined) return {};
     const { node: self, podCidrFleet: fleetCidr } = this.#options;
-    const mesh = planMesh({ self, ownPublicKey: this.#publicKey, fleetCidr, nodes });
+    const mesh = planMesh({ self, ownPublicKey: this.#publicKey, fleetCidr, nodes, voters: this.#voters });
     this.#logRejections(mesh);
     const podCidr = mesh.ownCidr;
     if (podCidr === undefined) return {};
     const { tunnel, links, clock } = this.#ports;
-    const isFull = damage !== undefined || this.#lightChecksLeft === 0;
-    this.#lightChecksLeft = (isFull ? checksPerFullCheck : this.#lightChecksLeft) - 1;
+    const isFull = this.#beginCheck(damage);
     if (this.#areSessionsLost && this.#peersByKey.size > 0) {
       this.#areSessionsLost = false;
       // Remove all peers to force new handshakes. They are added again below.
@@ -283,14 +321,15 @@ export class BoardMesh {
     if (isFull) await this.#checkBridge(podCidr, damage);
     const isLost = (node: string) => this.#paths.isLost(node, clock.monotonicMs());
     const { keepaliveSeconds } = this.#options;
-    const known = { declared: this.#declared, mtuLimits: this.#mtuLimits, isLost, keepaliveSeconds };
+    const steer = async (actual: readonly TunnelPeer[]) => this.#keeper?.steer(mesh, actual);
+    const known = { declared: this.#declared, mtuLimits: this.#mtuLimits, isLost, keepaliveSeconds, steer };
     const [ofTunnel] = await Promise.allSettled([
       reconcileTunnel(tunnel, links, { ...known, ...mesh, podCidr, addresses: this.#addresses }),
     ]);
     await links.forwardPackets();
     if (ofRules.status === "rejected") throw ofRules.reason;
-    const faults = isFull ? await this.#openDockerFilter(nodes) : [];
-    if (faults.length > 0) this.#lightChecksLeft = 0;
+    if (isFull) this.#filterFaults = await this.#openDockerFilter(mesh, nodes);
+    if (this.#filterFaults.length > 0) this.#lightChecksLeft = 0;
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
     if (ofTunnel.status === "rejected") throw this.#tunnelFailure(mesh, ofTunnel.reason);
@@ -300,7 +339,21 @@ export class BoardMesh {
     const areAllHeard = await this.#checkPaths(mesh, nodes, ofTunnel.value.peers);
     await this.#resetSilentPeers(ofTunnel.value.peers);
     const isKeySettled = await this.#rotateKey(nodes);
-    return { faults, againMs: areAllHeard && isKeySettled ? checkMs : newPeerCheckMs };
+    const { faults = [], againMs = checkMs } = (await this.#keeper?.finish(mesh)) ?? {};
+    return {
+      faults: [...this.#filterFaults, ...faults],
+      againMs: Math.min(againMs, areAllHeard && isKeySettled ? checkMs : newPeerCheckMs),
+    };
+  }
+
+  /** Returns whether this check covers the bridge and the rules. If it is urgent, the next one does that. */
+  #beginCheck(damage: string | undefined): boolean {
+    const isUrgent = this.#isUrgent && damage === undefined;
+    this.#isUrgent = false;
+    const isFull = damage !== undefined || this.#lightChecksLeft === 0;
+    if (isUrgent && isFull) this.#loop.wake();
+    if (!isUrgent) this.#lightChecksLeft = (isFull ? checksPerFullCheck : this.#lightChecksLeft) - 1;
+    return isFull && !isUrgent;
   }
 
   async #checkBridge(podCidr: string, damage: string | undefined): Promise<void> {
@@ -336,8 +389,10 @@ export class BoardMesh {
   }
 
   /** Lets pod traffic through Docker's filter. A failure blocks nothing else: on many boards that filter drops nothing. */
-  async #openDockerFilter(nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
-    const relays = nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
+  async #openDockerFilter({ own }: Mesh, nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
+    const relays =
+      (own.isVoter && own.place !== undefined) ||
+      nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
     try {
       await this.#ports.forwardFilter.accept({ relays });
       return [];
@@ -349,7 +404,9 @@ export class BoardMesh {
   /** Publishes changes of the paths to other boards. Returns whether every new peer has answered. */
   async #checkPaths(mesh: Mesh, nodes: readonly MeshNode[], tunnelPeers: readonly TunnelPeer[]): Promise<boolean> {
     const nowMs = this.#ports.clock.monotonicMs();
-    const { report, awaited } = this.#paths.check({ mesh, nodes, voters: this.#voters, tunnelPeers, nowMs });
+    const voters = this.#voters.map(({ node }) => node);
+    const reachedVoters = this.#keeper?.reachedVoters(mesh) ?? [];
+    const { report, awaited } = this.#paths.check({ mesh, nodes, voters, reachedVoters, tunnelPeers, nowMs });
     if (awaited.length > 0) await this.#ports.tunnel.set(renderKeepalives(awaited, this.#options.keepaliveSeconds));
     if (report !== undefined) this.#options.onAnnotations?.(writePathReport(report));
     return awaited.length === 0;
@@ -361,8 +418,8 @@ export class BoardMesh {
     const givenUp = this.#givenUp;
     this.#givenUp = new Set();
     const needsReset = ({ publicKey, handshakeSeconds }: TunnelPeer) => {
-      const node = this.#peersByKey.get(publicKey)?.node;
-      if (node === undefined || handshakeSeconds === undefined) return false;
+      const { node, quiet } = this.#peersByKey.get(publicKey) ?? {};
+      if (node === undefined || quiet !== undefined || handshakeSeconds === undefined) return false;
       return givenUp.has(node) || this.#paths.hasSessionEnded(node, clock.monotonicMs());
     };
     if (!before.some(needsReset)) return;

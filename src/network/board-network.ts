@@ -7,9 +7,9 @@ import { BoardMesh, type BoardMeshOptions, type BoardMeshPorts, type NodeTraffic
 import { lanAddressLink } from "./lan-addresses/ports.ts";
 import { createPodNetwork, type PodNetwork } from "./pod-network.ts";
 import { PolicyRules, type PolicyRulesOptions, removePolicyTables } from "./policies/policy-rules.ts";
-import { bridgeName, type PodLinks } from "./ports.ts";
+import { bridgeName, type PeerNote, type PodLinks } from "./ports.ts";
 import { reconcileRoutingRules } from "./reconcile-mesh.ts";
-import type { MeshNode } from "./render/mesh.ts";
+import type { MeshNode, MeshVoter } from "./render/mesh.ts";
 import type { ApiRoute, DnsRoute } from "./render/rule-table.ts";
 import { forwardingRules } from "./services/forwarding-rules.ts";
 import type { PortGate } from "./services/port-claims.ts";
@@ -37,16 +37,20 @@ export interface BoardNetwork {
   /** The WireGuard public key at start-up, for the Node annotation `bramble.io/wireguard-public-key`. */
   readonly publicKey: string;
   /**
-   * Takes the fleet's current Nodes, including the board's own, and the names of the voters. Never throws: failures are
+   * Takes the fleet's current Nodes, including the board's own, and the voters. Never throws: failures are
    * retried.
    */
-  update(nodes: readonly MeshNode[], voters?: readonly string[]): void;
+  update(nodes: readonly MeshNode[], voters?: readonly MeshVoter[]): void;
   /** Sets the addresses of all boards and voters, where Services cannot use reserved ports. Call it before `update`. */
   setBoardAddresses(addresses: ReadonlySet<string>): void;
-  /** Sends a packet to every peer, which learns this board's current address from it. Never throws. */
+  /** Sends a packet to every direct peer, which learns this board's current address from it. Never throws. */
   greetPeers(): Promise<void>;
   /** Sets the boards that do not answer packets. */
   setUnreachable(nodes: ReadonlySet<string>): void;
+  /** Sets whether the board has a connection to a voter. */
+  setConnected(isConnected: boolean): void;
+  /** Takes a note that another board has sent through the voters. */
+  hear(from: string, note: PeerNote): void;
   /** Routes the API's address to this voter. Never throws: failures are retried. */
   routeApiTo(route: ApiRoute): void;
   /** Routes port 53 of the fleet's name server to the one on this board. Never throws: failures are retried. */
@@ -123,6 +127,8 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
     setBoardAddresses: (addresses) => services.setBoardAddresses(addresses),
     greetPeers: () => mesh.greetPeers(),
     setUnreachable: (nodes) => mesh.setUnreachable(nodes),
+    setConnected: (isConnected) => mesh.setConnected(isConnected),
+    hear: (from, note) => mesh.hear(from, note),
     routeApiTo: (api) => mesh.updateRoutes({ api }),
     routeDnsTo: (dns) => mesh.updateRoutes({ dns }),
     updateServices: (change) => services.update(change),

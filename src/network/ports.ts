@@ -2,6 +2,7 @@
 import { pulseMs } from "../lib/clock.ts";
 import type { Canary } from "./render/canary.ts";
 import type { MeshPeer } from "./render/mesh.ts";
+import type { Lan } from "./render/place.ts";
 
 /** Interface names: Linux allows 15 characters. */
 export const bridgeName = "bramble0";
@@ -29,6 +30,7 @@ export interface TunnelPeer {
   /** The time of the last handshake, in seconds since 1970; undefined before the first one. */
   readonly handshakeSeconds: number | undefined;
   readonly receivedBytes: number;
+  readonly sentBytes: number;
 }
 
 /** Counters of one peer. */
@@ -63,6 +65,29 @@ export interface Tunnel {
   /** Runs `wg set` after the board's address has changed, so that the tunnel sends nothing more from the old one. */
   setFromNewAddress(args: readonly string[]): Promise<void>;
   close(): Promise<void>;
+}
+
+/** The loopback address of the doorbell. */
+export const doorbellAddress = "127.66.0.4";
+
+/** A socket on this board that stands in for the endpoint of a peer. A handshake there shows that packets wait for the peer. */
+export interface Doorbell {
+  /** Opens the socket, unless it is open. Returns its address and port. */
+  open(onRing: () => void): Promise<string>;
+  close(): void;
+}
+
+/** What one board tells another through the voters; `src/protocol/tunnel-notes.ts` has the meanings. */
+export type PeerNote = "call" | "hangUp" | "seen" | "unseen";
+
+/** What a board needs for paths that are silent while they are not used. */
+export interface QuietPathPorts {
+  readonly doorbell: Doorbell;
+  /** Never throws. The note may be lost. */
+  readonly sendNote: (note: PeerNote, to: readonly string[]) => void;
+  readonly readLan: () => Promise<Lan>;
+  /** The addresses with which this board and its pods have connections. Never rejects. */
+  readonly listTalkers: () => Promise<readonly string[]>;
 }
 
 /** Records the board name of each WireGuard peer, for commands that run in other processes. */

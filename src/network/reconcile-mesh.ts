@@ -3,7 +3,7 @@ import { bridgeName, type InterfaceAddress, type Links, type Tunnel, type Tunnel
 import { renderBridge, renderBridgeUp, renderRoutes, renderServiceRoute } from "./render/links.ts";
 import type { MeshPeer } from "./render/mesh.ts";
 import { pathMtu } from "./render/path-mtu.ts";
-import { renderPeerChanges } from "./render/peer-changes.ts";
+import { isDoorbell, type PeerOrders, renderPeerChanges } from "./render/peer-changes.ts";
 import { hasOtherRoutingRules, renderRoutingRules } from "./render/routing-rules.ts";
 
 /** Lets packets to `ranges` skip the routing rules of other programs. Returns whether there are such rules. */
@@ -38,6 +38,8 @@ export interface TunnelRequest {
   /** The peers' endpoints by public key, from their Nodes at the last check. Updated in place. */
   readonly declared: Map<string, string>;
   readonly isLost: (node: string) => boolean;
+  /** Decides on the peers whose paths are quiet, given all present ones. */
+  readonly steer: (actual: readonly TunnelPeer[]) => Promise<PeerOrders | undefined>;
   /** MTU limits by node, for paths that drop large packets. */
   readonly mtuLimits: ReadonlyMap<string, number>;
 }
@@ -58,7 +60,7 @@ export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: Tun
   if (actualPeers === undefined || (routes.length === 0 && peers.length > 0)) await tunnel.open();
   if (actualPeers === undefined) declared.clear();
   actualPeers ??= (await tunnel.peers()) ?? [];
-  const peerChanges = renderPeerChanges(actualPeers, peers, request);
+  const peerChanges = renderPeerChanges(actualPeers, peers, { ...request, orders: await request.steer(actualPeers) });
   if (peerChanges.length > 0) await tunnel.set(peerChanges);
   declared.clear();
   for (const { publicKey, endpoint } of peers) if (endpoint !== undefined) declared.set(publicKey, endpoint);
@@ -66,8 +68,8 @@ export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: Tun
   const endpoints = new Map(actualPeers.map(({ publicKey, endpoint }) => [publicKey, endpoint]));
   const sized = peers.map((peer) => {
     const endpoint = peer.via === undefined ? (endpoints.get(peer.publicKey) ?? peer.endpoint) : undefined;
-    const expected = pathMtu(endpoint, addresses);
-    return { ...peer, mtu: Math.min(expected, mtuLimits.get(peer.node) ?? expected) };
+    const expected = pathMtu(isDoorbell(endpoint) ? undefined : endpoint, addresses);
+    return { ...peer, mtu: Math.min(expected, mtuLimits.get(peer.via ?? peer.node) ?? expected) };
   });
   const routeChanges = renderRoutes(routes, sized, podCidr);
   if (routeChanges.length > 0) await links.batch(routeChanges);

@@ -150,9 +150,9 @@ export function sliceInventory(objects: Iterable<SliceObject>): string {
     .join("\n");
 }
 
-export const upKinds = ["hello", "report", "token", "image", "fleet", "part", "history"] as const;
+export const upKinds = ["hello", "report", "token", "image", "fleet", "part", "history", "tunnel"] as const;
 export type UpKind = (typeof upKinds)[number];
-export const downKinds = ["slice", "ack", "token", "image", "fleet", "part", "history"] as const;
+export const downKinds = ["slice", "ack", "token", "image", "fleet", "part", "history", "tunnel"] as const;
 export type DownKind = (typeof downKinds)[number];
 
 /** The board's end of its one connection; the home voter behind it may change at any time. */

@@ -46,6 +46,7 @@ export class MessageRouter {
       case "events":
       case "stream":
       case "telemetry":
+      case "tunnel":
         // Other parts of the voter handle these channels, which share the same connections.
         break;
       default:

@@ -39,10 +39,10 @@ export interface VoterTransport {
 
 /**
  * `raft` carries consensus, `call` requests to the leader, `presence` the boards connected to a voter, `events`
- * Kubernetes events, which are not in the log, `stream` logs and terminals of pods, and `telemetry` the measurements of
- * boards.
+ * Kubernetes events, which are not in the log, `stream` logs and terminals of pods, `telemetry` the measurements of
+ * boards, and `tunnel` their notes to each other.
  */
-export type VoterChannel = "raft" | "call" | "presence" | "events" | "stream" | "telemetry";
+export type VoterChannel = "raft" | "call" | "presence" | "events" | "stream" | "telemetry" | "tunnel";
 
 export type Leadership =
   /** This voter leads `term`; `signal` aborts when that ends. */

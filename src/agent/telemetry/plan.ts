@@ -4,8 +4,8 @@ import { epochMs, type FleetDate, type KernelDate, kernelDate, kernelMs, msBetwe
 import type { NodeMesh, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { BoardReading, PeerTraffic } from "./ports.ts";
 
-/** The maximum number of WireGuard peers in a report. Those with the latest handshakes are listed. */
-const peersMax = 32;
+/** The number of WireGuard peers in a report. Those with the latest handshakes are listed; beyond `min`, only those with one. */
+const peersListed = { min: 7, max: 32 };
 const never = kernelDate(0);
 
 /** One moment, by the fleet's date and by the kernel's. */
@@ -43,7 +43,8 @@ export function nodeMetrics(
 export function meshMetrics(peers: readonly PeerTraffic[], { now, kernelNow }: Dates): NodeMesh {
   const latest = [...peers]
     .sort((one, other) => msBetween(one.handshakeMs ?? never, other.handshakeMs ?? never))
-    .slice(0, peersMax);
+    .slice(0, peersListed.max)
+    .filter(({ handshakeMs }, index) => handshakeMs !== undefined || index < peersListed.min);
   return {
     measured: new Date(epochMs(now)).toISOString(),
     peers: latest

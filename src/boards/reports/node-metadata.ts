@@ -6,6 +6,7 @@ import { isReportedLabel, lanAnnotation } from "../../api/board-labels.ts";
 import {
   endpointAnnotation,
   nextKeyAnnotation,
+  placeAnnotation,
   publicKeyAnnotation,
   relayedAnnotation,
   relaysAnnotation,
@@ -27,6 +28,7 @@ const reportedAnnotations = [
   ingressPortsAnnotation,
   lanAnnotation,
   nextKeyAnnotation,
+  placeAnnotation,
   publicKeyAnnotation,
   relayedAnnotation,
   relaysAnnotation,

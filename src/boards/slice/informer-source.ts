@@ -21,6 +21,7 @@ import type { SliceHooks } from "../slice-hooks.ts";
 import { Peers } from "./peers.ts";
 import type { SliceSource } from "./plan.ts";
 import { type FleetVoter, isSameForBoard, peerNode } from "./reductions.ts";
+import { describeRelays } from "./relay-voters.ts";
 
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
 const byReference = (pod: Pod): readonly string[] =>
@@ -69,6 +70,16 @@ export function informerSource(
     touch(podsByReference.get(referenceKey(kind, namespace, name)).flatMap(byNodeName));
   const touchNamespace = (namespace = "") => touch(podsByNamespace.get(namespace).flatMap(byNodeName));
   let peers: Peers | undefined;
+  const configMaps = informers.for(configMapResource);
+  const relayVoters = () => describeRelays(voters(), nodes.cache, configMaps.cache);
+  let knownVoters: readonly FleetVoter[] = [];
+  const touchIfVotersDiffer = () => {
+    const before = knownVoters;
+    knownVoters = relayVoters();
+    if (!sameJson(before, knownVoters)) touchAll();
+  };
+  nodes.onChange(touchIfVotersDiffer);
+  configMaps.onChange(touchIfVotersDiffer);
 
   pods.onChange((change) => {
     // Skips updates that change nothing for the board, such as its own status reports.
@@ -118,7 +129,7 @@ export function informerSource(
     referenced: (kind, namespace, name) => referenced[kind].cache.get(`${namespace}/${name}`),
     volume: (name) => volumes.cache.get(name),
     volumesOn: (board) => volumesByBoard.get(board),
-    voters,
+    voters: relayVoters,
     namespace: (name) => namespaces.cache.get(name),
     policiesIn: (namespace) => policiesByNamespace.get(namespace),
   };

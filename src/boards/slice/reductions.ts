@@ -1,6 +1,7 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
 
 import { lanAnnotation, siteLabel } from "../../api/board-labels.ts";
+import { lacksFeature } from "../../api/declared-features.ts";
 import type { Namespace } from "../../api/kinds/namespace.ts";
 import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -9,6 +10,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import {
   endpointAnnotation,
   nextKeyAnnotation,
+  placeAnnotation,
   publicKeyAnnotation,
   relayedAnnotation,
   relaysAnnotation,
@@ -39,6 +41,10 @@ export interface FleetVoter {
   readonly role?: "voter" | "learner";
   /** Whether the voter has the new CA after a key rotation, and serves pods at its WireGuard address. */
   readonly isRekeyed?: boolean;
+  /** Whether the voter passes on the boards' notes about their tunnels. It is set for all voters or for none. */
+  readonly passesNotes?: boolean;
+  /** Whether the leader has lost the voter's board, so that other relays come first. */
+  readonly isOffline?: boolean;
 }
 
 /** Converts an object for a slice, keeping all fields except `managedFields`. */
@@ -75,6 +81,9 @@ export function peerNode(node: Node): SliceObject {
       const value = node.metadata.annotations?.[name];
       if (value !== undefined) annotations[name] = value;
     }
+    // A board that has gone back to an earlier release cannot remove its place.
+    const place = node.metadata.annotations?.[placeAnnotation];
+    if (place !== undefined && !lacksFeature(node, "QuietTunnels")) annotations[placeAnnotation] = place;
     const addresses = node.status.addresses?.filter(({ type }) => type === "InternalIP") ?? [];
     const { podCIDR } = node.spec;
     const site = node.metadata.labels?.[siteLabel];
@@ -123,7 +132,13 @@ export function namespaceForBoard(namespace: Namespace): SliceObject {
 export function fleetObject(voters: readonly FleetVoter[], former?: FormerVoters): SliceObject {
   const { ids = [], dismissed = [] } = former ?? {};
   const sorted = voters
-    .map(({ node, address, isRekeyed }) => ({ node, address, ...(isRekeyed && { isRekeyed }) }))
+    .map(({ node, address, isRekeyed, passesNotes, isOffline }) => ({
+      node,
+      address,
+      ...(isRekeyed && { isRekeyed }),
+      ...(passesNotes && { passesNotes }),
+      ...(isOffline && { isOffline }),
+    }))
     .sort((a, b) => (a.node < b.node ? -1 : 1));
   return {
     apiVersion: "bramble.io/v1",

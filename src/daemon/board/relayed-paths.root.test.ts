@@ -97,7 +97,7 @@ class TestFleet {
 
   share(): void {
     const nodes = [...this.#nodes];
-    for (const network of this.#networks) network.update(nodes, ["b1"]);
+    for (const network of this.#networks) network.update(nodes, [{ node: "b1" }]);
   }
 }
 

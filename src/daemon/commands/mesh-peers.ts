@@ -2,6 +2,7 @@
 import type { MeshPeerStatus } from "../../cli/cli-actions.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { tunnelName } from "../../network/ports.ts";
+import { isDoorbell } from "../../network/render/peer-changes.ts";
 import { CommandError, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
 import { parseTraffic } from "../../platform/wireguard/parse-dump.ts";
 import { peerRecordPath, readPeerRecord } from "../../platform/wireguard/peer-record.ts";
@@ -20,7 +21,7 @@ export async function readMeshPeers(
       return {
         node: peer?.node ?? publicKey,
         ...(peer?.via !== undefined && { via: peer.via }),
-        ...(endpoint !== undefined && { endpoint }),
+        ...(endpoint !== undefined && !isDoorbell(endpoint) && { endpoint }),
         ...(handshakeSeconds !== undefined && { lastHandshake: new Date(handshakeSeconds * 1_000).toISOString() }),
         receivedBytes,
         sentBytes,

@@ -1,6 +1,7 @@
-/** Carries streams and measurements between voters, outside Raft. Messages from non-members are ignored. */
+/** Carries streams, measurements and boards' notes between voters, outside Raft. Messages from non-members are ignored. */
 import type { VoterStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import type { VoterTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import type { VoterNoteCarrier } from "../../protocol/tunnel-notes.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
 
 export function voterStreamCarrier(
@@ -40,5 +41,24 @@ export function voterTelemetryCarrier(
       });
     },
     onEnded: (handler) => transport.onEnded(handler),
+  };
+}
+
+export function voterNoteCarrier(
+  self: VoterId,
+  transport: Pick<VoterTransport, "send" | "onMessage">,
+  store: Pick<ReplicatedStore, "members">,
+): VoterNoteCarrier {
+  return {
+    send(payload) {
+      // A learner serves no boards.
+      for (const { id, role } of store.members)
+        if (id !== self && role !== "learner") transport.send(id, "tunnel", payload);
+    },
+    onMessage(handler) {
+      transport.onMessage((from, channel, payload) => {
+        if (channel === "tunnel" && store.members.some(({ id }) => id === from)) handler(payload);
+      });
+    },
   };
 }

@@ -19,7 +19,7 @@ import type { VoterRecovery } from "../recovery/voter-recovery.ts";
 import type { VoterRekeys } from "../rekey/voter-rekeys.ts";
 import { leadWhenElected } from "./lead-when-elected.ts";
 import type { VoterApi } from "./voter-api.ts";
-import { voterTelemetryCarrier } from "./voter-carriers.ts";
+import { voterNoteCarrier, voterTelemetryCarrier } from "./voter-carriers.ts";
 import { missingKeyError } from "./voter-keyring.ts";
 import type { VoterLinks } from "./voter-links.ts";
 import { VoterPresence } from "./voter-presence.ts";
@@ -85,6 +85,7 @@ export function startVoterWork(
       informers,
       links: boards,
       presence: channel,
+      notes: voterNoteCarrier(id, transport, store),
       extensions: board.confinement?.sliceExtensions ?? sliceExtensions,
       trustedNowMs: () => time.trustedNowMs,
       onTimeChange: (listener) => time.onChange(listener),

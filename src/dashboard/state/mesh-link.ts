@@ -6,10 +6,10 @@ export type Peer = NonNullable<BoardState["mesh"]>["content"]["peers"][number];
 
 export interface Link {
   readonly tone: Tone;
-  readonly words: "connected" | "idle" | "never connected" | "board offline" | "last known";
+  readonly words: "connected" | "idle" | "board offline" | "last known";
 }
 
-/** A link with an older handshake counts as idle. WireGuard repeats it every two minutes while there is traffic. */
+/** A link with an older handshake, or none, counts as idle. WireGuard repeats it every two minutes while there is traffic. */
 const freshSeconds = 180;
 
 export interface MeshLinkContext {
@@ -21,6 +21,6 @@ export interface MeshLinkContext {
 export function describeLink({ handshakeAgeSeconds }: Peer, { isCurrent, isPeerAway }: MeshLinkContext): Link {
   if (!isCurrent) return { tone: "quiet", words: "last known" };
   if (isPeerAway) return { tone: "quiet", words: "board offline" };
-  if (handshakeAgeSeconds === undefined) return { tone: "bad", words: "never connected" };
-  return handshakeAgeSeconds <= freshSeconds ? { tone: "good", words: "connected" } : { tone: "quiet", words: "idle" };
+  const isFresh = handshakeAgeSeconds !== undefined && handshakeAgeSeconds <= freshSeconds;
+  return isFresh ? { tone: "good", words: "connected" } : { tone: "quiet", words: "idle" };
 }

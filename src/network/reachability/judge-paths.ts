@@ -113,16 +113,19 @@ export interface PathReportRequest {
   /** This board, with the report that it has published. */
   readonly own: ReportingBoard;
   readonly voters: readonly string[];
+  /** The voters that are not among `paths`, and that this board reaches. */
+  readonly reachedVoters: readonly string[];
   readonly nowMs: number;
 }
 
 /** Computes the report to publish. Working relays keep their order, so that pairs of boards keep their relay. */
-export function reportPaths({ paths, sights, own, voters, nowMs }: PathReportRequest): PathReport {
+export function reportPaths({ paths, sights, own, voters, reachedVoters, nowMs }: PathReportRequest): PathReport {
   const missing = sights.filter(({ node }) => paths.get(node)?.isMissing);
   if (missing.length === 0) return { relays: [], relayed: [] };
   const works = (voter: string) => {
     const path = paths.get(voter);
-    if (path === undefined || path.isMissing || !voters.includes(voter)) return false;
+    if (path === undefined) return reachedVoters.includes(voter);
+    if (path.isMissing || !voters.includes(voter)) return false;
     return !path.isSilent || (own.relays.includes(voter) && isNewPath(path, nowMs));
   };
   const relays = Array.from(new Set([...own.relays, ...voters.toSorted()])).filter(works);

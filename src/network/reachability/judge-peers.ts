@@ -15,8 +15,10 @@ export interface PeerCount {
 export interface PeerState extends PeerCount {
   /** Since when packets have been sent to the peer without any coming back. */
   readonly silentSinceMs: number | undefined;
-  /** Whether the peer has ever answered a probe. Some firewalls drop probes. */
-  readonly answers: boolean;
+  /** Whether the peer answers probes; undefined before the first one. Some firewalls drop probes. */
+  readonly answers: boolean | undefined;
+  /** Whether more than a handshake has just been exchanged with it. */
+  readonly isUsed: boolean;
   /** The earliest time of the next probe. */
   readonly probeAgainMs: number;
   readonly isUnreachable: boolean;
@@ -28,11 +30,15 @@ export type PeerStates = ReadonlyMap<string, PeerState>;
 
 /** The size of a keep-alive packet, which needs no answer. */
 const keepaliveBytes = 32;
+/** The size of a handshake and its first keep-alive. */
+const handshakeBytes = 180;
 const doubtMs = 1_000;
 /** The allowed silence of a peer that never answers probes. WireGuard itself answers data within 10 s. */
 const doubtWithoutAnswersMs = 15_000;
 /** The silence after which a peer's connections are closed. They survive shorter interruptions. */
 const giveUpMs = 20_000;
+/** After a long silence, the pause between probes is a tenth of it, up to this multiple of the usual one. */
+const longPauseFactor = 24;
 /** Interval of probes to a board whose firewall may drop them. */
 const learnAgainMs = 600_000;
 
@@ -40,16 +46,17 @@ export function judgePeers(known: PeerStates, counts: readonly PeerCount[], nowM
   return new Map(counts.map((count) => [count.node, judgePeer(known.get(count.node), count, nowMs)]));
 }
 
-function judgePeer(known: PeerState | undefined, count: PeerCount, nowMs: number): PeerState {
-  // The reset of a silent peer clears its counters, and is no sign of life.
-  if (known?.isGivenUp === true && count.receivedBytes === 0 && known.receivedBytes > 0) return { ...known, ...count };
-  // The tunnel may have been recreated, which resets its counters.
-  if (known === undefined || count.receivedBytes < known.receivedBytes) {
-    const fresh = { silentSinceMs: undefined, answers: false, probeAgainMs: 0, isGivenUp: false };
+function judgePeer(before: PeerState | undefined, count: PeerCount, nowMs: number): PeerState {
+  if (before === undefined) {
+    const fresh = { silentSinceMs: undefined, answers: undefined, isUsed: false, probeAgainMs: 0, isGivenUp: false };
     return { ...count, ...fresh, isUnreachable: !count.hasEndpoint };
   }
+  // The reset of a peer or of the tunnel clears the counters, and is no sign of life.
+  const isReset = count.receivedBytes < before.receivedBytes || count.sentBytes < before.sentBytes;
+  const known = isReset ? { ...before, sentBytes: 0, receivedBytes: 0 } : before;
   if (count.receivedBytes > known.receivedBytes) {
-    return { ...known, ...count, silentSinceMs: undefined, isUnreachable: false, isGivenUp: false };
+    const isUsed = count.sentBytes - known.sentBytes > handshakeBytes;
+    return { ...known, ...count, isUsed, silentSinceMs: undefined, isUnreachable: false, isGivenUp: false };
   }
   const hasSentData = count.sentBytes - known.sentBytes > keepaliveBytes;
   const silentSinceMs = known.silentSinceMs ?? (hasSentData ? nowMs : undefined);
@@ -57,6 +64,7 @@ function judgePeer(known: PeerState | undefined, count: PeerCount, nowMs: number
   return {
     ...known,
     ...count,
+    isUsed: false,
     silentSinceMs,
     // Probes a newly silent peer at once, whenever the last probe was: it may just have had nothing to send.
     probeAgainMs: known.silentSinceMs === undefined && silentSinceMs !== undefined ? nowMs : known.probeAgainMs,
@@ -67,29 +75,32 @@ function judgePeer(known: PeerState | undefined, count: PeerCount, nowMs: number
 
 /** For how long a peer may be silent before it counts as unreachable. */
 function allowedSilenceMs({ answers }: PeerState): number {
-  return answers ? doubtMs : doubtWithoutAnswersMs;
+  return answers === false ? doubtWithoutAnswersMs : doubtMs;
 }
 
 /**
- * Returns the boards to probe now, and the new state. Unreachable boards are probed less and less often, up to an
- * interval of `probeIntervalMsMax`. Active boards are probed too, to learn whether they answer probes at all.
+ * Returns the boards to probe now, and the new state. Unreachable boards are probed less and less often: every
+ * `probeIntervalMsMax`, and after a long time still less. Boards in use are probed too, to learn whether they answer probes at all.
  */
 export function chooseProbes(
   peers: PeerStates,
   nowMs: number,
   probeIntervalMsMax: number,
 ): { readonly ask: readonly string[]; readonly peers: PeerStates } {
-  const due = Array.from(peers.values()).filter(
-    ({ hasEndpoint, silentSinceMs, answers, receivedBytes, probeAgainMs }) => {
-      return hasEndpoint && nowMs >= probeAgainMs && (silentSinceMs !== undefined || (!answers && receivedBytes > 0));
-    },
-  );
+  const due = Array.from(peers.values()).filter(({ hasEndpoint, silentSinceMs, answers, isUsed, probeAgainMs }) => {
+    return hasEndpoint && nowMs >= probeAgainMs && (silentSinceMs !== undefined || (!answers && isUsed));
+  });
   const asked = due.map((peer): [string, PeerState] => {
     const pauseMs =
-      peer.silentSinceMs === undefined ? learnAgainMs : Math.min(nowMs - peer.silentSinceMs, probeIntervalMsMax);
+      peer.silentSinceMs === undefined ? learnAgainMs : silentPauseMs(nowMs - peer.silentSinceMs, probeIntervalMsMax);
     return [peer.node, { ...peer, probeAgainMs: nowMs + pauseMs }];
   });
   return { ask: due.map(({ node }) => node), peers: new Map([...peers, ...asked]) };
+}
+
+/** A board that returns greets its peers, so nobody needs to ask for it often. */
+function silentPauseMs(silentMs: number, usualMs: number): number {
+  return Math.min(silentMs, Math.max(usualMs, silentMs / 10), usualMs * longPauseFactor);
 }
 
 /** The check interval for a silent board. It allows three probes before the board is unreachable, as some may be lost. */
@@ -108,7 +119,7 @@ export function checkAgainMs(peers: PeerStates, nowMs: number): number | undefin
     if (silentSinceMs === undefined) return [];
     if (isUnreachable) return isGivenUp ? givenUpMs : absentMs;
     const leftMs = silentSinceMs + allowedSilenceMs(peer) - nowMs;
-    return peer.answers ? Math.min(doubtfulMs, leftMs) : leftMs;
+    return peer.answers === false ? leftMs : Math.min(doubtfulMs, leftMs);
   });
   return pauses.length === 0 ? undefined : Math.min(...pauses);
 }

@@ -1,4 +1,4 @@
-/** Tracks which boards this one reaches directly, and computes the report to publish when that changes. */
+/** Tracks which of the paths that are always kept alive work, and computes the report to publish when that changes. */
 import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { TunnelPeer } from "../ports.ts";
@@ -20,6 +20,8 @@ export interface PathCheck {
   readonly nodes: readonly MeshNode[];
   /** Names of the boards that may forward the packets of others. */
   readonly voters: readonly string[];
+  /** Those of them that the board reaches on quiet paths. */
+  readonly reachedVoters?: readonly string[];
   /** The peers before this check's changes. */
   readonly tunnelPeers: readonly TunnelPeer[];
   readonly nowMs: number;
@@ -47,11 +49,12 @@ export class PathWatch {
     this.#unreachable = nodes;
   }
 
-  check({ mesh, nodes, voters, tunnelPeers, nowMs }: PathCheck): PathFindings {
+  check({ mesh, nodes, voters, reachedVoters = [], tunnelPeers, nowMs }: PathCheck): PathFindings {
     const byKey = new Map(tunnelPeers.map((peer) => [peer.publicKey, peer]));
     const ownNode = nodes.find(({ metadata }) => metadata.name === this.#self);
     const ownEndpoint = ownNode?.metadata.annotations?.[endpointAnnotation];
-    const sights = mesh.peers.map(({ node, publicKey, endpoint, via }): PathSight => {
+    const keptAlive = mesh.peers.filter(({ quiet }) => quiet === undefined);
+    const sights = keptAlive.map(({ node, publicKey, endpoint, via }): PathSight => {
       return {
         ...reportingBoardOf(node, nodes),
         place: [publicKey, endpoint, ownEndpoint].join(),
@@ -63,7 +66,14 @@ export class PathWatch {
     });
     this.#paths = judgePaths(this.#paths, sights, { nowMs, keepaliveMs: this.#keepaliveMs });
     const { node, ...published } = reportingBoardOf(this.#self, nodes);
-    const report = reportPaths({ paths: this.#paths, sights, own: { node, ...published }, voters, nowMs });
+    const report = reportPaths({
+      paths: this.#paths,
+      sights,
+      own: { node, ...published },
+      voters,
+      reachedVoters,
+      nowMs,
+    });
     return {
       report: sameJson(report, published) ? undefined : report,
       awaited: mesh.peers.flatMap(({ node, publicKey }) =>

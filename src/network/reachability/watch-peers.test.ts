@@ -19,6 +19,8 @@ class Neighbours {
   readonly asked: string[] = [];
   readonly seen: string[] = [];
   readonly givenUp: string[] = [];
+  /** The boards whose packets `far` relays. */
+  readonly behindFar: string[] = [];
   looks = 0;
   /** How long it takes to read the counters, and to answer. */
   countMs = 0;
@@ -41,6 +43,7 @@ class Neighbours {
           if (this.countMs > 0) await delay(this.clock, this.countMs);
           return Array.from(this.#counts.values(), (count) => ({ ...count }));
         },
+        relayedBy: (node) => (node === "far" ? this.behindFar : []),
         answers: async (node) => {
           this.asked.push(node);
           if (this.mute.has(node) || (this.isLossy && this.asked.length % 3 !== 0)) return false;
@@ -128,6 +131,17 @@ describe("a board's neighbours", () => {
     neighbours.alive.delete("far");
     await neighbours.pass(3_500, traffic);
     expect(neighbours.seen).toEqual(["far"]);
+    await neighbours.stop();
+  });
+
+  it("are found just as soon if they died before the first packet, and so are the boards behind them", async () => {
+    const neighbours = new Neighbours();
+    neighbours.behindFar.push("beyond");
+    neighbours.alive.delete("far");
+    await neighbours.pass(60_000);
+    await neighbours.pass(2_500, () => neighbours.send("far"));
+    expect(neighbours.seen).toEqual(["far,beyond"]);
+    expect(new Set(neighbours.asked)).toEqual(new Set(["far"]));
     await neighbours.stop();
   });
 

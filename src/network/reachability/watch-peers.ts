@@ -11,10 +11,13 @@ import { checkAgainMs, chooseProbes, judgePeers, type PeerCount, type PeerStates
 export interface WatchPeersOptions {
   /** Number of packets that were sent through the tunnel. */
   readonly packetsSent: () => number;
+  /** The counters of the boards with a direct path. */
   readonly count: () => Promise<readonly PeerCount[]>;
+  /** The boards whose packets a board relays. The tunnel counts those as its own, so they share its state. */
+  readonly relayedBy: (node: string) => readonly string[];
   /** Whether the board answers a probe within a second. Never rejects. */
   readonly answers: (node: string) => Promise<boolean>;
-  /** The longest interval between probes of an unreachable board. */
+  /** The usual interval between probes of an unreachable board. */
   readonly probeIntervalMsMax: number;
   /** Calls back with all unreachable boards whenever one is added or removed. */
   readonly onUnreachable: (nodes: ReadonlySet<string>) => void;
@@ -39,9 +42,11 @@ export function peersPart(options: WatchPeersOptions): Part {
   const withUnsent = unsentCounter();
 
   const probePeer = async (node: string) => {
-    if (!(await options.answers(node))) return;
+    const isAlive = peers.get(node)?.silentSinceMs === undefined;
+    const answers = await options.answers(node);
     const peer = peers.get(node);
-    if (peer !== undefined) peers = new Map(peers).set(node, { ...peer, answers: true });
+    // Only a board that has just sent packets shows that it drops probes.
+    if (peer !== undefined && (answers || isAlive)) peers = new Map(peers).set(node, { ...peer, answers });
   };
 
   const check = async () => {
@@ -49,7 +54,7 @@ export function peersPart(options: WatchPeersOptions): Part {
     const packets = options.packetsSent();
     if (packets === sent && nowMs < dueMs) return;
     if (packets !== sent) busyUntilMs = nowMs + busyMs;
-    const counts = withUnsent(await options.count(), packets !== sent);
+    const counts = withUnsent(await options.count(), packets !== sent, peers);
     sent = packets;
     // Reads `peers` only after the await, because a probe may have been answered meanwhile.
     const before = peers;
@@ -58,13 +63,15 @@ export function peersPart(options: WatchPeersOptions): Part {
     dueMs = nowMs + (checkAgainMs(peers, nowMs) ?? Number.POSITIVE_INFINITY);
     for (const node of choice.ask) void probePeer(node);
     for (const { node, isGivenUp } of peers.values()) {
-      if (isGivenUp && before.get(node)?.isGivenUp === false) options.onGivenUp(node);
+      if (!isGivenUp || before.get(node)?.isGivenUp !== false) continue;
+      for (const each of [node, ...options.relayedBy(node)]) options.onGivenUp(each);
     }
     reportChanges();
   };
 
   const reportChanges = () => {
-    const now = new Set(Array.from(peers.values()).flatMap(({ node, isUnreachable }) => (isUnreachable ? [node] : [])));
+    const silent = Array.from(peers.values()).filter(({ isUnreachable }) => isUnreachable);
+    const now = new Set(silent.flatMap(({ node }) => [node, ...options.relayedBy(node)]));
     const changed = now.symmetricDifference(unreachable);
     if (changed.size === 0) return;
     for (const node of changed)
@@ -95,24 +102,37 @@ export function peersPart(options: WatchPeersOptions): Part {
   };
 }
 
-/** How many checks in a row must find unsent packets. The kernel sometimes sends a packet that belongs to no peer. */
-const unsentChecksMin = 3;
+/**
+ * How many checks in a row must find unsent packets before one peer is probed, and before all are. The kernel sometimes
+ * sends a packet that belongs to no peer, and packets also stay unsent while they wait for the handshake of a dead board.
+ */
+const unsentChecksMin = { one: 3, all: 5 };
 const unsentPacketBytes = 100;
 
 /**
- * Returns a function that adds blocked packets to each peer's sent bytes: wireguard-go does not count packets that the
- * local firewall or routes refuse. If none leave the tunnel, all peers are probed; silent ones are unreachable.
+ * Returns a function that adds blocked packets to the peers' sent bytes: wireguard-go does not count packets that the
+ * local firewall or routes refuse. If not even a probe leaves the tunnel, all peers are probed; silent ones are unreachable.
  */
-function unsentCounter(): (counts: readonly PeerCount[], hasNewPackets: boolean) => readonly PeerCount[] {
+function unsentCounter(): (
+  counts: readonly PeerCount[],
+  hasNewPackets: boolean,
+  peers: PeerStates,
+) => readonly PeerCount[] {
   let before = -1;
   let checks = 0;
-  let unsentBytes = 0;
-  return (counts, hasNewPackets) => {
+  let unsent = new Map<string, number>();
+  return (counts, hasNewPackets, peers) => {
     const total = counts.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
     if (total !== before) checks = 0;
     else if (hasNewPackets) checks += 1;
     before = total;
-    if (hasNewPackets && checks >= unsentChecksMin) unsentBytes += unsentPacketBytes;
-    return counts.map((count) => ({ ...count, sentBytes: count.sentBytes + unsentBytes }));
+    const answering = counts.filter(({ node }) => peers.get(node)?.silentSinceMs === undefined);
+    const [busiest] = answering.sort((one, other) => other.receivedBytes - one.receivedBytes);
+    const isBlamed = (node: string) =>
+      hasNewPackets && (checks >= unsentChecksMin.all || (checks === unsentChecksMin.one && node === busiest?.node));
+    unsent = new Map(
+      counts.map(({ node }) => [node, (unsent.get(node) ?? 0) + (isBlamed(node) ? unsentPacketBytes : 0)]),
+    );
+    return counts.map((count) => ({ ...count, sentBytes: count.sentBytes + (unsent.get(count.node) ?? 0) }));
   };
 }

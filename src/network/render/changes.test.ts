@@ -22,6 +22,7 @@ const held = (n: number, change: Partial<TunnelPeer> = {}): TunnelPeer => ({
   keepaliveSeconds: 25,
   handshakeSeconds: undefined,
   receivedBytes: 0,
+  sentBytes: 0,
   ...change,
 });
 const declared = new Map([["key2", "10.99.0.2:51820"]]);

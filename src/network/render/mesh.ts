@@ -1,7 +1,15 @@
 /** Decides from the fleet's Nodes which WireGuard peers the board has, and why a Node is rejected. */
-import { endpointAnnotation, nextKeyAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
+import { siteLabel } from "../../api/board-labels.ts";
+import {
+  endpointAnnotation,
+  nextKeyAnnotation,
+  placeAnnotation,
+  publicKeyAnnotation,
+} from "../../api/mesh-annotations.ts";
 import { contains, overlaps, type Prefix, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
-import { pathAnnotations, type ReportingBoard, readPathReport, relayBetween } from "./relays.ts";
+import { type Path, type PathEnd, planPath } from "./paths.ts";
+import { type Lan, type Place, placeReport } from "./place.ts";
+import { pathAnnotations, type ReportingBoard, readPathReport } from "./relays.ts";
 
 /** On Nodes, by `bramble mesh rotate-key`: with each new value, the board replaces its key. */
 export const rotationAnnotation = "bramble.io/rotate-wireguard-key";
@@ -11,14 +19,23 @@ export interface MeshNode {
   readonly metadata: {
     readonly name: string;
     readonly creationTimestamp?: string | undefined;
+    readonly labels?: Readonly<Record<string, string>> | undefined;
     readonly annotations?: Readonly<Record<string, string>> | undefined;
   };
   readonly spec?: { readonly podCIDR?: string | undefined } | undefined;
 }
 
+export interface MeshVoter {
+  readonly node: string;
+  /** Whether it passes on notes between boards. Unless all voters do, every tunnel is kept alive. */
+  readonly passesNotes?: boolean | undefined;
+  /** Whether the fleet has lost its board. */
+  readonly isOffline?: boolean | undefined;
+}
+
 /** All fields of the Nodes that `planMesh` reads, as one text. Equal texts give equal meshes. */
 export function meshFingerprint(nodes: readonly MeshNode[]): string {
-  const facts = nodes.map(({ metadata: { name, creationTimestamp, annotations }, spec }) =>
+  const facts = nodes.map(({ metadata: { name, creationTimestamp, labels, annotations }, spec }) =>
     JSON.stringify([
       name,
       creationTimestamp,
@@ -27,13 +44,15 @@ export function meshFingerprint(nodes: readonly MeshNode[]): string {
       annotations?.[nextKeyAnnotation],
       annotations?.[rotationAnnotation],
       annotations?.[endpointAnnotation],
+      annotations?.[placeAnnotation],
+      labels?.[siteLabel],
       ...pathAnnotations.map((name) => annotations?.[name]),
     ]),
   );
   return facts.sort().join("\n");
 }
 
-export interface MeshPeer {
+export interface MeshPeer extends Path {
   readonly node: string;
   readonly publicKey: string;
   /** The key that the board will use soon. */
@@ -41,13 +60,12 @@ export interface MeshPeer {
   /** Undefined for a board that cannot be reached from outside: it must send the first packet. */
   readonly endpoint: string | undefined;
   readonly podCidr: string;
-  /** The board that forwards packets to this one; undefined if they go there directly. */
-  readonly via?: string;
 }
 
 export interface Mesh {
   /** The board's own pod prefix; undefined until the leader has assigned one. */
   readonly ownCidr: string | undefined;
+  readonly own: PathEnd;
   readonly peers: readonly MeshPeer[];
   readonly rejected: readonly { readonly node: string; readonly reason: string }[];
 }
@@ -58,13 +76,14 @@ export interface MeshRequest {
   /** The range of all pod prefixes, `10.42.0.0/16`. */
   readonly fleetCidr: string;
   readonly nodes: readonly MeshNode[];
+  readonly voters?: readonly MeshVoter[];
 }
 
 /**
  * Peers sorted by node name. A Node without a prefix or a key is omitted. A Node whose prefix lies outside the fleet's
  * range or overlaps another one is rejected: the board's own prefix wins, then that of the older Node.
  */
-export function planMesh({ self, ownPublicKey, fleetCidr, nodes }: MeshRequest): Mesh {
+export function planMesh({ self, ownPublicKey, fleetCidr, nodes, voters = [] }: MeshRequest): Mesh {
   const own = nodes.find((node) => node.metadata.name === self);
   const ownPrefix = podPrefix(own, fleetCidr);
   const rejected: { node: string; reason: string }[] = [];
@@ -95,7 +114,7 @@ export function planMesh({ self, ownPublicKey, fleetCidr, nodes }: MeshRequest):
   };
   return {
     ownCidr: typeof ownPrefix === "object" ? own?.spec?.podCIDR : undefined,
-    peers: withRelays(self, peers.map(withFreeNextKey), nodes).sort((a, b) => (a.node < b.node ? -1 : 1)),
+    ...withPaths(self, peers.map(withFreeNextKey).sort(compareByName), nodes, voters),
     rejected,
   };
 }
@@ -105,13 +124,47 @@ export function reportingBoardOf(node: string, nodes: readonly MeshNode[]): Repo
   return { node, ...readPathReport(nodes.find(({ metadata }) => metadata.name === node)?.metadata.annotations) };
 }
 
-function withRelays(self: string, peers: readonly MeshPeer[], nodes: readonly MeshNode[]): MeshPeer[] {
+/** The place of a board whose Node has none yet. It keeps what the board has found out while all tunnels were kept alive. */
+export function findFirstPlace(lan: Lan, own: ReportingBoard, voters: readonly MeshVoter[]): Place {
+  const isMissed = (voter: string) => own.relays.length > 0 && voter !== own.node && !own.relays.includes(voter);
+  const missedVoters = voters.map(({ node }) => node).filter(isMissed);
+  return missedVoters.length === 0 ? lan : { ...lan, missedVoters };
+}
+
+function withPaths(
+  self: string,
+  peers: readonly MeshPeer[],
+  nodes: readonly MeshNode[],
+  voters: readonly MeshVoter[],
+): Pick<Mesh, "own" | "peers"> {
+  const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
+  const isQuiet = voters.length > 0 && voters.every(({ passesNotes }) => passesNotes);
+  const readEnd = (node: string): PathEnd => {
+    const { metadata } = byName.get(node) ?? { metadata: undefined };
+    const voter = voters.find((each) => each.node === node);
+    return {
+      node,
+      ...readPathReport(metadata?.annotations),
+      place: isQuiet && metadata !== undefined ? placeReport.read({ metadata }).value : undefined,
+      endpoint: metadata?.annotations?.[endpointAnnotation],
+      site: metadata?.labels?.[siteLabel] || undefined,
+      isVoter: voter !== undefined,
+      isOffline: voter?.isOffline === true,
+    };
+  };
+  const own = readEnd(self);
+  const ends = peers.map((peer) => ({ peer, end: readEnd(peer.node) }));
   const names = new Set(peers.map(({ node }) => node));
-  const own = reportingBoardOf(self, nodes);
-  return peers.map((peer) => {
-    const via = relayBetween(own, reportingBoardOf(peer.node, nodes));
-    return via !== undefined && names.has(via) ? { ...peer, via } : peer;
+  const relays = [own, ...ends.map(({ end }) => end)].filter(({ isVoter }) => isVoter).sort(compareByName);
+  const planned = ends.map(({ peer, end }) => {
+    const path = planPath(own, end, relays);
+    return path.via === undefined || names.has(path.via) ? { ...peer, ...path } : peer;
   });
+  return { own, peers: planned };
+}
+
+function compareByName(one: { readonly node: string }, other: { readonly node: string }): number {
+  return one.node < other.node ? -1 : 1;
 }
 
 interface Candidate {

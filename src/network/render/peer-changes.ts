@@ -1,5 +1,5 @@
 /** Computes the arguments of one `wg set` from the tunnel's current peers and the desired ones. */
-import type { TunnelPeer } from "../ports.ts";
+import { doorbellAddress, type TunnelPeer } from "../ports.ts";
 import type { MeshPeer } from "./mesh.ts";
 
 /** The keep-alive interval. The packets keep NAT mappings open, and let a board that comes back online reconnect first. */
@@ -7,12 +7,38 @@ export const defaultKeepaliveSeconds = 25;
 /** The keep-alive interval for a silent relayed peer. It is long: each packet causes 90 s of failed handshakes. */
 const relayedKeepaliveSeconds = 3600;
 
+/** What to do with a peer whose path is silent while it is not used. */
+export interface PeerOrder {
+  /** Zero for none. */
+  readonly keepaliveSeconds: number;
+  /** Whether to remove the peer and add it again, which ends its session. */
+  readonly resets: boolean;
+  /** Whether to send it an empty packet. */
+  readonly greets: boolean;
+  /** Whether its endpoint is the doorbell, because it must be called before it can be reached. */
+  readonly ringsDoorbell: boolean;
+  /** Whether the endpoint on its Node is better than the one from which it was last heard. */
+  readonly isLost: boolean;
+}
+
+export interface PeerOrders {
+  readonly byNode: ReadonlyMap<string, PeerOrder>;
+  /** The doorbell's address and port, if an order needs it. */
+  readonly doorbell: string | undefined;
+}
+
+export function isDoorbell(endpoint: string | undefined): boolean {
+  return endpoint?.startsWith(`${doorbellAddress}:`) === true;
+}
+
 export interface PeerMemory {
   /** The endpoint that each key's Node declared at the last change. */
   readonly declared: ReadonlyMap<string, string>;
   /** Whether nothing has come from the board for a while. */
   readonly isLost: (node: string) => boolean;
+  /** The keep-alive of peers without an order. */
   readonly keepaliveSeconds?: number | undefined;
+  readonly orders?: PeerOrders | undefined;
 }
 
 /**
@@ -24,7 +50,7 @@ export interface PeerMemory {
 export function renderPeerChanges(
   actual: readonly TunnelPeer[],
   nodes: readonly MeshPeer[],
-  { declared, isLost, keepaliveSeconds = defaultKeepaliveSeconds }: PeerMemory,
+  memory: PeerMemory,
 ): string[] {
   const held = new Map(actual.map((peer) => [peer.publicKey, peer]));
   const desired = nodes.map((peer) => withCurrentKey(peer, held));
@@ -38,25 +64,51 @@ export function renderPeerChanges(
     // Adds each announced next key without a prefix or endpoint, so that its handshake is accepted later.
     ...desired.flatMap(({ nextKey }) => (nextKey === undefined || held.has(nextKey) ? [] : ["peer", nextKey])),
     ...desired.flatMap((peer) => {
-      const { publicKey, endpoint } = peer;
-      const current = held.get(publicKey);
-      const former = declared.get(publicKey);
-      const hasMoved = former !== undefined && former !== endpoint;
-      const change: string[] = [];
-      const isStale = current?.endpoint === undefined || (hasMoved && current.endpoint === former) || isLost(peer.node);
-      if (endpoint !== undefined && endpoint !== current?.endpoint && isStale) change.push("endpoint", endpoint);
       const prefixes = (routed.get(peer.node) ?? []).map(({ podCidr }) => podCidr);
-      const isSame = current !== undefined && current.allowedIps.toSorted().join() === prefixes.toSorted().join();
-      if (!isSame) change.push("allowed-ips", prefixes.join());
-      const isIdle = peer.via !== undefined && isLost(peer.node);
-      const keepalive = isIdle ? Math.max(keepaliveSeconds, relayedKeepaliveSeconds) : keepaliveSeconds;
-      const formerKeepalive = current?.keepaliveSeconds;
-      // Switches the keep-alive off first. Otherwise WireGuard would wait for the old, longer interval to end.
-      if ((formerKeepalive ?? 0) > keepalive) change.push("persistent-keepalive", "0", "peer", publicKey);
-      if (formerKeepalive !== keepalive) change.push("persistent-keepalive", String(keepalive));
-      return change.length === 0 ? [] : ["peer", publicKey, ...change];
+      return renderPeer(peer, held.get(peer.publicKey), prefixes, memory);
     }),
   ];
+}
+
+function renderPeer(
+  peer: MeshPeer,
+  before: TunnelPeer | undefined,
+  prefixes: readonly string[],
+  memory: PeerMemory,
+): string[] {
+  const { publicKey } = peer;
+  const order = memory.orders?.byNode.get(peer.node) ?? keptAliveOrder(peer, memory);
+  const removal = order.resets && before !== undefined ? ["peer", publicKey, "remove"] : [];
+  const current = order.resets ? undefined : before;
+  const change: string[] = [];
+  const endpoint = order.ringsDoorbell ? memory.orders?.doorbell : chooseEndpoint(peer, before, order, memory);
+  if (endpoint !== undefined && endpoint !== current?.endpoint) change.push("endpoint", endpoint);
+  const isSame = current !== undefined && current.allowedIps.toSorted().join() === prefixes.toSorted().join();
+  if (!isSame) change.push("allowed-ips", prefixes.join());
+  const [former, wanted] = [current?.keepaliveSeconds ?? 0, order.keepaliveSeconds];
+  // Switches the keep-alive off first. Otherwise WireGuard would wait for the old, longer interval to end.
+  if (!order.greets && former > wanted && wanted > 0) change.push("persistent-keepalive", "0", "peer", publicKey);
+  if (!order.greets && former !== wanted) change.push("persistent-keepalive", String(wanted));
+  const greeting = order.greets ? renderKeepalives([publicKey], wanted) : [];
+  return [...removal, ...(change.length === 0 ? [] : ["peer", publicKey, ...change]), ...greeting];
+}
+
+function keptAliveOrder({ node, via }: MeshPeer, memory: PeerMemory): PeerOrder {
+  const { keepaliveSeconds: usual = defaultKeepaliveSeconds } = memory;
+  const isLost = memory.isLost(node);
+  const keepaliveSeconds = via !== undefined && isLost ? Math.max(usual, relayedKeepaliveSeconds) : usual;
+  return { keepaliveSeconds, resets: false, greets: false, ringsDoorbell: false, isLost };
+}
+
+function chooseEndpoint(
+  { publicKey, endpoint }: MeshPeer,
+  held: TunnelPeer | undefined,
+  { isLost }: PeerOrder,
+  { declared }: PeerMemory,
+): string | undefined {
+  const current = isDoorbell(held?.endpoint) ? undefined : held?.endpoint;
+  const isStale = current === undefined || current === declared.get(publicKey) || isLost;
+  return isStale ? (endpoint ?? current) : current;
 }
 
 /** Switches to a peer's next key if that has the newer handshake. This works even without a link to a voter. */
@@ -72,8 +124,9 @@ function withCurrentKey(peer: MeshPeer, held: ReadonlyMap<string, TunnelPeer>): 
  * learn from it the board's current address, and that the path works.
  */
 export function renderKeepalives(publicKeys: Iterable<string>, keepaliveSeconds = defaultKeepaliveSeconds): string[] {
+  const steps = keepaliveSeconds === 0 ? [0, defaultKeepaliveSeconds, 0] : [0, keepaliveSeconds];
   return Array.from(publicKeys).flatMap((key) =>
-    ["0", String(keepaliveSeconds)].flatMap((seconds) => ["peer", key, "persistent-keepalive", seconds]),
+    steps.flatMap((seconds) => ["peer", key, "persistent-keepalive", String(seconds)]),
   );
 }
 

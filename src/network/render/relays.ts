@@ -1,7 +1,8 @@
 /**
  * Decides which voter forwards the packets between two boards without a direct path, such as two boards behind different
  * NAT routers. Both boards must choose the same voter, because WireGuard accepts a board's packets from one peer only. So
- * the choice depends only on the annotations of the two Nodes.
+ * the choice depends only on the annotations of the two Nodes. This is the way of releases up to 0.8.0, which keep every
+ * tunnel alive. It holds for each pair in which a board has no place (`paths.ts`).
  */
 import { relayedAnnotation, relaysAnnotation } from "../../api/mesh-annotations.ts";
 

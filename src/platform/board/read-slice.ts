@@ -7,7 +7,8 @@ import type { MeshGauge } from "../../agent/telemetry/ports.ts";
 import { kernelDate } from "../../lib/dates.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import type { LanBoard } from "../../network/lan-addresses/plan.ts";
-import type { MeshNode } from "../../network/render/mesh.ts";
+import type { MeshNode, MeshVoter } from "../../network/render/mesh.ts";
+import { isDoorbell } from "../../network/render/peer-changes.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { type DismissedVoter, dismissedVoterSchema } from "../../protocol/recovery-exchange.ts";
 import type { BoardIdentity } from "../host/board-identity.ts";
@@ -17,6 +18,7 @@ const meshNodeSchema = z.object({
   metadata: z.object({
     name: z.string(),
     creationTimestamp: z.string().optional(),
+    labels: z.record(z.string(), z.string()).optional(),
     annotations: z.record(z.string(), z.string()).optional(),
   }),
   spec: z.object({ podCIDR: z.string().optional() }).optional(),
@@ -25,7 +27,15 @@ const meshNodeSchema = z.object({
 const fleetSchema = z.object({
   kind: z.literal("Fleet"),
   spec: z.object({
-    voters: z.array(z.object({ node: z.string().default(""), address: z.string(), isRekeyed: z.boolean().optional() })),
+    voters: z.array(
+      z.object({
+        node: z.string().default(""),
+        address: z.string(),
+        isRekeyed: z.boolean().optional(),
+        passesNotes: z.boolean().optional(),
+        isOffline: z.boolean().optional(),
+      }),
+    ),
     formerVoters: z.array(z.string()).optional(),
     dismissed: z.array(dismissedVoterSchema).optional(),
   }),
@@ -35,9 +45,7 @@ export function nodesOfSlice(objects: readonly SliceObject[]): readonly MeshNode
   return objects.flatMap((object) => meshNodeSchema.safeParse(object).data ?? []);
 }
 
-export interface SliceVoter {
-  /** The name of the voter's board. */
-  readonly node: string;
+export interface SliceVoter extends MeshVoter {
   /** The address of the voter's control broker. */
   readonly address: string;
 }
@@ -93,7 +101,7 @@ export function meshGauge(network: Pick<BoardNetwork, "traffic">): MeshGauge {
     async peers() {
       return (await network.traffic()).map(({ node, endpoint, handshakeSeconds, receivedBytes, sentBytes }) => ({
         node,
-        ...(endpoint !== undefined && { endpoint }),
+        ...(endpoint !== undefined && !isDoorbell(endpoint) && { endpoint }),
         ...(handshakeSeconds !== undefined && { handshakeMs: kernelDate(handshakeSeconds * 1000) }),
         receivedBytes,
         sentBytes,

@@ -14,6 +14,7 @@ const voterChannels = {
   events: true,
   stream: true,
   telemetry: true,
+  tunnel: true,
 } satisfies Record<VoterChannel, true>;
 
 /** The message kind for stream frames (logs, exec and the like), in both directions. */

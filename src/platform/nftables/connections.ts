@@ -38,6 +38,12 @@ export function createConnections(run: RunCommand): Connections {
   };
 }
 
+/** Lists the addresses at both ends of all connections; none if `conntrack` fails, which the health table reports. */
+export async function listTalkers(run: RunCommand): Promise<readonly string[]> {
+  const listed = await run(["conntrack", "--dump", "--family", "ipv4"]).catch(() => "");
+  return Array.from(new Set(Array.from(listed.matchAll(/\ssrc=([\d.]+)/g), ([, address = ""]) => address)));
+}
+
 function toConntrackFilter(flow: StaleFlow): readonly string[] {
   switch (flow.type) {
     case "endpoint":

@@ -6,7 +6,7 @@ import type { TunnelPeer, TunnelTraffic } from "../../network/ports.ts";
  */
 export function parseDump(text: string): TunnelPeer[] {
   return peerLines(text).map((line) => {
-    const [publicKey = "", , endpoint, allowedIps, handshake, received, , keepalive] = line.split("\t");
+    const [publicKey = "", , endpoint, allowedIps, handshake, received, sent, keepalive] = line.split("\t");
     const seconds = Number(keepalive);
     return {
       publicKey,
@@ -15,6 +15,7 @@ export function parseDump(text: string): TunnelPeer[] {
       keepaliveSeconds: Number.isInteger(seconds) ? seconds : undefined,
       handshakeSeconds: Number(handshake) > 0 ? Number(handshake) : undefined,
       receivedBytes: Number(received ?? 0),
+      sentBytes: Number(sent ?? 0),
     };
   });
 }

@@ -16,9 +16,10 @@ export function createPeerRecord(path: string): PeerRecord {
   let written = "";
   return {
     async write(peers: readonly MeshPeer[]) {
-      const text = JSON.stringify(peers);
+      const recorded = peers.map(({ node, publicKey, podCidr, via }) => ({ node, publicKey, podCidr, via }));
+      const text = JSON.stringify(recorded);
       if (text === written) return;
-      await writeRunRecord(path, peers);
+      await writeRunRecord(path, recorded);
       written = text;
     },
     async remove() {

@@ -4,6 +4,7 @@ import type { Site } from "../../../api/board-sites.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
+import { meteredAnnotation } from "../../images/contract/image-settings.ts";
 
 /** On Nodes, by the board: whether it still reaches the boards of its site that have lost their link to the voters. */
 export const observerReportAnnotation = "bramble.io/observer-report";
@@ -35,8 +36,11 @@ export function readLostTime({ status }: Node): string | undefined {
   return ready?.status === "Unknown" ? ready.lastTransitionTime : undefined;
 }
 
+/** Metered boards come last, because an observer probes for as long as the board is lost. */
 export function chooseObservers({ boards }: Site<Node>): readonly Node[] {
-  return boards.filter(isConnected).slice(0, observersMax);
+  const rank = ({ metadata }: Node) => Number(metadata.annotations?.[meteredAnnotation] === "true");
+  const connected = boards.filter(isConnected);
+  return connected.sort((one, other) => rank(one) - rank(other)).slice(0, observersMax);
 }
 
 /** Returns the reports of these observers about the current loss of the board. */

@@ -11,7 +11,7 @@ import { detourFeed, membershipService, namedVotersFeed, votersFeed, votersOnLan
 import { searchLanForVoters } from "../lan-discovery.ts";
 
 /** How often a board that uses a voter's name tries the voters' own addresses again. */
-const directCheckMs = 10 * 60_000;
+const directCheckMs = { usual: 10 * 60_000, metered: 6 * 3_600_000 };
 
 const pathNotChecked: Fault = {
   reason: "VoterPathNotChecked",
@@ -77,7 +77,7 @@ async function checkDetour({ board, link, services, log }: Context): Promise<Out
       log.info("this board reaches its voter through another address", { voter: home.node, address: home.address });
     }
     services.detour.send(home);
-    return { againMs: directCheckMs };
+    return { againMs: board.telemetry.metered ? directCheckMs.metered : directCheckMs.usual };
   }
   // Leaving out the names ends a connection that uses one. The next line brings them back.
   if (!isDirect) link.setVoters(services.voters.value, services.votersOnLan.value);

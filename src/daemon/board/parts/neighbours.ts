@@ -12,7 +12,6 @@ import type { Part } from "../../../lib/parts/part-loop.ts";
 import type { NodeTraffic } from "../../../network/board-mesh.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import { tunnelName } from "../../../network/ports.ts";
-import type { PeerCount } from "../../../network/reachability/judge-peers.ts";
 import { judgeTunnel, type TunnelObservation } from "../../../network/reachability/judge-tunnel.ts";
 import { pathMtuPart } from "../../../network/reachability/path-mtu-part.ts";
 import { peersPart } from "../../../network/reachability/watch-peers.ts";
@@ -39,7 +38,7 @@ type Context = BoardPartContext<{ readonly unreachable: Latest<ReadonlySet<strin
 /** The latest traffic counters of the WireGuard tunnel, by node name. */
 type Counters = Map<string, NodeTraffic>;
 
-/** Starts monitoring other boards. `keepaliveSeconds` is the interval of WireGuard's keep-alive packets. */
+/** Starts monitoring other boards. Unreachable ones are probed every `keepaliveSeconds`. */
 export function startNeighbours(context: Context, network: BoardNetwork, keepaliveSeconds: number): RunningPart {
   const { services, isConnected, clock, log } = context;
   const counters: Counters = new Map();
@@ -49,8 +48,9 @@ export function startNeighbours(context: Context, network: BoardNetwork, keepali
       const traffic = await network.traffic();
       counters.clear();
       for (const each of traffic) counters.set(each.node, each);
-      return traffic.map((each) => peerTrafficCount(each, counters));
+      return listRelayedBy(undefined, counters).map((each) => ({ ...each, hasEndpoint: each.endpoint !== undefined }));
     },
+    relayedBy: (relay) => listRelayedBy(relay, counters).map(({ node }) => node),
     answers: (node) => isPeerReachable(counters.get(node)),
     probeIntervalMsMax: keepaliveSeconds * 1_000,
     onUnreachable(nodes) {
@@ -71,10 +71,9 @@ export function startNeighbours(context: Context, network: BoardNetwork, keepali
   return combineParts(startLoop(peers, context), tunnel, startLoop(mtuPart(context, network, counters), context));
 }
 
-/** Returns a peer's traffic counters. A relayed peer gets those of its relay, as the tunnel counts them together. */
-function peerTrafficCount(peer: NodeTraffic, counters: Counters): PeerCount {
-  const { endpoint, sentBytes, receivedBytes } = counters.get(peer.via ?? peer.node) ?? peer;
-  return { node: peer.node, hasEndpoint: endpoint !== undefined, sentBytes, receivedBytes };
+/** Without a relay, lists the boards with a direct path. */
+function listRelayedBy(relay: string | undefined, counters: Counters): readonly NodeTraffic[] {
+  return Array.from(counters.values()).filter(({ via }) => via === relay);
 }
 
 async function isPeerReachable(peer: NodeTraffic | undefined): Promise<boolean> {
@@ -103,7 +102,12 @@ function tunnelPart(context: Context, counters: Counters): Part {
       const sight = observeTunnel(context, counters);
       const fault = judgeTunnel(sight);
       // Sends probes, because a board's reachability is only updated when packets are sent to it.
-      if (fault !== undefined || asked !== sight.unreachable)
+      // A metered board asks only if it suspects its own tunnel, and then leaves it to the watch of its peers.
+      if (
+        metered
+          ? fault !== undefined && asked !== sight.unreachable
+          : fault !== undefined || asked !== sight.unreachable
+      )
         for (const node of [...sight.voters, ...sight.others]) void isPeerReachable(counters.get(node));
       asked = sight.unreachable;
       if (fault === undefined) return {};
@@ -136,10 +140,8 @@ function mtuPart({ board, services, reporter, clock, log }: Context, network: Bo
   return pathMtuPart({
     clock,
     everyMs: board.telemetry.metered ? meteredCheckMs : checkMs,
-    peers: () =>
-      Array.from(counters.values())
-        .filter(({ node }) => !services.unreachable.value.has(node))
-        .map((peer) => ({ ...peer, ...peerTrafficCount(peer, counters) })),
+    // A relay checks its own paths, and tells pods of a packet that is too large for them.
+    peers: () => listRelayedBy(undefined, counters).filter(({ node }) => !services.unreachable.value.has(node)),
     async carries(node, bytes) {
       const peer = counters.get(node);
       return peer !== undefined && canCarryPacket(gatewayOf(peer.podCidr).address, bytes);

@@ -38,8 +38,9 @@ import type { SliceObject } from "../../../protocol/board-link.ts";
 import { detourFeed, votersFeed } from "../board-services.ts";
 import { BoardPorts } from "./board-ports.ts";
 import { startNeighbours } from "./neighbours.ts";
+import { joinQuietPaths, quietPathPorts } from "./quiet-tunnels.ts";
 
-/** The WireGuard keep-alive on a metered link. Many NATs time out sooner, so this board may have to send first. */
+/** A metered board's keep-alive to boards of earlier releases. Many NATs time out sooner, so it may have to send first. */
 const meteredKeepaliveSeconds = 600;
 const usualKeepaliveSeconds = 25;
 
@@ -64,6 +65,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
   const { board, desired, reporter, services } = context;
   const { address, ports, podCidr, serviceCidr } = board.identity;
   const keepaliveSeconds = board.telemetry.metered ? meteredKeepaliveSeconds : usualKeepaliveSeconds;
+  const quietPaths = quietPathPorts(context);
   const recordWarning = warningRecorder(context);
   const portGate: BoardPorts = await BoardPorts.open(context, {
     onGrants: () => network.applyPortGrants(),
@@ -72,6 +74,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
   const network: BoardNetwork = await startNetwork({
     ...context,
     keepaliveSeconds,
+    quietPaths,
     log: context.log.with({ room: "network" }),
     podCidrFleet: podCidr,
     serviceCidr: serviceRangeOf(serviceCidr).cidr,
@@ -98,9 +101,10 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
     network.setBoardAddresses(new Set([address, ...ofVoters, ...boardsOfSlice(objects).map((each) => each.address)]));
     network.update(
       nodesOfSlice(objects).map((node) => applyDetour(node, services.detour.value)),
-      voters.map((voter) => voter.node),
+      voters,
     );
   };
+  await joinQuietPaths(context, network, quietPaths);
   desired.followSlice(updateMesh);
   services.detour.subscribe(updateMesh);
   desired.services.subscribe(network.updateServices);
@@ -133,12 +137,15 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
   const selector = new ApiServerSelector({
     ...context,
     answers: answersTcp,
+    isMetered: context.board.telemetry.metered,
     onVoter: (voter) => network.routeApiTo({ service, voter }),
   });
   // After a rekey, pods reach the API only within the mesh: see docs/design/rekey.md.
   let inMesh: ReadonlyMap<string, string> | undefined;
+  const homeBroker = () =>
+    votersOfSlice(context.desired.slice.value.objects).find(({ node }) => node === context.link.home?.node)?.address;
   const setVoters = () => {
-    const order = homeOrder(identity.node, context.services.voters.value, ownBrokerAddress(identity));
+    const order = homeOrder(identity.node, context.services.voters.value, homeBroker() ?? ownBrokerAddress(identity));
     const addresses = order.flatMap((broker) => (inMesh === undefined ? hostOf(broker) : (inMesh.get(broker) ?? [])));
     const detour = context.services.detour.value;
     if (detour !== undefined && inMesh === undefined) addresses.unshift(detour.address);
@@ -153,7 +160,10 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
   context.services.voters.subscribe(setVoters);
   context.services.detour.subscribe(setVoters);
   // A change of the board's connection may mean that the voter which pods use has failed or returned.
-  context.isConnected.subscribe(() => selector.check());
+  context.isConnected.subscribe((isConnected) => {
+    if (isConnected) setVoters();
+    selector.check();
+  });
   return selector;
 }
 

@@ -42,6 +42,7 @@ export interface NetworkOptions extends PartContext {
   readonly ownAddress?: string;
   readonly portGate?: NonNullable<BoardNetworkOptions["portGate"]>;
   readonly keepaliveSeconds?: number;
+  readonly quietPaths?: NonNullable<BoardNetworkOptions["quietPaths"]>;
   readonly onAnnotations?: NonNullable<BoardNetworkOptions["onAnnotations"]>;
   readonly onRefusal?: NonNullable<BoardNetworkOptions["onRefusal"]>;
   readonly probes: NetworkProbes;

@@ -1,0 +1,98 @@
+/**
+ * Decides the path between two boards from their Nodes, without a packet between them. Both must come to the same result,
+ * because WireGuard accepts a board's packets from one peer only.
+ */
+import { isSameLan, lists, nameLan, type Place } from "./place.ts";
+import { type ReportingBoard, relayBetween } from "./relays.ts";
+
+export interface PathEnd extends ReportingBoard {
+  /** Undefined if the board or a voter has a release whose tunnels are all kept alive. */
+  readonly place: Place | undefined;
+  readonly endpoint: string | undefined;
+  /** The value of its site label. */
+  readonly site: string | undefined;
+  readonly isVoter: boolean;
+  /** Whether it is a voter that the fleet has lost. */
+  readonly isOffline: boolean;
+}
+
+/** A path that is silent while it is not used, as one of its two boards sees it. */
+export interface QuietPath {
+  readonly isVoter: boolean;
+  readonly isOffline: boolean;
+  /** The peer's LAN, by `nameLan`. */
+  readonly lan: string;
+  /** Which of the two is behind a router that lets nothing in before that board has sent a packet. */
+  readonly shielded: "self" | "peer" | undefined;
+  /** Whether a voter has a direct path to both. */
+  readonly hasRelay: boolean;
+  /** Whether a direct path is expected. */
+  readonly isDirect: boolean;
+  /** Whether the two share a LAN or a site. */
+  readonly isNeighbour: boolean;
+  /** Whether the peer lists this board among the voters that see its own address. */
+  readonly isSeen: boolean;
+}
+
+export interface Path {
+  /** The voter that forwards the packets; absent if they go directly. */
+  readonly via?: string;
+  /** Absent if the path is always kept alive. */
+  readonly quiet?: QuietPath;
+}
+
+/** `voters` are those in the mesh, sorted by name. */
+export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[]): Path {
+  if (self.place === undefined || peer.place === undefined) {
+    const via = relayBetween(self, peer);
+    return via === undefined ? {} : { via };
+  }
+  const relays = voters.filter(
+    (voter) => voter !== self && voter !== peer && reachesVoter(self, voter) && reachesVoter(peer, voter),
+  );
+  const relay = relays.find(({ isOffline }) => !isOffline) ?? relays[0];
+  const [canCall, canBeCalled] = [canSendFirst(self, peer, voters), canSendFirst(peer, self, voters)];
+  const isDirect =
+    self.isVoter || peer.isVoter
+      ? reachesVoter(self, peer)
+      : (canCall || canBeCalled) &&
+        !lists(self.place, "relayed", peer.node) &&
+        !lists(peer.place, "relayed", self.node);
+  const oneWay = canCall ? "self" : "peer";
+  const quiet: QuietPath = {
+    isVoter: peer.isVoter,
+    isOffline: peer.isOffline,
+    lan: nameLan(peer.place),
+    shielded: isDirect && canCall !== canBeCalled ? oneWay : undefined,
+    hasRelay: relay !== undefined,
+    isDirect,
+    isNeighbour: areNeighbours(self, peer),
+    isSeen: lists(peer.place, "seenBy", self.node),
+  };
+  return isDirect || relay === undefined ? { quiet } : { via: relay.node, quiet };
+}
+
+/** Every board tries its paths to the voters, so these are known. */
+function reachesVoter(one: PathEnd, other: PathEnd): boolean {
+  if (one.place === undefined || other.place === undefined) return relayBetween(one, other) === undefined;
+  const misses = (board: PathEnd, voter: PathEnd) => voter.isVoter && lists(board.place, "missedVoters", voter.node);
+  return !misses(one, other) && !misses(other, one);
+}
+
+/** Whether a packet arrives at `to` after any time of silence. */
+function canSendFirst(from: PathEnd, to: PathEnd, voters: readonly PathEnd[]): boolean {
+  if (to.isVoter || areNeighbours(from, to)) return true;
+  if (to.place !== undefined && lists(from.place, "reachedLans", nameLan(to.place))) return true;
+  return voters.some((voter) => isInNetworkOf(from, voter) && isInNetworkOf(to, voter));
+}
+
+/** Whether there is no NAT between the board and the voter. */
+function isInNetworkOf(board: PathEnd, voter: PathEnd): boolean {
+  return board === voter || areNeighbours(board, voter) || lists(board.place, "seenBy", voter.node);
+}
+
+function areNeighbours(one: PathEnd, other: PathEnd): boolean {
+  // Modems of one make give each board the same address, and have the same hardware address.
+  if (one.place === undefined || other.place === undefined || one.endpoint === other.endpoint) return false;
+  return isSameLan(one.place, other.place) || (one.site !== undefined && one.site === other.site);
+}
