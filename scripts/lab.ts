@@ -9,7 +9,7 @@ import { openLab, upLab } from "../test/lab/lab.ts";
 import { enterBoard } from "../test/lab/lab-board.ts";
 import { ownBuild } from "../test/lab/lab-builds.ts";
 import { checkLabName, kubeconfigPath } from "../test/lab/lab-names.ts";
-import { boardNamed } from "../test/lab/lab-record.ts";
+import { boardNamed, siteNamed } from "../test/lab/lab-record.ts";
 import { labStatus } from "../test/lab/lab-status.ts";
 import { systemNames } from "../test/lab/lab-systems.ts";
 import { removeLab } from "../test/lab/remove-lab.ts";
@@ -32,6 +32,7 @@ interface UpFlags {
   readonly boards: number;
   readonly voters?: number;
   readonly voterOnly?: boolean;
+  readonly sites?: number;
   readonly system?: readonly string[];
   readonly engine?: readonly string[];
   readonly build?: Readonly<Record<string, string>>;
@@ -39,6 +40,19 @@ interface UpFlags {
   readonly like?: ModelName;
   readonly empty?: boolean;
   readonly bramble: boolean;
+}
+
+interface UplinkFlags {
+  readonly rate?: number;
+  readonly delay?: number;
+  readonly mtu?: number;
+  readonly forgetUdp?: number;
+  readonly forgetTcp?: number;
+  readonly cut?: true;
+  readonly restore?: true;
+  readonly only443?: true;
+  readonly allPorts?: true;
+  readonly newAddress?: true;
 }
 
 const program = new Command("lab")
@@ -58,6 +72,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
     `whose programs all boards run, or some, as in b2,b3=debian-13: ${systemNames.join(", ")} (default: this machine's)`,
   )
   .option("--engine <[boards=]name...>", "the engine of all boards, or of some, as in b2=podman (default: docker)")
+  .option("--sites <n>", "deal the boards that do not vote out to so many sites behind NAT routers: s1, s2, …", number)
   .option("--voter-only", "the last voter only votes, like a NAS: without an engine or root")
   .option("--build <boards=commit>", "boards that run the build of an earlier commit; may be repeated", builds)
   .addOption(new Option("--packaged", "boards that can upgrade themselves, as installed ones do").conflicts("build"))
@@ -145,6 +160,42 @@ verb("shape <board>", "make a board's link slow or lossy")
     const shape = options.off === true ? "off" : { delayMs, jitterMs, lossPercent };
     await lab().shape(board, shape);
   });
+
+verb("uplink <sites>", "change the uplinks and routers of sites: lab uplink s1,s2 --delay 25")
+  .option("--rate <kbit/s>", "each way; 0 is no limit", number)
+  .option("--delay <ms>", "each way", number)
+  .option("--mtu <bytes>", "the largest packet, 576 to 1500", number)
+  .option("--forget-udp <seconds>", "how long the router remembers an idle UDP mapping", number)
+  .option("--forget-tcp <seconds>", "the same for a TCP connection", number)
+  .addOption(new Option("--cut", "packets vanish, and nobody is told").conflicts("restore"))
+  .option("--restore", "end the cut")
+  .addOption(new Option("--only-443", "let nothing out but TCP to port 443").conflicts("allPorts"))
+  .option("--all-ports", "let everything out again")
+  .option("--new-address", "give the router another public address, and print it")
+  .action(async (names: string, flags: UplinkFlags) => {
+    const sites = names.split(",").map((site) => siteNamed(lab().record, site));
+    for (const site of sites) {
+      await lab().uplink(site, {
+        rateKbit: flags.rate,
+        delayMs: flags.delay,
+        mtu: flags.mtu,
+        udpSeconds: flags.forgetUdp,
+        tcpSeconds: flags.forgetTcp,
+        isCut: flags.restore ? false : flags.cut,
+        isOnly443: flags.allPorts ? false : flags.only443,
+      });
+      if (flags.newAddress) console.log(await lab().changeAddress(site));
+    }
+  });
+
+verb("bytes <names...>", "print the IP bytes of boards, or of the uplinks of sites: lab bytes b4 s1").action(
+  async (names: string[]) => {
+    for (const name of names) {
+      const { sent, received } = await lab().bytes(name);
+      console.log(`${name} sent ${sent} received ${received}`);
+    }
+  },
+);
 
 try {
   await program.parseAsync();

@@ -26,7 +26,7 @@ import { makeLibrary } from "./lab-libraries.ts";
 import { boardCgroup, boardNamespace, boardPaths, namespacePath } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
 import { programsOf } from "./lab-systems.ts";
-import { layCable, removeCable, setPort } from "./lan.ts";
+import { layCable, portOf, removeCable, setPort } from "./lan.ts";
 import { shapeLink } from "./link-shape.ts";
 import { endProcesses, initOf } from "./namespace-processes.ts";
 import { otherProgram, otherProgramCommand } from "./used-board.ts";
@@ -55,7 +55,7 @@ export async function powerOn(lab: LabRecord, board: LabBoard): Promise<void> {
   for (const directory of [paths.engineData, paths.bramble, paths.logs]) mkdirSync(directory, { recursive: true });
   const { plugged, shape } = readLinkRecord(lab.name, board.name);
   await layCable(lab, board);
-  if (shape !== undefined) await shapeLink(lab, board, shape);
+  if (shape !== undefined) await shapeLink(portOf(lab, board), shape);
   if (plugged) await setPort(lab, board, "up");
   if (lab.isUsed) new BoardClock(lab.name, board.name).start(await makeLibrary("board-clock"));
   await startInit(lab, board);

@@ -1,5 +1,6 @@
 /** Makes one fleet of a lab's boards: the first founds it, the others join it by token. */
 import { join } from "node:path";
+import { siteLabel } from "../../src/api/board-labels.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { brambleOf, runOn, startBramble } from "./lab-board.ts";
 import { writeLabKubeconfig } from "./lab-kubeconfig.ts";
@@ -79,7 +80,8 @@ async function joinFleet(
   say: (line: string) => void,
 ): Promise<void> {
   const voter = board.voter ? [board.voterOnly ? "--voter-only" : "--voter"] : [];
-  await bramble(lab, board, "join", founder.address, "--token", token, ...voter, ...ownOptions(lab, board));
+  const site = board.site === undefined ? [] : ["--label", `${siteLabel}=${board.site}`];
+  await bramble(lab, board, "join", founder.address, "--token", token, ...voter, ...site, ...ownOptions(lab, board));
   await startBramble(lab, board);
   if (board.voterOnly) await bramble(lab, board, "status", "--wait", `${readyMs / 1000}s`);
   else await waitUntilReady(lab, [board]);

@@ -5,13 +5,15 @@ import { z } from "zod";
 import { engineNames } from "../../src/lib/engines.ts";
 import { UsageError } from "../../src/lib/errors.ts";
 import { modelNames } from "./board-models.ts";
-import { boardPaths, labRecordPath } from "./lab-names.ts";
+import { boardPaths, labRecordPath, sitePaths } from "./lab-names.ts";
 import { ownSystem } from "./lab-systems.ts";
 
 const boardSchema = z.object({
   name: z.string(),
   number: z.int().positive(),
   address: z.string(),
+  /** Without, it is on the main LAN. */
+  site: z.string().optional(),
   voter: z.boolean(),
   /** It stands for a NAS: no engine, and bramble without root. */
   voterOnly: z.boolean().optional(),
@@ -33,6 +35,7 @@ const labSchema = z.object({
   isUsed: z.boolean().default(false),
   /** The model whose processor, memory and card all boards have. */
   like: z.enum(modelNames).optional(),
+  sites: z.array(z.string()).default([]),
   boards: z.array(boardSchema),
 });
 export type LabRecord = z.infer<typeof labSchema>;
@@ -48,6 +51,46 @@ export type LinkShape = z.infer<typeof shapeSchema>;
 
 const linkSchema = z.object({ plugged: z.boolean(), shape: shapeSchema.optional() });
 export type LinkRecord = z.infer<typeof linkSchema>;
+
+const siteSchema = z.object({
+  /** The last number of the router's public address. */
+  publicNumber: z.int().positive(),
+  /** Each way. 0 is no limit. */
+  rateKbit: z.number().nonnegative(),
+  /** One way. */
+  delayMs: z.number().nonnegative(),
+  mtu: z.int().min(576).max(1500),
+  /** Packets vanish in both directions, and nobody is told. */
+  isCut: z.boolean(),
+  /** The router lets nothing out but TCP to port 443. */
+  isOnly443: z.boolean(),
+  /** How long the router remembers a mapping without packets. */
+  udpSeconds: z.int().positive(),
+  tcpSeconds: z.int().positive(),
+});
+export type SiteRecord = z.infer<typeof siteSchema>;
+
+export function readSiteRecord(lab: string, site: string): SiteRecord {
+  return siteSchema.parse(JSON.parse(readFileSync(sitePaths(lab, site).record, "utf8")));
+}
+
+/** Throws `UsageError` for a value out of range. */
+export function checkSiteRecord(site: SiteRecord): SiteRecord {
+  const { data, error } = siteSchema.safeParse(site);
+  if (data !== undefined) return data;
+  throw new UsageError(`No uplink has such values: ${z.prettifyError(error)}`);
+}
+
+export function writeSiteRecord(lab: string, site: string, record: SiteRecord): void {
+  write(sitePaths(lab, site).record, record);
+}
+
+/** Throws `UsageError` where the lab has no such site. */
+export function siteNamed({ name, sites }: LabRecord, site: string): string {
+  if (sites.includes(site)) return site;
+  const remedy = sites.length === 0 ? "start it with --sites" : `it has ${sites.join(", ")}`;
+  throw new UsageError(`Lab '${name}' has no site '${site}': ${remedy}`);
+}
 
 export function readLabRecord(lab: string): LabRecord | undefined {
   const text = readIfThere(labRecordPath(lab));

@@ -1,12 +1,34 @@
 import { dockerOf, hasPower } from "./lab-board.ts";
 import { readinessOf } from "./lab-fleet.ts";
-import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
+import { publicAddress } from "./lab-names.ts";
+import { type LabBoard, type LabRecord, readLinkRecord, readSiteRecord } from "./lab-record.ts";
 
 /** The lab as a table: system, engine, power and link of each board, running containers, and what the API says of it. */
 export async function labStatus(lab: LabRecord): Promise<string> {
   const readiness = lab.bramble ? await readinessOf(lab) : undefined;
   const rows = await Promise.all(lab.boards.map((board) => rowOf(lab, board, readiness)));
-  return align([["BOARD", "ADDRESS", "SYSTEM", "ENGINE", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"], ...rows]);
+  const boards = align([
+    ["BOARD", "ADDRESS", "SYSTEM", "ENGINE", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"],
+    ...rows,
+  ]);
+  if (lab.sites.length === 0) return boards;
+  const heading = ["SITE", "ADDRESS", "UPLINK", "RATE", "DELAY", "MTU", "FORGETS", "BOARDS"];
+  return `${boards}\n\n${align([heading, ...lab.sites.map((site) => siteRowOf(lab, site))])}`;
+}
+
+function siteRowOf(lab: LabRecord, name: string): string[] {
+  const site = readSiteRecord(lab.name, name);
+  const boards = lab.boards.filter((board) => board.site === name);
+  return [
+    name,
+    publicAddress(site.publicNumber),
+    site.isCut ? "cut" : site.isOnly443 ? "only 443" : "open",
+    site.rateKbit === 0 ? "-" : `${site.rateKbit}kbit/s`,
+    `${site.delayMs}ms`,
+    String(site.mtu),
+    `UDP ${site.udpSeconds}s, TCP ${site.tcpSeconds}s`,
+    boards.map((board) => board.name).join(","),
+  ];
 }
 
 async function rowOf(

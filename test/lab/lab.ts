@@ -17,7 +17,7 @@ import { chooseEngines } from "./lab-engines.ts";
 import { startFleet } from "./lab-fleet.ts";
 import { loadImage } from "./lab-images.ts";
 import { makeLibrary } from "./lab-libraries.ts";
-import { boardAddress, checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
+import { checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
 import { installPackage, type LabPackage } from "./lab-package.ts";
 import {
   boardNamed,
@@ -26,12 +26,23 @@ import {
   type LinkShape,
   readLabRecord,
   readLinkRecord,
+  siteNamed,
   writeLabRecord,
   writeLinkRecord,
 } from "./lab-record.ts";
+import {
+  changePublicAddress,
+  laySites,
+  placeBoard,
+  setUplink,
+  sitesMax,
+  type UplinkSettings,
+  uplinkOf,
+} from "./lab-sites.ts";
 import { chooseSystems, fetchSystem, mixedSystems } from "./lab-systems.ts";
-import { healLan, layLan, partitionLan, setPort } from "./lan.ts";
+import { healLan, layLan, partitionLan, portOf, setPort } from "./lan.ts";
 import { shapeLink, straightenLink } from "./link-shape.ts";
+import { countBytes, type PortBytes, readBytes } from "./port-bytes.ts";
 import { labOwners, removeAbandonedLabs, removeLab } from "./remove-lab.ts";
 import { runOtherContainer, writeOtherImage } from "./used-board.ts";
 
@@ -42,6 +53,10 @@ export interface LabRequest {
   readonly voters: number;
   /** The last of the voters only votes, like a NAS. */
   readonly voterOnly?: boolean;
+  /** The boards that do not vote are dealt out to so many sites, `s1` and on, each behind a NAT router. */
+  readonly sites?: number | undefined;
+  /** How the uplinks of all sites begin. */
+  readonly uplinks?: UplinkSettings;
   /** Without, boards are engines on a LAN. */
   readonly bramble: boolean;
   /** The caller adds a registry, from which a Swarm on these engines pulls. */
@@ -95,6 +110,12 @@ export interface Lab {
   partition(...groups: readonly (readonly string[])[]): Promise<void>;
   heal(): Promise<void>;
   shape(board: string, shape: LinkShape | "off"): Promise<void>;
+  /** Changes a site's uplink and router. What is not named stays. */
+  uplink(site: string, settings: UplinkSettings): Promise<void>;
+  /** Gives a site's router another public address, which it returns. The router forgets all mappings. */
+  changeAddress(site: string): Promise<string>;
+  /** The IP bytes that a board, or a site through its uplink, has sent and received since the lab's start. */
+  bytes(boardOrSite: string): Promise<PortBytes>;
   down(): Promise<void>;
 }
 
@@ -122,8 +143,9 @@ export async function upLab(request: LabRequest): Promise<Lab> {
   }
   if (request.outlivesProcess !== true) labOwners.claim(name);
   // First of all, so that `down` finds a lab that is interrupted from here on.
-  writeLabRecord({ name, subnet: 0, bramble, isUsed, boards: [] });
+  writeLabRecord({ name, subnet: 0, bramble, isUsed, sites: [], boards: [] });
   const subnet = await layLan(name);
+  const sites = Array.from({ length: request.sites ?? 0 }, (_, index) => `s${index + 1}`);
   const record: LabRecord = {
     name,
     subnet,
@@ -131,18 +153,24 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     hasRegistry: request.hasRegistry,
     isUsed,
     like: request.like,
+    sites,
     boards: [...systems].map(([board, system], index) => ({
       name: board,
       system,
       engine: engines.get(board) ?? "docker",
       number: index + 1,
-      address: boardAddress(subnet, index + 1),
+      ...placeBoard({ subnet, sites, voters }, index),
       voter: index < voters,
       voterOnly: request.voterOnly === true && index === voters - 1,
       runOptions: [...(runOptions[board] ?? [])],
     })),
   };
   writeLabRecord(record);
+  await laySites(record, request.uplinks ?? {});
+  await countBytes([
+    ...record.boards.map((board) => portOf(record, board)),
+    ...sites.map((site) => uplinkOf(record, site)),
+  ]);
   for (const board of record.boards) {
     if (record.like !== undefined || request.hasCards === true) await insertCard(name, board.name);
     if (request.package === undefined) installBuild(record, board, builds.get(board.name) ?? ownBuild);
@@ -178,7 +206,7 @@ async function makeBuilds(
   return builds;
 }
 
-function checkRequest({ name, boards, voters, voterOnly, like }: LabRequest): void {
+function checkRequest({ name, boards, voters, voterOnly, like, sites = 0 }: LabRequest): void {
   checkLabName(name);
   if (process.getuid?.() !== 0) throw new UsageError("A lab needs root for its namespaces: run it with sudo");
   if (!Number.isInteger(boards) || boards < 1 || boards > boardsMax) {
@@ -188,6 +216,8 @@ function checkRequest({ name, boards, voters, voterOnly, like }: LabRequest): vo
     throw new UsageError("--voters must be 1, 3 or 5, and no more than there are boards");
   }
   if (voterOnly === true && voters === 1) throw new UsageError("--voter-only needs 3 or 5 voters");
+  if (!Number.isInteger(sites) || sites < 0 || sites > Math.min(sitesMax, boards - voters))
+    throw new UsageError(`--sites must be at most ${sitesMax}, and each site needs a board that does not vote`);
   if (like !== undefined) checkControllers();
 }
 
@@ -250,9 +280,12 @@ function labOf(record: LabRecord): Lab {
       const board = named(name);
       remember(board, { shape: shape === "off" ? undefined : shape });
       if (!hasPower(record, board)) return;
-      if (shape === "off") await straightenLink(record, board);
-      else await shapeLink(record, board, shape);
+      if (shape === "off") await straightenLink(portOf(record, board));
+      else await shapeLink(portOf(record, board), shape);
     },
+    uplink: (site, settings) => setUplink(record, siteNamed(record, site), settings),
+    changeAddress: (site) => changePublicAddress(record, siteNamed(record, site)),
+    bytes: (name) => readBytes(record.sites.includes(name) ? uplinkOf(record, name) : portOf(record, named(name))),
     down: () => removeLab(record.name),
   };
 }

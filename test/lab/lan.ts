@@ -1,35 +1,48 @@
 /** The LAN of a lab: a bridge in a namespace of its own, a port a board, and an uplink to the machine. */
-import { CommandError, runCommand, runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
+import { UsageError } from "../../src/lib/errors.ts";
+import { CommandError, runCommand } from "../../src/platform/host/run-command.ts";
+import { batchIn, runIn } from "./in-namespace.ts";
 import {
   boardAddress,
   boardNamespace,
+  boardPaths,
+  gatewayNumber,
   hardwareAddress,
   lanNamespace,
   namespacePath,
+  siteAddress,
+  siteNamespace,
   uplinkAddress,
   uplinkName,
 } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
-import { bridge, lanEnd } from "./link-shape.ts";
+import { bridge, lanEnd, type Port } from "./link-shape.ts";
 
 const partitionTable = "bramble_partition";
-const visitorNumber = 253;
 
 /** Lays the LAN with an unused subnet, and returns the subnet's number. */
 export async function layLan(lab: string): Promise<number> {
   const lan = lanNamespace(lab);
-  await runCommand(["ip", "netns", "add", lan]);
-  // The LAN is a wire: it must not speak by itself, nor filter what it carries (`-e`: where the kernel can do that).
-  const quiet = ["net.ipv6.conf.default.disable_ipv6=1", "net.bridge.bridge-nf-call-iptables=0"];
-  await runCommandWithPrefix("nsenter", `--net=${namespacePath(lan)}`)(["sysctl", "-qew", ...quiet]);
+  await laySwitch(lan);
   const subnet = await takeSubnet(lan);
-  await batchIn(lan, [
-    `link add ${bridge} type bridge forward_delay 0`,
-    `link set ${bridge} up`,
-    `link set uplink master ${bridge} up`,
-  ]);
+  await batchIn(lan, [`link set uplink master ${bridge} up`]);
   await batch([`address add ${uplinkAddress(subnet)} dev ${uplinkName(subnet)}`, `link set ${uplinkName(subnet)} up`]);
   return subnet;
+}
+
+/** Makes a namespace with a bridge. */
+export async function laySwitch(namespace: string): Promise<void> {
+  await runCommand(["ip", "netns", "add", namespace]);
+  // A LAN is a wire: it must not speak by itself, nor filter what it carries (`-e`: where the kernel can do that).
+  const quiet = ["net.ipv6.conf.default.disable_ipv6=1", "net.bridge.bridge-nf-call-iptables=0"];
+  await runIn(namespace)(["sysctl", "-qew", ...quiet]);
+  await batchIn(namespace, [`link add ${bridge} type bridge forward_delay 0`, `link set ${bridge} up`]);
+}
+
+/** Where a board's cable ends: at the switch of its site, or of the main LAN. */
+export function portOf(lab: LabRecord, { name, site }: LabBoard): Port {
+  const namespace = site === undefined ? lanNamespace(lab.name) : siteNamespace(lab.name, site);
+  return { namespace, bridge, name, logs: boardPaths(lab.name, name).logs };
 }
 
 /** The name of the uplink is the claim to its subnet: of two labs that start at once, one fails and takes the next. */
@@ -51,8 +64,9 @@ async function takeSubnet(lan: string): Promise<number> {
 export async function addVisitor({ name, subnet }: LabRecord): Promise<string> {
   await batchIn(lanNamespace(name), [
     // Otherwise the bridge takes the lowest hardware address of its ports, which come and go.
-    `link set ${bridge} address ${hardwareAddress(subnet, visitorNumber)}`,
-    `address replace ${boardAddress(subnet, visitorNumber)}/24 dev ${bridge}`,
+    `link set ${bridge} address ${hardwareAddress(subnet, gatewayNumber)}`,
+    "link set lo up",
+    `address replace ${boardAddress(subnet, gatewayNumber)}/24 dev ${bridge}`,
   ]);
   return namespacePath(lanNamespace(name));
 }
@@ -61,51 +75,56 @@ export async function addVisitor({ name, subnet }: LabRecord): Promise<string> {
 export async function layCable(lab: LabRecord, board: LabBoard): Promise<void> {
   const namespace = boardNamespace(lab.name, board.name);
   await runCommand(["ip", "netns", "add", namespace]);
-  await batchIn(lanNamespace(lab.name), [
+  await batchIn(portOf(lab, board).namespace, [
     `link add ${board.name} type veth peer name eth0 netns ${namespace}`,
     `link set ${board.name} master ${bridge}`,
   ]);
+  const gateway = board.site === undefined ? boardAddress(lab.subnet, gatewayNumber) : siteAddress(1);
   await batchIn(namespace, [
     // The same after every power cut, as a board's is: neighbours remember it.
     `link set eth0 address ${hardwareAddress(lab.subnet, board.number)}`,
     `address add ${board.address}/24 dev eth0`,
     "link set eth0 up",
+    ...(lab.sites.length > 0 ? [`route add default via ${gateway}`] : []),
   ]);
 }
 
 /** Takes cable and namespace away, in this order: a namespace that is still cabled lingers. */
 export async function removeCable(lab: LabRecord, board: LabBoard): Promise<void> {
-  await batchIn(lanNamespace(lab.name), [`link del ${board.name}`]).catch(ignoreAbsent);
+  await batchIn(portOf(lab, board).namespace, [`link del ${board.name}`]).catch(ignoreAbsent);
   await runCommand(["ip", "netns", "del", boardNamespace(lab.name, board.name)]).catch(ignoreAbsent);
 }
 
 export async function setPort(lab: LabRecord, board: LabBoard, state: "up" | "down"): Promise<void> {
-  await batchIn(lanNamespace(lab.name), [`link set ${board.name} ${state}`]);
+  await batchIn(portOf(lab, board).namespace, [`link set ${board.name} ${state}`]);
 }
 
 /** Lets no frame pass between boards of different groups; boards of no group, and the machine, still reach all. */
 export async function partitionLan(lab: LabRecord, groups: readonly (readonly LabBoard[])[]): Promise<void> {
+  if (new Set(groups.flat().map(({ site }) => site)).size > 1)
+    throw new UsageError("A partition divides the boards of one LAN. To cut a site off: scripts/lab uplink s1 --cut");
   await healLan(lab);
   const ports = groups.map((group) => group.flatMap(({ name }) => [`"${name}"`, `"${lanEnd(name)}"`]).join(", "));
   const rules = ports.flatMap((from) =>
     ports.filter((to) => to !== from).map((to) => `iifname { ${from} } oifname { ${to} } drop`),
   );
   const chain = `type filter hook forward priority 0; policy accept;\n${rules.join("\n")}`;
-  await inLan(lab)(["nft", "-f", "-"], `table bridge ${partitionTable} {\nchain forward {\n${chain}\n}\n}\n`);
+  const table = `table bridge ${partitionTable} {\nchain forward {\n${chain}\n}\n}\n`;
+  for (const namespace of switchesOf(lab)) await runIn(namespace)(["nft", "-f", "-"], table);
 }
 
 export async function healLan(lab: LabRecord): Promise<void> {
-  await inLan(lab)(["nft", "delete", "table", "bridge", partitionTable]).catch(ignoreAbsent);
+  for (const namespace of switchesOf(lab))
+    await runIn(namespace)(["nft", "delete", "table", "bridge", partitionTable]).catch(ignoreAbsent);
 }
 
-const inLan = (lab: LabRecord) => runCommandWithPrefix("nsenter", `--net=${namespacePath(lanNamespace(lab.name))}`);
+const switchesOf = ({ name, sites }: LabRecord) => [
+  lanNamespace(name),
+  ...sites.map((site) => siteNamespace(name, site)),
+];
 
 async function batch(lines: readonly string[]): Promise<void> {
   await runCommand(["ip", "-batch", "-"], `${lines.join("\n")}\n`);
-}
-
-async function batchIn(namespace: string, lines: readonly string[]): Promise<void> {
-  await runCommand(["ip", "-netns", namespace, "-batch", "-"], `${lines.join("\n")}\n`);
 }
 
 function ignoreAbsent(error: unknown): void {
