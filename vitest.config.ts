@@ -130,6 +130,7 @@ export default defineConfig({
         : []),
       project("lab", ["test/lab/**/*.lab.test.ts"], {
         ...fleets,
+        setupFiles: ["./test/lab/keep-failed-logs.ts"],
         // Most checks start kubectl, which would take the processor from what they wait for.
         expect: { poll: { timeout: 20_000, interval: 500 } },
         testTimeout: 600_000,

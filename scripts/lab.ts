@@ -88,6 +88,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
       ...options,
       name: labName(),
       outlivesProcess: true,
+      ownRegistry: true,
       voters,
       systems,
       engines: options.engine ?? [],

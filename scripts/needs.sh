@@ -42,6 +42,7 @@ for_lab() {
   oldest_kubectl
   need busybox busybox-static
   need curl curl
+  need docker-registry docker-registry
   need mkfs.ext4 e2fsprogs
   need /usr/bin/python3 python3
   need '/usr/lib/python3.*/ctypes' python3
@@ -74,7 +75,6 @@ for_test() {
   need '/usr/lib/*/libnss_mdns4_minimal.so.2' libnss-mdns
   need chromium-headless-shell chromium-headless-shell
   need dig bind9-dnsutils
-  need docker-registry docker-registry
   need getfattr attr
   need mosquitto mosquitto
   need mosquitto_sub mosquitto-clients
@@ -97,7 +97,6 @@ for_bench() {
   for_lab
   for_podman
   need dnsperf dnsperf
-  need docker-registry docker-registry
   need etcd etcd-server
   need iperf3 iperf3
   need rsync rsync

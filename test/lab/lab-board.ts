@@ -29,6 +29,7 @@ import { programsOf } from "./lab-systems.ts";
 import { layCable, portOf, removeCable, setPort } from "./lan.ts";
 import { shapeLink } from "./link-shape.ts";
 import { endProcesses, initOf } from "./namespace-processes.ts";
+import { introduceOwnRegistry } from "./own-registry.ts";
 import { otherProgram, otherProgramCommand } from "./used-board.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -59,6 +60,7 @@ export async function powerOn(lab: LabRecord, board: LabBoard): Promise<void> {
   if (plugged) await setPort(lab, board, "up");
   if (lab.isUsed) new BoardClock(lab.name, board.name).start(await makeLibrary("board-clock"));
   await startInit(lab, board);
+  await introduceOwnRegistry(lab, runOn(lab, board));
   if (lab.like !== undefined) await startLikeness(lab, board, lab.like);
   if (lab.isUsed) await startService(lab, board, otherProgram.name, otherProgramCommand);
   if (board.voterOnly) chownSync(paths.bramble, nobody, nobody);

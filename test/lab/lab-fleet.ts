@@ -6,6 +6,7 @@ import { brambleOf, runOn, startBramble } from "./lab-board.ts";
 import { writeLabKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
+import { forEachBoard } from "./lab-size.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const readyMs = 120_000;
@@ -32,7 +33,7 @@ export async function startFleet(
   const voters = others.filter(({ voter }) => voter);
   const rest = others.filter(({ voter }) => !voter);
   for (const board of voters) await joinFleet(lab, founder, board, token, say);
-  await Promise.all(rest.map((board) => joinFleet(lab, founder, board, token, say)));
+  await forEachBoard(rest, (board) => joinFleet(lab, founder, board, token, say));
 }
 
 /** Joins a board that has power and no data. */

@@ -1,4 +1,4 @@
-/** Images for the engines of a lab's boards, which reach no registry. */
+/** Images for the engines of a lab's boards, without a registry. */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +7,7 @@ import { UsageError } from "../../src/lib/errors.ts";
 import { CommandError, runCommand } from "../../src/platform/host/run-command.ts";
 import { dockerOf, hasPower } from "./lab-board.ts";
 import type { LabRecord } from "./lab-record.ts";
+import { forEachBoard } from "./lab-size.ts";
 
 /**
  * Loads an image into every engine that has power: a tar file's, the sample's (made here), or one of the machine's own
@@ -17,7 +18,7 @@ export async function loadImage(lab: LabRecord, image: string): Promise<void> {
   try {
     const archive = await archiveOf(image, join(scratch, "image.tar"));
     const boards = lab.boards.filter((board) => !board.voterOnly && hasPower(lab, board));
-    await Promise.all(boards.map((board) => dockerOf(lab, board)("load", "--quiet", "--input", archive)));
+    await forEachBoard(boards, (board) => dockerOf(lab, board)("load", "--quiet", "--input", archive));
   } finally {
     rmSync(scratch, { recursive: true });
   }

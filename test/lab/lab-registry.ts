@@ -21,7 +21,6 @@ export async function startLabRegistry(lab: Lab): Promise<DockerRegistry> {
 export async function trustRegistry({ record, on }: Lab, registry: DockerRegistry): Promise<void> {
   const ca = readFileSync(registry.caPath, "utf8");
   const certificates = `/etc/docker/certs.d/${registry.host}`;
-  // Boards share this machine's files: what they see below /etc/docker is their own.
-  const trust = `mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker && mkdir -p ${certificates} && cat >${certificates}/ca.crt`;
+  const trust = `mkdir -p ${certificates} && cat >${certificates}/ca.crt`;
   await Promise.all(record.boards.map(({ name }) => on(name)(["sh", "-c", trust], ca)));
 }

@@ -38,7 +38,7 @@ const provider = publicAddress(providerNumber);
 const internet = "internet";
 const firstBoardNumber = 11;
 
-/** The times are among the shortest that routers of mobile networks have. */
+/** The router forgets early, as those of mobile networks may. */
 const plainUplink = {
   rateKbit: 0,
   delayMs: 0,
@@ -161,12 +161,11 @@ async function apply(lab: LabRecord, site: string, after: SiteRecord, before: Si
 }
 
 /** Limits what an interface sends. 0 ends the limit. */
-export async function limitRate(namespace: string, link: string, rateKbit: number): Promise<void> {
+async function limitRate(namespace: string, link: string, rateKbit: number): Promise<void> {
   // What passes in 20 ms, and at least two packets.
   const burstBytes = Math.max(3_200, Math.round(rateKbit * 2.5));
-  const limit = ["tbf", "rate", `${rateKbit}kbit`, "burst", String(burstBytes), "latency", "200ms"];
-  const [verb, ...rest] = rateKbit === 0 ? ["del"] : ["replace", ...limit];
-  await runIn(namespace)(["tc", "qdisc", verb ?? "", "dev", link, "root", ...rest]);
+  const limit = `replace dev ${link} root tbf rate ${rateKbit}kbit burst ${burstBytes} latency 200ms`;
+  await runIn(namespace)(["tc", "-batch", "-"], `qdisc ${rateKbit === 0 ? `del dev ${link} root` : limit}\n`);
 }
 
 function renderTimeouts({ udpSeconds, tcpSeconds }: SiteRecord): string[] {
@@ -181,8 +180,7 @@ function renderTimeouts({ udpSeconds, tcpSeconds }: SiteRecord): string[] {
 
 /** As home routers do, it keeps a connection's port if that is free, and tells TCP which packets fit. */
 function renderRouterRules({ isOnly443 }: SiteRecord): string {
-  const only443 = `meta l4proto != { tcp, icmp } drop
-      iifname "${bridge}" meta l4proto icmp drop
+  const only443 = `meta l4proto != tcp ct state != related drop
       iifname "${bridge}" tcp dport != 443 drop
       iifname "wan" tcp sport != 443 drop`;
   return `flush ruleset ip

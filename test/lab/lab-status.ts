@@ -2,11 +2,15 @@ import { dockerOf, hasPower } from "./lab-board.ts";
 import { readinessOf } from "./lab-fleet.ts";
 import { publicAddress } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord, readSiteRecord } from "./lab-record.ts";
+import { forEachBoard } from "./lab-size.ts";
 
 /** The lab as a table: system, engine, power and link of each board, running containers, and what the API says of it. */
 export async function labStatus(lab: LabRecord): Promise<string> {
   const readiness = lab.bramble ? await readinessOf(lab) : undefined;
-  const rows = await Promise.all(lab.boards.map((board) => rowOf(lab, board, readiness)));
+  const rows: string[][] = [];
+  await forEachBoard(lab.boards, async (board) => {
+    rows[board.number - 1] = await rowOf(lab, board, readiness);
+  });
   const boards = align([
     ["BOARD", "ADDRESS", "SYSTEM", "ENGINE", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"],
     ...rows,

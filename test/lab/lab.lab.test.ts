@@ -1,11 +1,12 @@
 /** The lab itself: boards without bramble, their power and their cables. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CommandError, runCommand } from "../../src/platform/host/run-command.ts";
 import { startOtherRun } from "../support/other-run.ts";
 import { onOneCore } from "./board-likeness.ts";
 import { inPart } from "./board-limits.ts";
+import { keptDirectory } from "./kept-logs.ts";
 import { type Lab, openLab, upLab } from "./lab.ts";
 import { boardCgroup, boardPaths, cgroupOf, labDirectory, uplinkName } from "./lab-names.ts";
 import type { LabRecord } from "./lab-record.ts";
@@ -132,8 +133,16 @@ describe("the lab of another process", () => {
         if (error !== "halfway") throw error;
       });`);
 
-  it("stays while that process lives, and then makes room for the next", async () => {
+  /** Waits for the logs that the failed start has kept, which must not displace those of real failures. */
+  async function takeKeptLogs(): Promise<void> {
+    const kept = () => globSync(`${keptDirectory}/*-${other}`);
+    await expect.poll(() => kept().some((lab) => existsSync(join(lab, "b1/init.log")))).toBe(true);
+    for (const lab of kept()) rmSync(lab, { recursive: true, maxRetries: 3 });
+  }
+
+  it("stays while that process lives, keeps its logs, and then makes room for the next", async () => {
     const run = await startHalfMade();
+    await takeKeptLogs();
     await openLab(other).on("b1")(["touch", "/run/earlier"]);
     await expect(upLab(request)).rejects.toThrow("is up or was left half made");
     await expect(removeLab(other)).rejects.toThrow("is in use by process");
@@ -145,6 +154,7 @@ describe("the lab of another process", () => {
 
   it("stays if it is a person's", async () => {
     const run = await startHalfMade({ outlivesProcess: true });
+    await takeKeptLogs();
     await run.cutOff();
     await removeAbandonedLabs();
     const kept = openLab(other);

@@ -9,6 +9,7 @@ import { insertCard, stallCard } from "./board-likeness.ts";
 import { checkControllers } from "./board-limits.ts";
 import type { ModelName } from "./board-models.ts";
 import { brambleProcess } from "./bramble-process.ts";
+import { keepLogs } from "./kept-logs.ts";
 import { kubectlOf } from "./kubectl.ts";
 import { cutPower, dockerOf, hasPower, installBuild, powerOn, runOn } from "./lab-board.ts";
 import { makeBuild, ownBuild } from "./lab-builds.ts";
@@ -39,9 +40,11 @@ import {
   type UplinkSettings,
   uplinkOf,
 } from "./lab-sites.ts";
+import { checkNeighbourTable, forEachBoard } from "./lab-size.ts";
 import { chooseSystems, fetchSystem, mixedSystems } from "./lab-systems.ts";
 import { healLan, layLan, partitionLan, portOf, setPort } from "./lan.ts";
 import { shapeLink, straightenLink } from "./link-shape.ts";
+import { startOwnRegistry } from "./own-registry.ts";
 import { countBytes, type PortBytes, readBytes } from "./port-bytes.ts";
 import { labOwners, removeAbandonedLabs, removeLab } from "./remove-lab.ts";
 import { runOtherContainer, writeOtherImage } from "./used-board.ts";
@@ -59,6 +62,8 @@ export interface LabRequest {
   readonly uplinks?: UplinkSettings;
   /** Without, boards are engines on a LAN. */
   readonly bramble: boolean;
+  /** The lab runs an empty registry, `registry.lab`, which all boards know and trust. */
+  readonly ownRegistry?: boolean;
   /** The caller adds a registry, from which a Swarm on these engines pulls. */
   readonly hasRegistry?: boolean;
   /** Instead of used boards: nothing else runs on them, Docker makes no bridge and no rules, and the clock is the machine's. */
@@ -123,10 +128,10 @@ const boardsMax = 200;
 
 /**
  * Starts a lab and waits until all its boards are Ready. Throws `UsageError` for a lab that is up, or was left half
- * made; on any other failure the lab stays, with its logs, until `down`.
+ * made; on any other failure the lab stays until `down`, and a copy of its logs for longer.
  */
 export async function upLab(request: LabRequest): Promise<Lab> {
-  const { name, boards, voters, bramble, initOptions = [], runOptions = {}, say } = request;
+  const { name, boards, voters, bramble, runOptions = {}, say } = request;
   checkRequest(request);
   const names = Array.from({ length: boards }, (_, index) => `b${index + 1}`);
   const systems = chooseSystems(names, request.systems ?? mixedSystems(boards));
@@ -166,29 +171,42 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     })),
   };
   writeLabRecord(record);
+  try {
+    await layNetwork(record, request);
+    await startBoards(record, request, builds);
+  } catch (error) {
+    keepLogs(name);
+    throw error;
+  }
+  return labOf(record);
+}
+
+async function layNetwork(record: LabRecord, request: LabRequest): Promise<void> {
   await laySites(record, request.uplinks ?? {});
-  await countBytes([
-    ...record.boards.map((board) => portOf(record, board)),
-    ...sites.map((site) => uplinkOf(record, site)),
-  ]);
-  for (const board of record.boards) {
+  const uplinks = record.sites.map((site) => uplinkOf(record, site));
+  await countBytes([...record.boards.map((board) => portOf(record, board)), ...uplinks]);
+  if (request.ownRegistry === true) await startOwnRegistry(record);
+}
+
+async function startBoards(record: LabRecord, request: LabRequest, builds: ReadonlyMap<string, string>): Promise<void> {
+  const { name, boards } = record;
+  for (const board of boards) {
     if (record.like !== undefined || request.hasCards === true) await insertCard(name, board.name);
     if (request.package === undefined) installBuild(record, board, builds.get(board.name) ?? ownBuild);
     else installPackage(name, board.name, request.package);
   }
-  await Promise.all(record.boards.map((board) => powerOn(record, board)));
-  say(`${boards} boards have power`);
+  await forEachBoard(boards, (board) => powerOn(record, board));
+  request.say(`${boards.length} boards have power`);
   await loadImage(record, "hello");
-  if (isUsed) await runOtherContainers(record);
-  if (bramble) await startFleet(record, initOptions, say);
-  return labOf(record);
+  if (record.isUsed) await runOtherContainers(record);
+  if (record.bramble) await startFleet(record, request.initOptions ?? [], request.say);
 }
 
 async function runOtherContainers(record: LabRecord): Promise<void> {
   const archive = join(labDirectory(record.name), "other-image.tar");
   await writeOtherImage(archive);
   const boards = record.boards.filter(({ engine, voterOnly }) => engine === "docker" && !voterOnly);
-  await Promise.all(boards.map((board) => runOtherContainer(dockerOf(record, board), archive)));
+  await forEachBoard(boards, (board) => runOtherContainer(dockerOf(record, board), archive));
 }
 
 /** Throws `UsageError` for an unknown board or commit. */
@@ -218,6 +236,7 @@ function checkRequest({ name, boards, voters, voterOnly, like, sites = 0 }: LabR
   if (voterOnly === true && voters === 1) throw new UsageError("--voter-only needs 3 or 5 voters");
   if (!Number.isInteger(sites) || sites < 0 || sites > Math.min(sitesMax, boards - voters))
     throw new UsageError(`--sites must be at most ${sitesMax}, and each site needs a board that does not vote`);
+  checkNeighbourTable(boards, Math.max(sites, 1));
   if (like !== undefined) checkControllers();
 }
 

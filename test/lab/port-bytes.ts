@@ -37,12 +37,16 @@ function renderCounters(ports: readonly string[], direction: keyof PortBytes): s
 }
 
 export async function readBytes({ namespace, name }: Port): Promise<PortBytes> {
-  const listed = await runIn(namespace)(["nft", "--json", "list", "counters", "table", "bridge", table]);
-  const { nftables } = listSchema.parse(JSON.parse(listed));
-  const read = (direction: keyof PortBytes) => {
-    const bytes = nftables.find(({ counter }) => counter?.name === `${name}_${direction}`)?.counter?.bytes;
-    if (bytes === undefined) throw new Error(`the bytes of ${name} are not counted`);
+  const read = await readCounters(namespace);
+  return { sent: read(`${name}_sent`), received: read(`${name}_received`) };
+}
+
+/** The bytes of the namespace's counters at one moment, by name. The result throws for an unknown one. */
+export async function readCounters(namespace: string): Promise<(name: string) => number> {
+  const { nftables } = listSchema.parse(JSON.parse(await runIn(namespace)(["nft", "--json", "list", "counters"])));
+  return (name) => {
+    const bytes = nftables.find(({ counter }) => counter?.name === name)?.counter?.bytes;
+    if (bytes === undefined) throw new Error(`${namespace} has no counter ${name}`);
     return bytes;
   };
-  return { sent: read("sent"), received: read("received") };
 }

@@ -6,6 +6,7 @@ import { runCommand } from "../../src/platform/host/run-command.ts";
 import { Owners } from "../support/owners.ts";
 import { endStalls } from "./board-likeness.ts";
 import { removeCgroups } from "./cgroups.ts";
+import { setLogsAside } from "./kept-logs.ts";
 import { cgroupOf, isNamespaceOf, labDirectory, lanNamespace, namespacesDirectory } from "./lab-names.ts";
 import { endProcesses, initOf, signal } from "./namespace-processes.ts";
 
@@ -24,6 +25,7 @@ export async function removeLab(lab: string): Promise<void> {
   if (typeof owner === "number" && owner !== process.pid) {
     throw new UsageError(`Lab '${lab}' is in use by process ${owner}: wait for that run, or end it`);
   }
+  if (owner === process.pid) setLogsAside(lab);
   await takeApart(lab);
   labOwners.release(lab);
 }

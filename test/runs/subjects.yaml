@@ -86,9 +86,11 @@ manual:
   - test/dashboard/manual.*
 ten-years:
   - test/lab/ten-years.*
+large-fleet:
+  - test/lab/large-fleet.*
 slow-boards:
   - test/lab/slow-boards.*
 tools:
   - scripts/**
   - test/{architecture,runs,support}/**
-  - test/lab/{dev,lab,used-boards}.*
+  - test/lab/{dev,lab,routers,used-boards}.*

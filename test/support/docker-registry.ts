@@ -1,7 +1,7 @@
 /** Debian's docker-registry, with a password and a certificate of its own CA, for tests that pull images. */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { tmpdir } from "node:os";
@@ -41,13 +41,16 @@ interface RegistryPlace {
   readonly prefix: readonly string[];
   /** Without TLS and without a password. */
   readonly isOpen?: boolean;
+  readonly needsNoPassword?: boolean;
+  /** It keeps its files and its log in this directory, and outlives this process. */
+  readonly lastsIn?: string;
   /** A name for which its certificate is also valid. */
   readonly dnsName?: string;
 }
 
 /** On the loopback interface, unless `place` is given. */
 export async function startDockerRegistry(given?: RegistryPlace): Promise<DockerRegistry> {
-  const directory = mkdtempSync(join(tmpdir(), "docker-registry-"));
+  const directory = given?.lastsIn ?? mkdtempSync(join(tmpdir(), "docker-registry-"));
   const {
     address,
     port,
@@ -58,18 +61,20 @@ export async function startDockerRegistry(given?: RegistryPlace): Promise<Docker
   const place = (name: string) => join(directory, name);
   await makeCertificate(place, address, given?.dnsName);
   writeFileSync(place("htpasswd"), `${username}:${passwordHash}\n`);
+  const needsPassword = !isOpen && given?.needsNoPassword !== true;
   const configuration = {
     version: 0.1,
     log: { level: "error" },
     storage: { filesystem: { rootdirectory: place("data") } },
     http: { addr: host, ...(!isOpen && { tls: { certificate: place("server.crt"), key: place("server.key") } }) },
-    ...(!isOpen && { auth: { htpasswd: { realm: "farm", path: place("htpasswd") } } }),
+    ...(needsPassword && { auth: { htpasswd: { realm: "farm", path: place("htpasswd") } } }),
   };
   const origin = `${isOpen ? "http" : "https"}://${host}`;
   // JSON is YAML.
   writeFileSync(place("config.yml"), JSON.stringify(configuration));
   const [program = "", ...args] = [...prefix, "docker-registry", "serve", place("config.yml")];
-  const child = spawn(program, args, { stdio: "ignore" });
+  const child =
+    given?.lastsIn === undefined ? spawn(program, args, { stdio: "ignore" }) : spawnLasting(program, args, directory);
   const ended = once(child, "exit").catch(() => {});
   await answers(origin, runCommandWithPrefix(...prefix), () => child.exitCode !== null);
 
@@ -118,6 +123,15 @@ export async function startDockerRegistry(given?: RegistryPlace): Promise<Docker
       rmSync(directory, { recursive: true });
     },
   };
+}
+
+function spawnLasting(program: string, args: readonly string[], directory: string): ChildProcess {
+  mkdirSync(join(directory, "log"));
+  const log = openSync(join(directory, "log/registry.log"), "a");
+  const child = spawn(program, args, { detached: true, stdio: ["ignore", log, log] });
+  closeSync(log);
+  child.unref();
+  return child;
 }
 
 async function makeCertificate(place: (name: string) => string, address: string, dnsName?: string): Promise<void> {
