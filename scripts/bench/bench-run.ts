@@ -13,6 +13,10 @@ export interface BenchRun {
   readonly boards?: number | undefined;
   /** The earlier commit that `speed` compares this checkout with. */
   readonly beside: string;
+  /** For `fleet`: the numbers of complete boards, their builds, and the least silence before a first connection. */
+  readonly sizes?: readonly number[] | undefined;
+  readonly builds?: readonly string[] | undefined;
+  readonly silenceSeconds?: number;
   /** For disks; removed afterwards. */
   readonly directory: string;
   /** Raw data, for the file that `--out` names. */

@@ -1,28 +1,17 @@
 /** A DaemonSet on all boards of a lab with one voter, and what a rollout costs that voter. */
 import { setTimeout as pause } from "node:timers/promises";
-import { z } from "zod";
 import { brambleProcess } from "../../test/lab/bramble-process.ts";
 import { FleetApi } from "../../test/lab/fleet-api.ts";
+import { waitForRollout } from "../../test/lab/fleet-daemon-set.ts";
 import type { Lab } from "../../test/lab/lab.ts";
 import { boardNamed } from "../../test/lab/lab-record.ts";
 import { revisionOf } from "../../test/lab/voter-metrics.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
 import { sampleImageName } from "../sample-image.ts";
 import { cpuSeconds } from "./process-figures.ts";
 
-const deadlineMs = 300_000;
 const checkEveryMs = 250;
 /** Work that a voter puts off until the pods are ready counts, too. */
 const aftermathMs = 2_000;
-const path = "/apis/apps/v1/namespaces/default/daemonsets/hello";
-
-const progressSchema = z.object({
-  metadata: z.object({ generation: z.number() }),
-  status: z
-    .object({ observedGeneration: z.number(), updatedNumberScheduled: z.number(), numberReady: z.number() })
-    .partial()
-    .default({}),
-});
 
 export interface Rollout {
   readonly seconds: number;
@@ -36,16 +25,11 @@ export async function rollOut(lab: Lab, template: number, pods: number): Promise
   const voter = brambleProcess(record.name, "b1");
   // Looking must not cost the voter a handshake each time.
   const api = new FleetApi(record.name, boardNamed(record, "b1"), { keepsConnection: true, isPatient: true });
-  const isDone = async () => {
-    const { metadata, status } = progressSchema.parse(JSON.parse(await api.send("GET", path)));
-    const isCurrent = status.observedGeneration === metadata.generation;
-    return isCurrent && status.updatedNumberScheduled === pods && status.numberReady === pods;
-  };
   const revisionBefore = await revisionOf(lab);
   const cpuBefore = cpuSeconds(voter);
   const begunAtMs = performance.now();
   await lab.kubectl(["apply", "--validate=false", "-f", "-"], JSON.stringify(daemonSet(template)));
-  await waitUntil(`the DaemonSet is ready on ${pods} boards`, deadlineMs, isDone, checkEveryMs);
+  await waitForRollout(api, "hello", pods, checkEveryMs);
   const seconds = (performance.now() - begunAtMs) / 1_000;
   await pause(aftermathMs);
   return { seconds, voterCpuSeconds: cpuSeconds(voter) - cpuBefore, writes: (await revisionOf(lab)) - revisionBefore };

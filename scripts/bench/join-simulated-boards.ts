@@ -1,4 +1,4 @@
-/** Gives a lab's only board a fleet of simulated ones. */
+/** Adds simulated boards to a lab's fleet. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { realpathSync } from "node:fs";
@@ -40,6 +40,11 @@ export async function joinSimulatedBoards(lab: Lab, count: number, place: string
   const [said] = await Promise.race([once(child, "message"), exited]);
   if (said !== "joined") throw new Error("the simulated boards could not join: see above");
   const countReady = async () => [...((await readinessOf(lab.record))?.values() ?? [])].filter(Boolean).length;
-  await waitUntil("all boards are Ready", readyMs, async () => (await countReady()) === count + 1, 500);
+  await waitUntil(
+    "all boards are Ready",
+    readyMs,
+    async () => (await countReady()) === count + lab.record.boards.length,
+    500,
+  );
   return untilReady.move();
 }

@@ -1,3 +1,4 @@
+import { inParallel } from "../../src/lib/in-parallel.ts";
 import { podsOn } from "../../test/lab/fleet-view.ts";
 import { type Lab, type LabRequest, upLab } from "../../test/lab/lab.ts";
 import { removeLab } from "../../test/lab/remove-lab.ts";
@@ -6,6 +7,9 @@ import { keepBoardProfiles } from "./profile/profiles.ts";
 
 /** Another name keeps two benches apart that run at a time. */
 export const benchLab = process.env["BRAMBLE_BENCH_LAB"] || "bench";
+
+/** Larger labs start one after the other. */
+const smallLabBoardsMax = 4;
 
 const sampleDaemonSet = new URL("../../config/samples/hello-daemonset.yaml", import.meta.url).pathname;
 
@@ -42,10 +46,12 @@ export async function onNewLabs<const Shapes extends readonly LabShape[]>(
   const removed = leaves(removeAll);
   try {
     await removeAll();
-    const starts = named.map(upBenchLab);
-    // None is removed while another one is still coming up.
-    await Promise.allSettled(starts);
-    await measure((await Promise.all(starts)) as { readonly [At in keyof Shapes]: Lab });
+    const labs: Lab[] = [];
+    const isLarge = named.some(({ boards = 0 }) => boards > smallLabBoardsMax);
+    await inParallel(named.entries(), isLarge ? 1 : named.length, async ([at, shape]) => {
+      labs[at] = await upBenchLab(shape);
+    });
+    await measure(labs as { readonly [At in keyof Shapes]: Lab });
   } finally {
     await removeAll();
     removed();

@@ -47,10 +47,23 @@ export function statusMb(pid: number, field: string): number {
 
 /** User and system time since the start, in ticks of 10 ms as Linux counts them. */
 export function cpuSeconds(pid: number): number {
+  const fields = statFields(pid);
+  return (Number(fields[11]) + Number(fields[12])) / 100;
+}
+
+/** The same with the time of its children that have ended. */
+export function familyCpuSeconds(pid: number): number {
+  return (
+    statFields(pid)
+      .slice(11, 15)
+      .reduce((sum, ticks) => sum + Number(ticks), 0) / 100
+  );
+}
+
+function statFields(pid: number): string[] {
   // The command, in brackets, may hold blanks.
   const [, after = ""] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ");
-  const fields = after.split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / 100;
+  return after.split(" ");
 }
 
 /** For which the machine's processors have been busy since it started, all together. */

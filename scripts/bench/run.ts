@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../src/lib/errors.ts";
+import { holdLogs } from "../../test/lab/kept-logs.ts";
 import { apiServer } from "./api-server.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { boardLoss } from "./board-loss.ts";
@@ -15,6 +16,7 @@ import { copies } from "./copies.ts";
 import { dashboard } from "./dashboard.ts";
 import { failover } from "./failover.ts";
 import type { Figures } from "./figures.ts";
+import { earlierRelease, fleet } from "./fleet/fleet.ts";
 import { history } from "./history.ts";
 import { hostile } from "./hostile.ts";
 import { idle } from "./idle.ts";
@@ -54,6 +56,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   copies,
   dashboard,
   failover,
+  fleet,
   history,
   hostile,
   images,
@@ -76,6 +79,9 @@ const { positionals, values } = parseArgs({
     quick: { type: "boolean", default: false },
     only: { type: "string" },
     boards: { type: "string" },
+    sizes: { type: "string" },
+    builds: { type: "string" },
+    silence: { type: "string" },
     out: { type: "string" },
     dir: { type: "string", default: tmpdir() },
     profile: { type: "string" },
@@ -89,17 +95,24 @@ const bench = Object.hasOwn(benches, name) ? benches[name] : undefined;
 const boardCount = values.boards === undefined ? undefined : Number(values.boards);
 const seconds = Number(values.seconds ?? defaultSeconds[name] ?? 300);
 const isCount = boardCount === undefined || (Number.isSafeInteger(boardCount) && boardCount > 0);
-if (values.help || bench === undefined || positionals.length !== 1 || !(seconds > 0) || !isCount) {
+const sizes = values.sizes?.split(",").map(Number);
+const silenceSeconds = Number(values.silence ?? 0);
+const areNumbers = seconds > 0 && silenceSeconds >= 0 && (sizes ?? []).every(Number.isSafeInteger);
+if (values.help || bench === undefined || positionals.length !== 1 || !areNumbers || !isCount) {
   console[
     values.help ? "log" : "error"
   ](`usage: npm run bench -- ${Object.keys(benches).join("|")} [--quick] [--out FILE] [--dir DIRECTORY]
-  --seconds N   how long memory, idle, working and churn last, each input of hostile lasts, and engines may pull in images
+  --seconds N   how long memory, idle, working and churn last, each input of hostile lasts, engines may pull in images, and
+                fleet idles
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
                 boards, ingress, policies; or of images': site, fast, memory, difference; of rollout's: bramble, swarm;
                 of copies: database, memory, million; of readings: rates, memory, client; of memory, the engines with this in
                 their name: Podman; of working, those that begin so; of speed, some of ${speedRows.join(",")};
-                of record, the measurements to repeat
-  --boards N    how many boards join in boards and speed (200), or are there in scheduler (100) and images (10)
+                of fleet, some of lan,sites,simulated; of record, the measurements to repeat
+  --boards N    how many boards join in boards, speed (200) and fleet (300), or are there in scheduler (100) and images (10)
+  --sizes N,N   how many complete boards the labs of fleet have (8,48)
+  --builds A,B  what they run: commits, or checkout (checkout,${earlierRelease})
+  --silence N   seconds without traffic before fleet's first connection between two sites, if more than its rest and idling
   --beside COMMIT  the earlier commit that speed compares with (${aimsCommit})
   --kubernetes D  folder or kubeconfig of a Kubernetes API server, for api-server and speed to measure beside; if there is a
                 program kube-scheduler in the folder, api-server compares schedulers, too
@@ -122,16 +135,32 @@ const save = (change: Partial<typeof results>) => {
 };
 const keep: BenchRun["keep"] = (data) => save({ data });
 const report: BenchRun["report"] = (key, figure) => save({ figures: { ...results.figures, [key]: figure } });
+const settleLogs = holdLogs(directory);
 try {
   if (values.profile !== undefined) await profileInto(values.profile, inOwnProcess.has(name));
   const { quick, only, kubernetes, beside } = values;
-  await bench({ quick, seconds, only, kubernetes, beside, boards: boardCount, directory, keep, report });
+  const builds = values.builds?.split(",");
+  await bench({
+    quick,
+    seconds,
+    only,
+    kubernetes,
+    beside,
+    boards: boardCount,
+    sizes,
+    builds,
+    silenceSeconds,
+    directory,
+    keep,
+    report,
+  });
   if (inOwnProcess.has(name)) await keepProfile(process.pid, name);
 } catch (error) {
   console.error(`bench: ${messageOf(error)}`);
   save({ failure: messageOf(error) });
   process.exitCode = 1;
 } finally {
+  settleLogs(results.failure === undefined ? "passed" : "failed");
   removeDirectory();
 }
 drawProfiles();
