@@ -1,10 +1,12 @@
 /** Makes one fleet of a lab's boards: the first founds it, the others join it by token. */
 import { join } from "node:path";
+import { siteLabel } from "../../src/api/board-labels.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { brambleOf, runOn, startBramble } from "./lab-board.ts";
 import { writeLabKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
+import { forEachBoard } from "./lab-size.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const readyMs = 120_000;
@@ -31,7 +33,7 @@ export async function startFleet(
   const voters = others.filter(({ voter }) => voter);
   const rest = others.filter(({ voter }) => !voter);
   for (const board of voters) await joinFleet(lab, founder, board, token, say);
-  await Promise.all(rest.map((board) => joinFleet(lab, founder, board, token, say)));
+  await forEachBoard(rest, (board) => joinFleet(lab, founder, board, token, say));
 }
 
 /** Joins a board that has power and no data. */
@@ -79,7 +81,8 @@ async function joinFleet(
   say: (line: string) => void,
 ): Promise<void> {
   const voter = board.voter ? [board.voterOnly ? "--voter-only" : "--voter"] : [];
-  await bramble(lab, board, "join", founder.address, "--token", token, ...voter, ...ownOptions(lab, board));
+  const site = board.site === undefined ? [] : ["--label", `${siteLabel}=${board.site}`];
+  await bramble(lab, board, "join", founder.address, "--token", token, ...voter, ...site, ...ownOptions(lab, board));
   await startBramble(lab, board);
   if (board.voterOnly) await bramble(lab, board, "status", "--wait", `${readyMs / 1000}s`);
   else await waitUntilReady(lab, [board]);
