@@ -1,8 +1,9 @@
 /** The interfaces through which the network changes its board; implemented in `platform`. */
+
+import type { Lan } from "../api/board-place.ts";
 import { pulseMs } from "../lib/clock.ts";
 import type { Canary } from "./render/canary.ts";
 import type { MeshPeer } from "./render/mesh.ts";
-import type { Lan } from "./render/place.ts";
 
 /** Interface names: Linux allows 15 characters. */
 export const bridgeName = "bramble0";

@@ -78,7 +78,7 @@ dashboard:
 network:
   - src/{network,platform/host/network,platform/nftables}/**
   - src/daemon/**/{earlier-clock,from-outside,moving,relayed-paths}.*
-  - test/lab/{hotspot-and-proxy,network-policies,service-traffic,taken-ports}.*
+  - test/lab/{hotspot-and-proxy,network-policies,quiet-tunnels,service-traffic,taken-ports}.*
 
 # The whole.
 manual:

@@ -1,4 +1,7 @@
 /** Reads the doctor's facts from Nodes, pods and events. Pure. */
+
+import { siteLabel } from "../../api/board-labels.ts";
+import { placeReport } from "../../api/board-place.ts";
 import type { Event } from "../../api/kinds/event.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -36,6 +39,7 @@ export function boardOfNode({ metadata, spec, status }: Node): FleetBoard {
     ...(address !== undefined && /^[\d.]+$/.test(address) && { address }),
     wireguardPort: /:(\d+)$/.exec(endpoint)?.[1] ?? `${defaultPorts.wireguard}`,
     isRelayed: Boolean(metadata.annotations?.["bramble.io/wireguard-relays"]),
+    lanMark: [placeReport.read({ metadata }).value?.router, metadata.labels?.[siteLabel]].join(" "),
   };
 }
 

@@ -41,7 +41,6 @@ const columns: readonly Column<BoardState>[] = [
   { key: "name", words: "Board", sortBy: ({ node }) => node },
   { key: "up", words: "Connected" },
   { key: "idle", words: "Idle or offline" },
-  { key: "never", words: "Never connected" },
   { key: "in", words: "Received", sortBy: (board) => totalBytes(board, "receivedBytes"), isLargestFirst: true },
   { key: "out", words: "Sent", sortBy: (board) => totalBytes(board, "sentBytes"), isLargestFirst: true },
   { key: "age", words: "Measured", sortBy: ({ mesh }) => -(mesh?.atMs ?? 0) },
@@ -70,7 +69,6 @@ const BoardLinks = memo(({ board, away }: BoardLinksProps) => {
   const { node, mesh } = board;
   const links = peerLinks(board, away);
   const count = (words: Link["words"]) => links.filter(([, link]) => link.words === words).length;
-  const never = count("never connected");
   const isAway = away.has(node);
   return (
     <tr class={isAway ? "is-stale" : ""}>
@@ -84,9 +82,6 @@ const BoardLinks = memo(({ board, away }: BoardLinksProps) => {
       </td>
       <td class="cell-number" data-label="Idle or offline">
         {isAway ? <span class="nothing">–</span> : count("idle") + count("board offline")}
-      </td>
-      <td class={never > 0 ? "cell-number tone-bad is-toned" : "cell-number"} data-label="Never connected">
-        {isAway ? <span class="nothing">–</span> : never}
       </td>
       <td class="cell-number" data-label="Received">
         {formatBytes(totalBytes(board, "receivedBytes"))}
@@ -120,7 +115,7 @@ export function Peers({ board }: { readonly board: BoardState }) {
             <td class="cell-address">{peer.endpoint ?? <span class="nothing">–</span>}</td>
             <td class="cell-number cell-age" data-label="Last handshake">
               {peer.handshakeAgeSeconds === undefined ? (
-                <span class="nothing">never</span>
+                <span class="nothing">–</span>
               ) : (
                 <Age atMs={Math.min(atMs, now.value) - peer.handshakeAgeSeconds * 1000} />
               )}
@@ -143,9 +138,7 @@ function Matrix({ boards }: { readonly boards: readonly BoardState[] }) {
   const names = boards.map(({ node }) => node);
   return (
     <section class="card" aria-label="Links between boards">
-      <p class="hint">
-        Each row shows the links of one board. Green is connected, grey is idle or offline, and red has never connected.
-      </p>
+      <p class="hint">Each row shows the links of one board. Green is connected, and grey is idle or offline.</p>
       <div class="scrolled">
         <table class="matrix">
           <thead>

@@ -16,6 +16,8 @@ export interface FleetBoard {
   readonly wireguardPort: string;
   /** Whether the board lacks a direct path to some boards. A similar address then does not imply the same LAN. */
   readonly isRelayed: boolean;
+  /** Differs between LANs that have the same addresses: it names the LAN's router and the board's site. */
+  readonly lanMark?: string;
 }
 
 /** One network test, made by the client pod on the board `from`. */

@@ -1,11 +1,12 @@
 /** Joins the decisions about quiet paths with the board: it sends the notes, opens the doorbell and publishes the place. */
+
+import { placeReport } from "../../api/board-place.ts";
 import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { PartContext } from "../../lib/parts/part-loop.ts";
 import type { QuietPathPorts, TunnelPeer } from "../ports.ts";
 import type { Mesh } from "../render/mesh.ts";
 import type { PeerOrders } from "../render/peer-changes.ts";
-import { placeReport } from "../render/place.ts";
 import { judgeRelays } from "./judge-relays.ts";
 import { type QuietFindings, QuietPaths, type QuietPathsOptions } from "./quiet-paths.ts";
 

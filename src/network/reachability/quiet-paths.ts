@@ -2,11 +2,12 @@
  * Decides what a board does on the paths that are silent while they are not used: whom it keeps alive, greets and calls,
  * and what it publishes about its place. It has no clock and sends nothing itself.
  */
+
+import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "../../api/board-place.ts";
 import type { PeerNote, TunnelPeer, TunnelTraffic } from "../ports.ts";
 import type { MeshPeer } from "../render/mesh.ts";
 import type { QuietPath } from "../render/paths.ts";
 import { defaultKeepaliveSeconds, isDoorbell, type PeerOrder } from "../render/peer-changes.ts";
-import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "../render/place.ts";
 import { type Observation, PeerContact } from "./peer-contact.ts";
 
 /** WireGuard tries a handshake every 5 s. A greeted peer gets three tries, and one that is known to run gets two. */
@@ -244,11 +245,12 @@ export class QuietPaths {
     if (peer.via === undefined) return;
     const hasRoom = (this.#place.reachedLans?.length ?? 0) < reachedLansMax;
     const isReached = seen.isHeard && contact.tries.count > 0 && held?.endpoint === peer.endpoint;
-    if (isReached && hasRoom && !path.isNeighbour) this.#list("reachedLans", path.lan, true);
+    if (isReached && hasRoom && path.newLan !== undefined) this.#list("reachedLans", path.newLan, true);
     const hasFailed = lists(this.#place, "relayed", peer.node) && contact.tries.count < idleTriesMax;
-    if (!(hasFailed || events.has("relayedUse")) || !contact.tries.isDue(tryPauseMs, nowMs)) return;
+    // With a session, one of the two boards has found the path, and publishes that.
+    if (contact.hasSession || !(hasFailed || events.has("relayedUse")) || !contact.tries.isDue(tryPauseMs, nowMs))
+      return;
     contact.tries.record(nowMs);
-    reset(turn);
     greet(turn);
   }
 

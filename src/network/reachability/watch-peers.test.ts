@@ -29,12 +29,11 @@ class Neighbours {
   isLossy = false;
   readonly #stopping = new AbortController();
   #packets = 0;
-  readonly #counts = new Map(
-    ["near", "far"].map((node) => [node, { node, hasEndpoint: true, sentBytes: 0, receivedBytes: 0 }]),
-  );
+  readonly #counts: Map<string, { node: string; hasEndpoint: boolean; sentBytes: number; receivedBytes: number }>;
   readonly #watching: Promise<void>;
 
-  constructor() {
+  constructor(nodes = ["near", "far"]) {
+    this.#counts = new Map(nodes.map((node) => [node, { node, hasEndpoint: true, sentBytes: 0, receivedBytes: 0 }]));
     this.#watching = runPart(
       peersPart({
         packetsSent: () => this.#packets,
@@ -104,7 +103,18 @@ describe("a board's neighbours", () => {
     await neighbours.pass(3_000, () => ["near", "far"].forEach((node) => void neighbours.send(node)));
     for (const node of ["near", "far"]) neighbours.mute.add(node);
     await neighbours.pass(6_000, () => neighbours.refuse());
-    expect(neighbours.seen).toEqual(["near,far"]);
+    expect(neighbours.seen.at(-1)).toBe("near,far");
+    await neighbours.stop();
+  });
+
+  it("are not all asked because packets wait for the handshake of a dead one", async () => {
+    const neighbours = new Neighbours(["near", "far", "idle"]);
+    await neighbours.pass(3_000, () => neighbours.send("near"));
+    neighbours.mute.add("far");
+    neighbours.send("far", false);
+    await neighbours.pass(20_000, () => neighbours.refuse());
+    expect(neighbours.seen).toEqual(["far"]);
+    expect(neighbours.asked).not.toContain("idle");
     await neighbours.stop();
   });
 

@@ -26,6 +26,7 @@ describe("the mesh", () => {
     );
     expect(mesh).toEqual({
       ownCidr: "10.42.1.0/24",
+      own: expect.objectContaining({ node: "b1" }),
       peers: [
         { node: "b2", publicKey: key("2"), endpoint: "10.99.0.2:51820", podCidr: "10.42.2.0/24" },
         { node: "b3", publicKey: key("3"), endpoint: undefined, podCidr: "10.42.3.0/24" },

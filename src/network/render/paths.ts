@@ -2,7 +2,7 @@
  * Decides the path between two boards from their Nodes, without a packet between them. Both must come to the same result,
  * because WireGuard accepts a board's packets from one peer only.
  */
-import { isSameLan, lists, nameLan, type Place } from "./place.ts";
+import { isSameLan, lists, nameLan, type Place } from "../../api/board-place.ts";
 import { type ReportingBoard, relayBetween } from "./relays.ts";
 
 export interface PathEnd extends ReportingBoard {
@@ -20,8 +20,8 @@ export interface PathEnd extends ReportingBoard {
 export interface QuietPath {
   readonly isVoter: boolean;
   readonly isOffline: boolean;
-  /** The peer's LAN, by `nameLan`. */
-  readonly lan: string;
+  /** The name of the peer's LAN, unless this board is known to reach it. */
+  readonly newLan: string | undefined;
   /** Which of the two is behind a router that lets nothing in before that board has sent a packet. */
   readonly shielded: "self" | "peer" | undefined;
   /** Whether a voter has a direct path to both. */
@@ -62,7 +62,7 @@ export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[
   const quiet: QuietPath = {
     isVoter: peer.isVoter,
     isOffline: peer.isOffline,
-    lan: nameLan(peer.place),
+    newLan: canCall ? undefined : nameLan(peer.place, peer.site),
     shielded: isDirect && canCall !== canBeCalled ? oneWay : undefined,
     hasRelay: relay !== undefined,
     isDirect,
@@ -81,8 +81,10 @@ function reachesVoter(one: PathEnd, other: PathEnd): boolean {
 
 /** Whether a packet arrives at `to` after any time of silence. */
 function canSendFirst(from: PathEnd, to: PathEnd, voters: readonly PathEnd[]): boolean {
-  if (to.isVoter || areNeighbours(from, to)) return true;
-  if (to.place !== undefined && lists(from.place, "reachedLans", nameLan(to.place))) return true;
+  // Routers may have the same hardware address. A person's labels know better.
+  const areAtTwoSites = from.site !== undefined && to.site !== undefined && from.site !== to.site;
+  if (to.isVoter || (areNeighbours(from, to) && !areAtTwoSites)) return true;
+  if (to.place !== undefined && lists(from.place, "reachedLans", nameLan(to.place, to.site))) return true;
   return voters.some((voter) => isInNetworkOf(from, voter) && isInNetworkOf(to, voter));
 }
 

@@ -16,6 +16,7 @@ it("warnings and further columns in a dump are passed over", () => {
       keepaliveSeconds: 25,
       handshakeSeconds: 1_700_000_000,
       receivedBytes: 10,
+      sentBytes: 20,
     },
   ]);
 });

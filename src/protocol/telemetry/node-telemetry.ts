@@ -102,9 +102,9 @@ export const nodeMeshSchema = z.object({
         .number()
         .nonnegative()
         .optional()
-        .meta({ description: "The time since the last handshake; absent before the first one." }),
-      receivedBytes: z.number().nonnegative(),
-      sentBytes: z.number().nonnegative(),
+        .meta({ description: "The time since the last handshake; absent while the tunnel is idle." }),
+      receivedBytes: z.number().nonnegative().meta({ description: "Since the tunnel was last idle." }),
+      sentBytes: z.number().nonnegative().meta({ description: "Since the tunnel was last idle." }),
     }),
   ),
 });

@@ -102,13 +102,9 @@ function tunnelPart(context: Context, counters: Counters): Part {
       const sight = observeTunnel(context, counters);
       const fault = judgeTunnel(sight);
       // Sends probes, because a board's reachability is only updated when packets are sent to it.
-      // A metered board asks only if it suspects its own tunnel, and then leaves it to the watch of its peers.
-      if (
-        metered
-          ? fault !== undefined && asked !== sight.unreachable
-          : fault !== undefined || asked !== sight.unreachable
-      )
-        for (const node of [...sight.voters, ...sight.others]) void isPeerReachable(counters.get(node));
+      const suspects = fault === undefined ? sight.voters : [...sight.voters, ...sight.others];
+      if (asked !== sight.unreachable || (fault !== undefined && !metered))
+        for (const node of suspects) void isPeerReachable(counters.get(node));
       asked = sight.unreachable;
       if (fault === undefined) return {};
       const againMs = metered ? meteredCheckMs : checkMs / 2;

@@ -157,6 +157,15 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
     inMesh = votersInMesh(objects);
     setVoters();
   });
+  // Pods may use another voter than the link does, as with a shared broker.
+  let offline = "";
+  context.desired.followSlice(({ objects }) => {
+    const before = offline;
+    offline = votersOfSlice(objects)
+      .flatMap(({ node, isOffline }) => (isOffline ? node : []))
+      .join();
+    if (offline !== before) selector.check();
+  });
   context.services.voters.subscribe(setVoters);
   context.services.detour.subscribe(setVoters);
   // A change of the board's connection may mean that the voter which pods use has failed or returned.

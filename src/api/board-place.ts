@@ -1,7 +1,7 @@
 /** What a board publishes about its place in the network. It changes with the network, not with the fleet. */
 import { z } from "zod";
-import { placeAnnotation } from "../../api/mesh-annotations.ts";
-import { defineBoardReport } from "../../api/meta/json-annotation.ts";
+import { placeAnnotation } from "./mesh-annotations.ts";
+import { defineBoardReport } from "./meta/json-annotation.ts";
 
 const names = z.array(z.string()).readonly().optional();
 
@@ -25,8 +25,8 @@ export type PlaceList = Exclude<keyof Place, keyof Lan>;
 
 export const placeReport = defineBoardReport(placeAnnotation, placeSchema);
 
-export function nameLan({ lan, router }: Lan): string {
-  return router === undefined ? lan : `${lan} ${router}`;
+export function nameLan({ lan, router }: Lan, site: string | undefined): string {
+  return [lan, router, site].filter((part) => part !== undefined).join(" ");
 }
 
 /** An unknown router may be any. */

@@ -1,0 +1,86 @@
+/** Both ends of every pair choose the same path, whatever their Nodes say. */
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { siteLabel } from "../../api/board-labels.ts";
+import { type Place, placeReport } from "../../api/board-place.ts";
+import { endpointAnnotation, placeAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
+import { type MeshNode, type MeshVoter, planMesh } from "./mesh.ts";
+import { writePathReport } from "./relays.ts";
+
+const key = (index: number) => `${String(index).padStart(42, "A")}A=`;
+
+function node(index: number, annotations: Record<string, string>, site?: string): MeshNode {
+  const own = { [publicKeyAnnotation]: key(index), [endpointAnnotation]: `192.168.1.${index + 2}:51820` };
+  const labels = site === undefined ? {} : { [siteLabel]: site };
+  return {
+    metadata: { name: `b${index}`, labels, annotations: { ...own, ...annotations } },
+    spec: { podCIDR: `10.42.${index}.0/24` },
+  };
+}
+
+function findPeer(from: number, to: number, nodes: readonly MeshNode[], voters: readonly MeshVoter[]) {
+  const mesh = planMesh({ self: `b${from}`, ownPublicKey: key(from), fleetCidr: "10.42.0.0/16", nodes, voters });
+  return mesh.peers.find((peer) => peer.node === `b${to}`);
+}
+
+const behind = (router: string) => placeReport.entry({ lan: "192.168.1.0/24", router });
+const newVoter = [{ node: "b0", passesNotes: true }];
+
+it("both boards choose the same relay, and agree which of them must be called", () => {
+  const names = fc.subarray(["b0", "b1", "b2", "b3", "b4"]);
+  const lans = fc.subarray(["a r", "a s", "b r"]);
+  const place: fc.Arbitrary<Place> = fc.record(
+    {
+      lan: fc.constantFrom("a", "b"),
+      router: fc.constantFrom("r", "s"),
+      missedVoters: names,
+      seenBy: names,
+      relayed: names,
+      reachedLans: lans,
+    },
+    { requiredKeys: ["lan"] },
+  );
+  const board = fc.record({
+    place: fc.option(place),
+    site: fc.constantFrom(undefined, "x", "y"),
+    relays: names,
+    relayed: names,
+  });
+  const boards = fc.array(board, { minLength: 5, maxLength: 5 });
+  fc.assert(
+    fc.property(boards, fc.array(fc.boolean(), { minLength: 1, maxLength: 3 }), (all, offline) => {
+      const nodes = all.map(({ place, site, relays, relayed }, index) => {
+        const report = writePathReport({ relays: relays.filter((name) => name !== `b${index}`), relayed });
+        return node(index, { ...report, ...(place && placeReport.entry(place)) }, site);
+      });
+      const voters = offline.map((isOffline, index) => ({ node: `b${index}`, passesNotes: true, isOffline }));
+      for (const [one, other] of [
+        [0, 1],
+        [0, 4],
+        [2, 3],
+        [3, 4],
+      ] as const) {
+        const [there, back] = [findPeer(one, other, nodes, voters), findPeer(other, one, nodes, voters)];
+        expect(there?.via).toBe(back?.via);
+        expect(there?.quiet?.isDirect).toBe(back?.quiet?.isDirect);
+        expect(there?.quiet?.shielded === "self").toBe(back?.quiet?.shielded === "peer");
+      }
+    }),
+  );
+});
+
+it("routers tell two sites with the same addresses apart, and so do labels", () => {
+  const relayOf = (...pair: MeshNode[]) => findPeer(1, 2, [node(0, behind("home")), ...pair], newVoter)?.via;
+  expect(relayOf(node(1, behind("a")), node(2, behind("a")))).toBeUndefined();
+  expect(relayOf(node(1, behind("a")), node(2, behind("b")))).toBe("b0");
+  expect(relayOf(node(1, behind("a"), "barn"), node(2, behind("a"), "mill"))).toBe("b0");
+});
+
+it.each([
+  ["the peer has no place", {}, newVoter],
+  ["its place is damaged", { [placeAnnotation]: "{" }, newVoter],
+  ["a voter has an earlier release", behind("b"), [{ node: "b0" }]],
+])("a tunnel is kept alive if %s", (_, annotations, voters) => {
+  const peer = findPeer(1, 2, [node(0, behind("home")), node(1, behind("a")), node(2, annotations)], voters);
+  expect(peer).toEqual({ node: "b2", publicKey: key(2), endpoint: "192.168.1.4:51820", podCidr: "10.42.2.0/24" });
+});
