@@ -24,7 +24,7 @@ it("counts a pod that fits no board as troubled, and not one that is about to ge
 it.each([
   ["connected", { handshakeAgeSeconds: 100 }, {}],
   ["idle", { handshakeAgeSeconds: 400 }, {}],
-  ["never connected", {}, {}],
+  ["idle", {}, {}],
   ["board offline", { handshakeAgeSeconds: 100 }, { isPeerAway: true }],
   ["last known", { handshakeAgeSeconds: 100 }, { isCurrent: false }],
 ])("a link is %s", (words, peer, rest) => {

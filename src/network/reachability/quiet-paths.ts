@@ -243,9 +243,9 @@ export class QuietPaths {
     }
     if (seen.isHeard) this.#list("relayed", peer.node, false);
     if (peer.via === undefined) return;
-    const hasRoom = (this.#place.reachedLans?.length ?? 0) < reachedLansMax;
+    const hasSpace = (this.#place.reachedLans?.length ?? 0) < reachedLansMax;
     const isReached = seen.isHeard && contact.tries.count > 0 && held?.endpoint === peer.endpoint;
-    if (isReached && hasRoom && path.newLan !== undefined) this.#list("reachedLans", path.newLan, true);
+    if (isReached && hasSpace && path.newLan !== undefined) this.#list("reachedLans", path.newLan, true);
     const hasFailed = lists(this.#place, "relayed", peer.node) && contact.tries.count < idleTriesMax;
     // With a session, one of the two boards has found the path, and publishes that.
     if (contact.hasSession || !(hasFailed || events.has("relayedUse")) || !contact.tries.isDue(tryPauseMs, nowMs))
