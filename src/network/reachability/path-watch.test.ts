@@ -126,6 +126,7 @@ class TestFleet {
       endpoint: undefined,
       allowedIps: [],
       keepaliveSeconds: 25,
+      sentBytes: 0,
       handshakeSeconds: this.#handshakes.get(pairOf(board, other)),
       receivedBytes: this.#received.get(pairOf(board, other)) ?? 0,
     }));

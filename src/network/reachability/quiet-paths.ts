@@ -6,28 +6,28 @@
 import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "../../api/board-place.ts";
 import type { PeerNote, TunnelPeer, TunnelTraffic } from "../ports.ts";
 import type { MeshPeer } from "../render/mesh.ts";
-import type { QuietPath } from "../render/paths.ts";
-import { defaultKeepaliveSeconds, isDoorbell, type PeerOrder } from "../render/peer-changes.ts";
-import { type Observation, PeerContact } from "./peer-contact.ts";
+import type { PeerOrder } from "../render/peer-changes.ts";
+import { PeerContact } from "./peer-contact.ts";
+import {
+  answerMsMax,
+  dueMs,
+  endSession,
+  exchangeCalls,
+  greet,
+  isAwaited,
+  orderFor,
+  type PeerEvent,
+  reset,
+  type Turn,
+  tellSource,
+} from "./peer-turn.ts";
 
-/** WireGuard tries a handshake every 5 s. A greeted peer gets three tries, and one that is known to run gets two. */
-const answerMsMax = { greeted: 15_000, caller: 7_000, unreachable: 5_000 };
-/** A router's mapping is kept open for this long after traffic. It is less than WireGuard's time between handshakes. */
-const recentMs = 100_000;
-/** The keep-alive of a voter that does not answer. It is long: each packet causes 90 s of failed handshakes. */
-const retrySeconds = { usual: 300, metered: 21_600 };
 /** After so long without a link, a voter may have booted, and peers may have stopped asking for this board. */
 const linkDownMs = { voterBooted: 5_000, forgotten: 60_000 };
-const callPauseMs = 10_000;
-/** A call within this time after another one is already being answered. */
-const sameCallMs = 3_000;
 const tryPauseMs = 60_000;
 /** A direct path that has failed is tried so often even if it is not used. That takes about an hour. */
 const idleTriesMax = 7;
 const reachedLansMax = 8;
-const tellPauseMs = 30_000;
-/** When to check again after a new peer or a greeting. */
-const soonMs = 5_000;
 
 export interface QuietPathsOptions {
   readonly isMetered: boolean;
@@ -59,29 +59,13 @@ export interface QuietFindings {
   readonly againMs: number;
 }
 
-/** What has happened to a peer since the last check, other than packets. */
-type PeerEvent = PeerNote | "unreachable" | "givenUp" | "relayedUse";
-
-/** One peer during one check. */
-interface Turn {
-  readonly peer: MeshPeer;
-  readonly path: QuietPath;
-  readonly contact: PeerContact;
-  readonly held: TunnelPeer | undefined;
-  readonly seen: Observation;
-  readonly events: ReadonlySet<PeerEvent>;
-  /** Whether the peer is new, has moved, or is a voter that has returned. */
-  readonly isNew: boolean;
-  readonly nowMs: number;
-  resets: boolean;
-  greets: boolean;
-  readonly notes: Set<PeerNote>;
-}
-
 export class QuietPaths {
   readonly #isMetered: boolean;
   #isKnownToPeers: boolean;
-  #contacts = new Map<string, { readonly contact: PeerContact; readonly identity: string; isOffline: boolean }>();
+  #contacts = new Map<
+    string,
+    { readonly contact: PeerContact; readonly identity: string; readonly isOffline: boolean }
+  >();
   #events = new Map<string, Set<PeerEvent>>();
   #unreachable: ReadonlySet<string> = new Set();
   /** The latest place, which the Node may not show yet. */
@@ -144,14 +128,16 @@ export class QuietPaths {
     // If no voter answers, the board's own uplink is probably down. That says nothing about any path.
     const hasUplink = this.#isConnected && voters.some(({ contact }) => !contact.isSilent && !isAwaited(contact));
     for (const turn of turns) {
-      this.#endSession(turn);
+      endSession(turn);
       if (isBack && turn.peer.via === undefined && turn.path.shielded !== "peer") greet(turn);
       if (turn.path.isVoter) this.#watchVoter(turn, hasUplink, linkWasDownMs);
       else if (!check.isVoter) this.#watchBoard(turn, hasUplink);
       if (check.isVoter) tellSource(turn);
-      this.#exchangeCalls(turn);
+      exchangeCalls(turn);
     }
-    const orders = new Map(turns.map((turn) => [turn.peer.node, this.#orderFor(turn)]));
+    const orders = new Map(
+      turns.map((turn) => [turn.peer.node, orderFor(turn, lists(this.#place, "missedVoters", turn.peer.node))]),
+    );
     const sleeping = turns.filter(
       ({ peer, path }) => path.shielded === "self" && !orders.get(peer.node)?.keepaliveSeconds,
     );
@@ -165,7 +151,7 @@ export class QuietPaths {
       place: this.#place,
       silentVoters: voters.flatMap(({ peer, contact }) => (contact.isSilent ? peer.node : [])),
       isRelayUsed: turns.some(({ peer, seen }) => seen.isUsed && relays.has(peer.node)),
-      againMs: Math.min(...turns.map((turn) => this.#dueMs(turn))) - nowMs,
+      againMs: Math.min(...turns.map((turn) => dueMs(turn))) - nowMs,
     };
   }
 
@@ -192,33 +178,9 @@ export class QuietPaths {
       // A session from before this process goes on.
       const isNew = before === undefined ? !contact.hasSession : hasChanged;
       const [seen, events] = [contact.observe(held, nowMs), allEvents.get(node) ?? new Set<PeerEvent>()];
-      return { peer, path, contact, held, seen, events, isNew, nowMs, resets: false, greets: false, notes: new Set() };
+      const facts = { isNew, isUnreachable: this.#unreachable.has(node), isMetered: this.#isMetered, nowMs };
+      return { peer, path, contact, held, seen, events, ...facts, resets: false, greets: false, notes: new Set() };
     });
-  }
-
-  /** Whether the board keeps the path alive although it is not used. */
-  #isKeptAlive({ path }: Turn): boolean {
-    return path.isVoter && !this.#isMetered;
-  }
-
-  /** Whether the board keeps its router's mapping open for the present session. */
-  #isHeldOpen(turn: Turn): boolean {
-    return turn.path.shielded === "self" && turn.contact.hasSession && !this.#isKeptAlive(turn);
-  }
-
-  /**
-   * Resets a peer whose session is over. Packets to it then wait for a handshake, instead of getting lost at its router.
-   * The peer can also return with an earlier clock, and WireGuard stops repeating a handshake that nobody needs.
-   */
-  #endSession(turn: Turn): void {
-    const { contact, seen, events, nowMs } = turn;
-    const hangsUp = this.#isHeldOpen(turn) && contact.unusedForMs(nowMs) >= recentMs;
-    if (hangsUp) turn.notes.add("hangUp");
-    const hasEnded = contact.hasSessionEnded(nowMs);
-    const isGivenUp = events.has("givenUp") && contact.hasSession;
-    if (hangsUp || hasEnded || isGivenUp || events.has("hangUp") || (seen.isOverdue && !contact.hasSession))
-      reset(turn);
-    if (hasEnded && this.#isKeptAlive(turn)) greet(turn);
   }
 
   #watchVoter(turn: Turn, hasUplink: boolean, linkWasDownMs: number | undefined): void {
@@ -253,76 +215,4 @@ export class QuietPaths {
     contact.tries.record(nowMs);
     greet(turn);
   }
-
-  #exchangeCalls(turn: Turn): void {
-    const { peer, contact, held, seen, events, nowMs } = turn;
-    if (events.has("call") && nowMs - contact.calledMs >= sameCallMs) {
-      contact.calledMs = nowMs;
-      // The caller may have lost the session that this board still has.
-      reset(turn);
-      greet(turn);
-      contact.expectAnswer(nowMs + answerMsMax.caller, true);
-    }
-    const isUnreachable = this.#unreachable.has(peer.node) && peer.via === undefined;
-    if (!isUnreachable) contact.calls.clear();
-    const isDue = isUnreachable && contact.calls.isDue(callPauseMs, nowMs);
-    if (isDue) contact.calls.record(nowMs);
-    if (isDue || (seen.hasSent && isDoorbell(held?.endpoint))) turn.notes.add("call");
-  }
-
-  #orderFor(turn: Turn): PeerOrder {
-    const { peer, path, contact, resets, greets } = turn;
-    return {
-      resets,
-      greets,
-      keepaliveSeconds: this.#keepaliveSeconds(turn),
-      ringsDoorbell: path.shielded === "peer" && !contact.hasSession,
-      isLost: contact.isSilent || (peer.via !== undefined && !contact.hasSession),
-    };
-  }
-
-  #keepaliveSeconds(turn: Turn): number {
-    const { peer, path, contact } = turn;
-    if (!path.isVoter) return this.#isHeldOpen(turn) ? defaultKeepaliveSeconds : 0;
-    const isMissed = lists(this.#place, "missedVoters", peer.node);
-    if (!this.#isMetered)
-      return isMissed || (contact.isSilent && path.isOffline) ? retrySeconds.usual : defaultKeepaliveSeconds;
-    if (isMissed || contact.isSilent) return retrySeconds.metered;
-    return this.#isHeldOpen(turn) ? defaultKeepaliveSeconds : 0;
-  }
-
-  #dueMs(turn: Turn): number {
-    const { contact, isNew, greets, notes, nowMs } = turn;
-    const untilMs = contact.awaitedUntilMs;
-    const isSoon = isNew || greets || notes.has("call") || untilMs !== undefined;
-    return Math.min(
-      untilMs ?? Number.POSITIVE_INFINITY,
-      isSoon ? nowMs + soonMs : Number.POSITIVE_INFINITY,
-      this.#isHeldOpen(turn) ? nowMs + recentMs - contact.unusedForMs(nowMs) : Number.POSITIVE_INFINITY,
-    );
-  }
-}
-
-function isAwaited(contact: PeerContact): boolean {
-  return contact.awaitedUntilMs !== undefined;
-}
-
-function reset(turn: Turn): void {
-  turn.resets = true;
-  turn.contact.reset();
-}
-
-/** Sends the peer an empty packet. Only a handshake gets an answer. */
-function greet(turn: Turn): void {
-  turn.greets = true;
-  if (!turn.contact.hasSession) turn.contact.expectAnswer(turn.nowMs + answerMsMax.greeted);
-}
-
-/** As a voter, tells a board whether its packets come from its own address, if its Node says otherwise. */
-function tellSource({ peer, path, contact, held, notes, nowMs }: Turn): void {
-  if (path.isNeighbour || !contact.hasSession || nowMs - contact.toldMs < tellPauseMs) return;
-  const isSeen = held?.endpoint === peer.endpoint;
-  if (isSeen === path.isSeen) return;
-  contact.toldMs = nowMs;
-  notes.add(isSeen ? "seen" : "unseen");
 }
