@@ -23,7 +23,7 @@ describe("bramble mesh status", () => {
       [
         "NODE   PATH           ENDPOINT             HANDSHAKE   RECEIVED   SENT",
         "gate   direct         192.168.1.11:51820   55s ago     9300       1024",
-        "shed   through gate                        never       0          148",
+        "shed   through gate                        idle        0          148",
         "",
       ].join("\n"),
     );
