@@ -38,7 +38,7 @@ async function askFor(address: string): Promise<void> {
 }
 
 /** Finds the default router within a LAN. `routes` is the text of `/proc/net/route`, whose addresses are little-endian. */
-export function findGateway(routes: string, lan: Prefix): string | undefined {
+function findGateway(routes: string, lan: Prefix): string | undefined {
   return routes
     .split("\n")
     .map((line) => line.split(/\s+/))
@@ -48,7 +48,7 @@ export function findGateway(routes: string, lan: Prefix): string | undefined {
 }
 
 /** `table` is the text of `/proc/net/arp`. */
-export function findHardwareAddress(table: string, address: string): string | undefined {
+function findHardwareAddress(table: string, address: string): string | undefined {
   const rows = table.split("\n").map((line) => line.split(/\s+/));
   return rows.find(([ip, , flags]) => ip === address && flags !== "0x0")?.[3];
 }
