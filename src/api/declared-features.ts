@@ -46,7 +46,9 @@ export const firstReleases = {
   SourceVariables: "0.8.0",
   VolumeFiles: "0.8.0",
   QuietTunnels: "0.9.0",
+  ClaimOperations: "0.9.0",
   KeptApplicationData: "0.9.0",
+  NamedAnswers: "0.9.0",
 } as const;
 
 export type FeatureName = keyof typeof firstReleases;
@@ -73,4 +75,9 @@ export function programLacks({ version, features }: ReportedProgram, feature: Fe
 
 export function lacksFeature(node: Node, feature: FeatureName): boolean {
   return programLacks(programOf(node), feature);
+}
+
+/** Unlike `!lacksFeature`, false for a board that has declared nothing. Ask this before waiting for its answer. */
+export function declaresFeature({ status }: Node, feature: FeatureName): boolean {
+  return status.declaredFeatures?.includes(feature) === true;
 }

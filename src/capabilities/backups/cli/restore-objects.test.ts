@@ -1,4 +1,4 @@
-/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays the leader. */
+/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays a leader of 0.8.0. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
@@ -85,7 +85,10 @@ beforeEach(async () => {
   list = { backups };
   api = await TestApi.open();
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
-  await send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
+  await send("PATCH", "/api/v1/nodes/b1/status", {
+    status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo },
+  });
   const spec = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups" };
   await send("POST", "/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
   const accessModes = ["ReadWriteOnce"];
@@ -261,7 +264,7 @@ it.each(["--only", "--backup 0000000b"])("restores one claim with %s, and warns 
 
 it("keeps the pods waiting while only a part of their data is back", async () => {
   const { code, err } = await restore("", ["files"]);
-  expect(err).toContain("the pods wait until all of their data is back");
+  expect(err).toContain("wait until all of their data is back");
   expect([code, await copying("files")]).toEqual([1, "restoring from backup nightly/0000000a"]);
 });
 
@@ -304,7 +307,7 @@ it("keeps a group held if the results of its claims cannot be read", async () =>
   const { code, err } = await restoreWithLostAnswers(
     async ({ method }) => method === "GET" && (await copying("files"))?.startsWith("restoring") === true,
   );
-  expect(err).toContain("the pods wait until all of their data is back");
+  expect(err).toContain("wait until all of their data is back");
   const waiting = "restoring from backup nightly/0000000a";
   expect([code, await copying("db"), await copying("files")]).toEqual([1, waiting, waiting]);
 });
@@ -322,7 +325,7 @@ describe("a group with a path", () => {
     const { code, err } = await restoreWithLostAnswers(
       async ({ path }) => path === schedulePath && (await readOrder()) !== undefined,
     );
-    expect(err).toMatch(/the pods wait, because.*it is unknown whether \/srv\/app is restored: no answer/s);
+    expect(err).toMatch(/The pods wait until.*it is unknown whether \/srv\/app is restored: no answer/s);
     expect([code, await copying("db")]).toEqual([1, "preparing a restore from backup nightly/0000000a"]);
   });
 

@@ -14,6 +14,7 @@ import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
+import { restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type Backup,
   type BackupOwner,
@@ -39,7 +40,7 @@ import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { isSelectedForBackup } from "../contract/claim-backup.ts";
 import { findOlderBackup } from "../contract/older-backups.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
-import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
+import { readRestoreRequest } from "../contract/restoring.ts";
 import {
   describeClaimOrPath,
   type Entries,

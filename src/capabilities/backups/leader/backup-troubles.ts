@@ -12,7 +12,7 @@ import {
   olderBackupsCondition,
   readableCondition,
 } from "../contract/backup-schedule.ts";
-import { findSearchCondition, hasSearchReason } from "../contract/data-search.ts";
+import { findSearchCondition, hasLateBoards, hasSearchReason } from "../contract/data-search.ts";
 import { findUnfinishedRestore } from "../contract/restoring.ts";
 import { claimsFailedReason, isFailure } from "./plan.ts";
 
@@ -91,7 +91,7 @@ function isAskingPerson(claim: PersistentVolumeClaim): boolean {
 }
 
 export function findSearchProblem(claim: PersistentVolumeClaim): Trouble | undefined {
-  if (!isAskingPerson(claim)) return undefined;
+  if (!isAskingPerson(claim) && !hasLateBoards(claim)) return undefined;
   const { namespace = "", name } = claim.metadata;
   return {
     severity: "critical",

@@ -6,6 +6,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
 import { SimulatedBoards } from "../../../../../test/support/capabilities/backups/leader/simulated-boards.ts";
+import { ownFeatures } from "../../../../api/declared-features.ts";
 import type { Position } from "../../../../api/kinds/data-position.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
@@ -18,6 +19,7 @@ import { seededRandom } from "../../../../lib/random.ts";
 import type { Mutation } from "../../../../store/types.ts";
 import { copyPlanOrder, createInitialPlan } from "../../../volumes/contract/copy-plan.ts";
 import { beginChosenBranch, beginLineage, formatPosition, stepPosition } from "../../../volumes/contract/position.ts";
+import { findSearchOrder } from "../../../volumes/contract/search-order.ts";
 import { claimsController } from "../../../volumes/leader/claims/claims-reconcile.ts";
 import { buildStateTags, parseBackups } from "../../contract/backup-catalogue.ts";
 import { backupScheduling, findSearchCondition } from "../../contract/data-search.ts";
@@ -181,6 +183,18 @@ describe("a claim whose board counts as lost", () => {
     expect([await readOutcome(), restoreJobs()]).toEqual([{ board: "b3", directory: "5747a1", isHeld: false }, []]);
   });
 
+  it("waits for a slow board until that answers this search, and says so", async () => {
+    await restoreBackup([]);
+    await connect("b3", { search: "1" });
+    await send("PATCH", "/api/v1/nodes/b3/status", { status: { declaredFeatures: ownFeatures } });
+    await pass(600_000);
+    expect(await readOutcome()).toMatchObject({ isHeld: true, reason: "WaitingForBoards" });
+    expect(findSearchProblem(await readClaim())?.advice).toContain("b3 is connected, but has not reported its data");
+    await connect("b3", { ...stray(written), search: findSearchOrder([await readClaim()]) });
+    await pass();
+    expect([await readOutcome(), restoreJobs()]).toEqual([{ board: "b3", directory: "5747a1", isHeld: false }, []]);
+  });
+
   it("gets its backup after a minute, with its position, if boards have only older data", async () => {
     await restoreBackup([]);
     await connect("b4", stray(earlier));
@@ -269,6 +283,17 @@ describe("a claim whose board counts as lost", () => {
     await place("new");
     await pass();
     expect(restoreJobs()).toMatchObject([{ node: "new", job: { keepsNewer: false } }]);
+  });
+
+  it("keeps its question open while a person's restore has the hold, which that gives back if it fails", async () => {
+    await restoreBackup([], null);
+    await connect("b3", stray(written));
+    await pass(60_000);
+    const annotations = { "bramble.io/copying": "restoring from a file" };
+    const hold = { id: "1", text: "restoring from a file", claims: ["db"] };
+    await send("PATCH", `${claimsPath}/db`, { metadata: { annotations }, spec: { hold } });
+    await pass(60_000);
+    expect(findSearchCondition(await readClaim())?.reason).toBe("NewestUnknown");
   });
 
   it("asks about a volume whose position was damaged, and still does after that is adopted elsewhere", async () => {

@@ -4,13 +4,19 @@ import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
 import type { MeasuredClaim } from "../../../../telemetry/attention/plan.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { formatCommandToUse, isDataBehind, listDataInstances } from "../../contract/data-instances.ts";
 import { comparePositions } from "../../contract/position.ts";
 import { findStrayDirectories } from "../../contract/stray-directories.ts";
-import { asideOfAnnotation, dataMissingCondition, splitCondition } from "../../contract/volume-names.ts";
+import {
+  asideOfAnnotation,
+  dataMissingCondition,
+  haltedCondition,
+  splitCondition,
+} from "../../contract/volume-names.ts";
 import { directoryTitle, type LooseDirectory, volumeReportOf } from "../../contract/volume-report.ts";
 
 export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | undefined {
@@ -35,6 +41,16 @@ export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | 
 interface Fleet {
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
+}
+
+/** Adds the way to go on without an offline board, if that has data and the fleet has another board. */
+export function adviseOnLostBoard(offline: Trouble | undefined, board: string, fleet: Fleet): Trouble | undefined {
+  const isOnBoard = ({ metadata, status }: PersistentVolume) =>
+    metadata.labels?.[boardLabel] === board && status.phase === "Bound";
+  if (offline === undefined || fleet.nodes.length < 2 || !fleet.volumes.some(isOnBoard)) return undefined;
+  const command = `bramble volume promote --board ${board}`;
+  const advice = `${offline.advice} If it is lost, \`${command}\` shows how its applications can go on elsewhere.`;
+  return { ...offline, advice, command };
 }
 
 /**
@@ -95,6 +111,14 @@ export function findSplitClaimTrouble({ metadata, status }: PersistentVolumeClai
   if (advice === undefined) return undefined;
   const title = `The claim ${namespace}/${name} has data on several boards`;
   return { severity: "warning", title, advice, namespace, kind: "PersistentVolumeClaim", name, since };
+}
+
+export function findHaltedOperationTrouble({ metadata, status }: PersistentVolumeClaim): Trouble | undefined {
+  const { namespace = "", name } = metadata;
+  const { message: advice, lastTransitionTime: since } = findCondition(status.conditions, haltedCondition) ?? {};
+  if (advice === undefined) return undefined;
+  const title = `The restore of the claim ${namespace}/${name} has halted, and its pods wait`;
+  return { severity: "critical", title, advice, namespace, kind: "PersistentVolumeClaim", name, since };
 }
 
 const fullShare = 0.9;
