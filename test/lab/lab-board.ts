@@ -26,9 +26,10 @@ import { makeLibrary } from "./lab-libraries.ts";
 import { boardCgroup, boardNamespace, boardPaths, namespacePath } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
 import { programsOf } from "./lab-systems.ts";
-import { layCable, removeCable, setPort } from "./lan.ts";
+import { layCable, portOf, removeCable, setPort } from "./lan.ts";
 import { shapeLink } from "./link-shape.ts";
 import { endProcesses, initOf } from "./namespace-processes.ts";
+import { introduceOwnRegistry } from "./own-registry.ts";
 import { otherProgram, otherProgramCommand } from "./used-board.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -55,10 +56,11 @@ export async function powerOn(lab: LabRecord, board: LabBoard): Promise<void> {
   for (const directory of [paths.engineData, paths.bramble, paths.logs]) mkdirSync(directory, { recursive: true });
   const { plugged, shape } = readLinkRecord(lab.name, board.name);
   await layCable(lab, board);
-  if (shape !== undefined) await shapeLink(lab, board, shape);
+  if (shape !== undefined) await shapeLink(portOf(lab, board), shape);
   if (plugged) await setPort(lab, board, "up");
   if (lab.isUsed) new BoardClock(lab.name, board.name).start(await makeLibrary("board-clock"));
   await startInit(lab, board);
+  await introduceOwnRegistry(lab, runOn(lab, board));
   if (lab.like !== undefined) await startLikeness(lab, board, lab.like);
   if (lab.isUsed) await startService(lab, board, otherProgram.name, otherProgramCommand);
   if (board.voterOnly) chownSync(paths.bramble, nobody, nobody);

@@ -9,6 +9,7 @@ import { insertCard, stallCard } from "./board-likeness.ts";
 import { checkControllers } from "./board-limits.ts";
 import type { ModelName } from "./board-models.ts";
 import { brambleProcess } from "./bramble-process.ts";
+import { keepLogs } from "./kept-logs.ts";
 import { kubectlOf } from "./kubectl.ts";
 import { cutPower, dockerOf, hasPower, installBuild, powerOn, runOn } from "./lab-board.ts";
 import { makeBuild, ownBuild } from "./lab-builds.ts";
@@ -17,7 +18,7 @@ import { chooseEngines } from "./lab-engines.ts";
 import { startFleet } from "./lab-fleet.ts";
 import { loadImage } from "./lab-images.ts";
 import { makeLibrary } from "./lab-libraries.ts";
-import { boardAddress, checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
+import { checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
 import { installPackage, type LabPackage } from "./lab-package.ts";
 import {
   boardNamed,
@@ -26,12 +27,25 @@ import {
   type LinkShape,
   readLabRecord,
   readLinkRecord,
+  siteNamed,
   writeLabRecord,
   writeLinkRecord,
 } from "./lab-record.ts";
+import {
+  changePublicAddress,
+  laySites,
+  placeBoard,
+  setUplink,
+  sitesMax,
+  type UplinkSettings,
+  uplinkOf,
+} from "./lab-sites.ts";
+import { checkNeighbourTable, forEachBoard } from "./lab-size.ts";
 import { chooseSystems, fetchSystem, mixedSystems } from "./lab-systems.ts";
-import { healLan, layLan, partitionLan, setPort } from "./lan.ts";
+import { healLan, layLan, partitionLan, portOf, setPort } from "./lan.ts";
 import { shapeLink, straightenLink } from "./link-shape.ts";
+import { startOwnRegistry } from "./own-registry.ts";
+import { countBytes, type PortBytes, readBytes } from "./port-bytes.ts";
 import { labOwners, removeAbandonedLabs, removeLab } from "./remove-lab.ts";
 import { runOtherContainer, writeOtherImage } from "./used-board.ts";
 
@@ -42,8 +56,14 @@ export interface LabRequest {
   readonly voters: number;
   /** The last of the voters only votes, like a NAS. */
   readonly voterOnly?: boolean;
+  /** The boards that do not vote are dealt out to so many sites, `s1` and on, each behind a NAT router. */
+  readonly sites?: number | undefined;
+  /** How the uplinks of all sites begin. */
+  readonly uplinks?: UplinkSettings;
   /** Without, boards are engines on a LAN. */
   readonly bramble: boolean;
+  /** The lab runs an empty registry, `registry.lab`, which all boards know and trust. */
+  readonly ownRegistry?: boolean;
   /** The caller adds a registry, from which a Swarm on these engines pulls. */
   readonly hasRegistry?: boolean;
   /** Instead of used boards: nothing else runs on them, Docker makes no bridge and no rules, and the clock is the machine's. */
@@ -95,6 +115,12 @@ export interface Lab {
   partition(...groups: readonly (readonly string[])[]): Promise<void>;
   heal(): Promise<void>;
   shape(board: string, shape: LinkShape | "off"): Promise<void>;
+  /** Changes a site's uplink and router. What is not named stays. */
+  uplink(site: string, settings: UplinkSettings): Promise<void>;
+  /** Gives a site's router another public address, which it returns. The router forgets all mappings. */
+  changeAddress(site: string): Promise<string>;
+  /** The IP bytes that a board, or a site through its uplink, has sent and received since the lab's start. */
+  bytes(boardOrSite: string): Promise<PortBytes>;
   down(): Promise<void>;
 }
 
@@ -102,10 +128,10 @@ const boardsMax = 200;
 
 /**
  * Starts a lab and waits until all its boards are Ready. Throws `UsageError` for a lab that is up, or was left half
- * made; on any other failure the lab stays, with its logs, until `down`.
+ * made; on any other failure the lab stays until `down`, and a copy of its logs for longer.
  */
 export async function upLab(request: LabRequest): Promise<Lab> {
-  const { name, boards, voters, bramble, initOptions = [], runOptions = {}, say } = request;
+  const { name, boards, voters, bramble, runOptions = {}, say } = request;
   checkRequest(request);
   const names = Array.from({ length: boards }, (_, index) => `b${index + 1}`);
   const systems = chooseSystems(names, request.systems ?? mixedSystems(boards));
@@ -122,8 +148,9 @@ export async function upLab(request: LabRequest): Promise<Lab> {
   }
   if (request.outlivesProcess !== true) labOwners.claim(name);
   // First of all, so that `down` finds a lab that is interrupted from here on.
-  writeLabRecord({ name, subnet: 0, bramble, isUsed, boards: [] });
+  writeLabRecord({ name, subnet: 0, bramble, isUsed, sites: [], boards: [] });
   const subnet = await layLan(name);
+  const sites = Array.from({ length: request.sites ?? 0 }, (_, index) => `s${index + 1}`);
   const record: LabRecord = {
     name,
     subnet,
@@ -131,36 +158,55 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     hasRegistry: request.hasRegistry,
     isUsed,
     like: request.like,
+    sites,
     boards: [...systems].map(([board, system], index) => ({
       name: board,
       system,
       engine: engines.get(board) ?? "docker",
       number: index + 1,
-      address: boardAddress(subnet, index + 1),
+      ...placeBoard({ subnet, sites, voters }, index),
       voter: index < voters,
       voterOnly: request.voterOnly === true && index === voters - 1,
       runOptions: [...(runOptions[board] ?? [])],
     })),
   };
   writeLabRecord(record);
-  for (const board of record.boards) {
+  try {
+    await layNetwork(record, request);
+    await startBoards(record, request, builds);
+  } catch (error) {
+    keepLogs(name);
+    throw error;
+  }
+  return labOf(record);
+}
+
+async function layNetwork(record: LabRecord, request: LabRequest): Promise<void> {
+  await laySites(record, request.uplinks ?? {});
+  const uplinks = record.sites.map((site) => uplinkOf(record, site));
+  await countBytes([...record.boards.map((board) => portOf(record, board)), ...uplinks]);
+  if (request.ownRegistry === true) await startOwnRegistry(record);
+}
+
+async function startBoards(record: LabRecord, request: LabRequest, builds: ReadonlyMap<string, string>): Promise<void> {
+  const { name, boards } = record;
+  for (const board of boards) {
     if (record.like !== undefined || request.hasCards === true) await insertCard(name, board.name);
     if (request.package === undefined) installBuild(record, board, builds.get(board.name) ?? ownBuild);
     else installPackage(name, board.name, request.package);
   }
-  await Promise.all(record.boards.map((board) => powerOn(record, board)));
-  say(`${boards} boards have power`);
+  await forEachBoard(boards, (board) => powerOn(record, board));
+  request.say(`${boards.length} boards have power`);
   await loadImage(record, "hello");
-  if (isUsed) await runOtherContainers(record);
-  if (bramble) await startFleet(record, initOptions, say);
-  return labOf(record);
+  if (record.isUsed) await runOtherContainers(record);
+  if (record.bramble) await startFleet(record, request.initOptions ?? [], request.say);
 }
 
 async function runOtherContainers(record: LabRecord): Promise<void> {
   const archive = join(labDirectory(record.name), "other-image.tar");
   await writeOtherImage(archive);
   const boards = record.boards.filter(({ engine, voterOnly }) => engine === "docker" && !voterOnly);
-  await Promise.all(boards.map((board) => runOtherContainer(dockerOf(record, board), archive)));
+  await forEachBoard(boards, (board) => runOtherContainer(dockerOf(record, board), archive));
 }
 
 /** Throws `UsageError` for an unknown board or commit. */
@@ -178,7 +224,7 @@ async function makeBuilds(
   return builds;
 }
 
-function checkRequest({ name, boards, voters, voterOnly, like }: LabRequest): void {
+function checkRequest({ name, boards, voters, voterOnly, like, sites = 0 }: LabRequest): void {
   checkLabName(name);
   if (process.getuid?.() !== 0) throw new UsageError("A lab needs root for its namespaces: run it with sudo");
   if (!Number.isInteger(boards) || boards < 1 || boards > boardsMax) {
@@ -188,6 +234,9 @@ function checkRequest({ name, boards, voters, voterOnly, like }: LabRequest): vo
     throw new UsageError("--voters must be 1, 3 or 5, and no more than there are boards");
   }
   if (voterOnly === true && voters === 1) throw new UsageError("--voter-only needs 3 or 5 voters");
+  if (!Number.isInteger(sites) || sites < 0 || sites > Math.min(sitesMax, boards - voters))
+    throw new UsageError(`--sites must be at most ${sitesMax}, and each site needs a board that does not vote`);
+  checkNeighbourTable(boards, Math.max(sites, 1));
   if (like !== undefined) checkControllers();
 }
 
@@ -250,9 +299,12 @@ function labOf(record: LabRecord): Lab {
       const board = named(name);
       remember(board, { shape: shape === "off" ? undefined : shape });
       if (!hasPower(record, board)) return;
-      if (shape === "off") await straightenLink(record, board);
-      else await shapeLink(record, board, shape);
+      if (shape === "off") await straightenLink(portOf(record, board));
+      else await shapeLink(portOf(record, board), shape);
     },
+    uplink: (site, settings) => setUplink(record, siteNamed(record, site), settings),
+    changeAddress: (site) => changePublicAddress(record, siteNamed(record, site)),
+    bytes: (name) => readBytes(record.sites.includes(name) ? uplinkOf(record, name) : portOf(record, named(name))),
     down: () => removeLab(record.name),
   };
 }

@@ -79,7 +79,7 @@ dashboard:
 network:
   - src/{network,platform/host/network,platform/nftables}/**
   - src/daemon/**/{earlier-clock,from-outside,moving,relayed-paths}.*
-  - test/lab/{hotspot-and-proxy,network-policies,service-traffic,taken-ports}.*
+  - test/lab/{hotspot-and-proxy,network-policies,quiet-tunnels,service-traffic,taken-ports}.*
 
 # The whole.
 manual:
@@ -87,9 +87,11 @@ manual:
   - test/dashboard/manual.*
 ten-years:
   - test/lab/ten-years.*
+large-fleet:
+  - test/lab/large-fleet.*
 slow-boards:
   - test/lab/slow-boards.*
 tools:
   - scripts/**
   - test/{architecture,runs,support}/**
-  - test/lab/{dev,lab,used-boards}.*
+  - test/lab/{dev,lab,routers,used-boards}.*

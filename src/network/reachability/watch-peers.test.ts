@@ -19,6 +19,8 @@ class Neighbours {
   readonly asked: string[] = [];
   readonly seen: string[] = [];
   readonly givenUp: string[] = [];
+  /** The boards whose packets `far` relays. */
+  readonly behindFar: string[] = [];
   looks = 0;
   /** How long it takes to read the counters, and to answer. */
   countMs = 0;
@@ -27,12 +29,11 @@ class Neighbours {
   isLossy = false;
   readonly #stopping = new AbortController();
   #packets = 0;
-  readonly #counts = new Map(
-    ["near", "far"].map((node) => [node, { node, hasEndpoint: true, sentBytes: 0, receivedBytes: 0 }]),
-  );
+  readonly #counts: Map<string, { node: string; hasEndpoint: boolean; sentBytes: number; receivedBytes: number }>;
   readonly #watching: Promise<void>;
 
-  constructor() {
+  constructor(nodes = ["near", "far"]) {
+    this.#counts = new Map(nodes.map((node) => [node, { node, hasEndpoint: true, sentBytes: 0, receivedBytes: 0 }]));
     this.#watching = runPart(
       peersPart({
         packetsSent: () => this.#packets,
@@ -41,6 +42,7 @@ class Neighbours {
           if (this.countMs > 0) await delay(this.clock, this.countMs);
           return Array.from(this.#counts.values(), (count) => ({ ...count }));
         },
+        relayedBy: (node) => (node === "far" ? this.behindFar : []),
         answers: async (node) => {
           this.asked.push(node);
           if (this.mute.has(node) || (this.isLossy && this.asked.length % 3 !== 0)) return false;
@@ -101,7 +103,18 @@ describe("a board's neighbours", () => {
     await neighbours.pass(3_000, () => ["near", "far"].forEach((node) => void neighbours.send(node)));
     for (const node of ["near", "far"]) neighbours.mute.add(node);
     await neighbours.pass(6_000, () => neighbours.refuse());
-    expect(neighbours.seen).toEqual(["near,far"]);
+    expect(neighbours.seen.at(-1)).toBe("near,far");
+    await neighbours.stop();
+  });
+
+  it("are not all asked because packets wait for the handshake of a dead one", async () => {
+    const neighbours = new Neighbours(["near", "far", "idle"]);
+    await neighbours.pass(3_000, () => neighbours.send("near"));
+    neighbours.mute.add("far");
+    neighbours.send("far", false);
+    await neighbours.pass(20_000, () => neighbours.refuse());
+    expect(neighbours.seen).toEqual(["far"]);
+    expect(neighbours.asked).not.toContain("idle");
     await neighbours.stop();
   });
 
@@ -128,6 +141,17 @@ describe("a board's neighbours", () => {
     neighbours.alive.delete("far");
     await neighbours.pass(3_500, traffic);
     expect(neighbours.seen).toEqual(["far"]);
+    await neighbours.stop();
+  });
+
+  it("are found just as soon if they died before the first packet, and so are the boards behind them", async () => {
+    const neighbours = new Neighbours();
+    neighbours.behindFar.push("beyond");
+    neighbours.alive.delete("far");
+    await neighbours.pass(60_000);
+    await neighbours.pass(2_500, () => neighbours.send("far"));
+    expect(neighbours.seen).toEqual(["far,beyond"]);
+    expect(new Set(neighbours.asked)).toEqual(new Set(["far"]));
     await neighbours.stop();
   });
 
