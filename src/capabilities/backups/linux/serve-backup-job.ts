@@ -16,6 +16,7 @@ import {
   encodeJobLine,
   type JobOutcome,
   type JobResult,
+  type Meet,
   readJobLine,
 } from "../contract/backup-jobs.ts";
 import { restorePaths, saveGroup } from "./backup-groups.ts";
@@ -27,7 +28,7 @@ import { Restic, removeScratchDirectories } from "./restic/restic.ts";
 import { serveRepository } from "./restic/serve-repository.ts";
 import { SharedCache } from "./restic/shared-cache.ts";
 
-interface BackupBoard {
+export interface BackupBoard {
   readonly node: string;
   readonly volumes: VolumeAccess;
   readonly dataDirectory: string;
@@ -64,7 +65,7 @@ export async function openBackupJobs(
 }
 
 /** Reads a job from the stream, runs it and sends its outcome. Resolves when the job is over. */
-async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
+export async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
   const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
   using served = new DisposableStack();
   const outcome = await executeJob(board, job, { stream, served, signal }).then(
@@ -79,6 +80,14 @@ async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: Abo
   stream.finish(1);
   if (job.type === "serve" && !signal.aborted)
     await new Promise((resolve) => signal.addEventListener("abort", resolve));
+}
+
+function meetThrough(stream: JobStream): Meet {
+  const answers = stream.read(2)[Symbol.asyncIterator]();
+  return async () => {
+    await stream.write(2, Uint8Array.of(1));
+    if ((await answers.next()).done === true) throw new Error("the leader has ended the job");
+  };
 }
 
 async function executeJob(
@@ -112,7 +121,7 @@ async function executeJob(
     case "saveClaim":
       return await saveClaim(restic, job, board.volumes);
     case "saveGroup":
-      return await saveGroup(restic, job, board.volumes);
+      return await saveGroup(restic, job, board.volumes, job.isJoint === true ? meetThrough(stream) : undefined);
     case "restorePaths":
       return await restorePaths(restic, job, board.volumes, signal);
     case "restoreClaim":
