@@ -15,7 +15,7 @@ interface Change {
   /** Undefined if the entry is new. */
   readonly before: { readonly audience: Audience } | undefined;
   /** The addresses whose endpoints have changed; undefined if no patch can tell the change. */
-  readonly addresses: Iterable<string> | undefined;
+  readonly addresses: readonly string[] | ReadonlySet<string> | undefined;
 }
 
 /** All changes of one entry within some time, and the number of the last. */

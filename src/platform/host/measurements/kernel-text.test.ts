@@ -28,6 +28,7 @@ it("wg show dump", () => {
       keepaliveSeconds: 25,
       handshakeSeconds: 1763719345,
       receivedBytes: 4244,
+      sentBytes: 4040,
     },
     {
       publicKey: "cGVlcjM=",
@@ -36,6 +37,7 @@ it("wg show dump", () => {
       keepaliveSeconds: undefined,
       handshakeSeconds: undefined,
       receivedBytes: 0,
+      sentBytes: 0,
     },
   ]);
   expect(parseTraffic(dump)).toEqual([
