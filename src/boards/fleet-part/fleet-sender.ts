@@ -77,11 +77,16 @@ export class FleetSender {
 
   answer(board: string, question: FleetQuestion): void {
     const { stream } = this.#options;
-    const sent = this.#followers.get(board)?.sent;
-    if (question.type === "compare") this.startSession(board, question.held);
+    if (question.type === "compare") {
+      this.startSession(board, question.held);
+      return;
+    }
     // Ignores a request from another voter's epoch: the board has sent a new `hello` since then.
-    else if (sent !== undefined && question.epoch === stream.epoch)
-      this.#send(board, [stream.rangesMessage(question.ranges, sent.view)]);
+    if (question.epoch !== stream.epoch) return;
+    // The ranges show the present state. Changes are computed from what was sent, so that must be the same.
+    this.#flush([board], { isMeteredDue: true });
+    const sent = this.#followers.get(board)?.sent;
+    if (sent !== undefined) this.#send(board, [stream.rangesMessage(question.ranges, sent.view)]);
   }
 
   endSession(board: string): void {

@@ -44,6 +44,23 @@ async function connectBoard(first: SliceObject, options = {}) {
   return { wires, voter, board };
 }
 
+it("a board loses an entry that it got by a comparison, and that ended before its change was sent", async () => {
+  const wires = new FleetWires();
+  const [voter, board] = [wires.voter("e1"), wires.board("b1")];
+  const names = Array.from({ length: 500 }, (_, at) => `p${at}`);
+  voter.put(...names.map((name) => peer(name)));
+  wires.loses = (message) => {
+    if (message.type === "ranges" && !("objects" in message)) voter.put(peer("brief"));
+    return false;
+  };
+  board.connect(voter);
+  await wires.pass(0);
+  expect(board.held.has(sliceKey(peer("brief")))).toBe(true);
+  voter.remove(sliceKey(peer("brief")));
+  await wires.pass(3_000);
+  expect(board.held.has(sliceKey(peer("brief")))).toBe(false);
+});
+
 describe("a large EndpointSlice", () => {
   const oneEnding = slice([...allReady(99), [99, "ending"]]);
 
