@@ -118,7 +118,8 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const nodesWithKey = source.nodeInformer.cache.indexBy(wireGuardKeysOf).get;
   const turns = new Turns(clock);
   const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, hooks });
-  const passNote = passTunnelNotes(links, options.notes);
+  const isBoard = (name: string) => source.nodeInformer.cache.get(name) !== undefined;
+  const passNote = passTunnelNotes({ links, voters: options.notes, isBoard, clock });
 
   links.onMessage((board, kind, payload) => {
     if (signal.aborted) return;
