@@ -334,8 +334,9 @@ export class BoardMesh {
     this.#podCidr = podCidr;
     if (ofTunnel.status === "rejected") throw this.#tunnelFailure(mesh, ofTunnel.reason);
     this.#mtus = ofTunnel.value.mtus;
-    this.#peersByKey = new Map(mesh.peers.map((peer) => [peer.publicKey, peer]));
-    await this.#ports.peerRecord.write(mesh.peers);
+    const peers = this.#keeper?.routedPeers(mesh) ?? mesh.peers;
+    this.#peersByKey = new Map(peers.map((peer) => [peer.publicKey, peer]));
+    await this.#ports.peerRecord.write(peers);
     const areAllHeard = await this.#checkPaths(mesh, nodes, ofTunnel.value.peers);
     await this.#resetSilentPeers(ofTunnel.value.peers);
     const isKeySettled = await this.#rotateKey(nodes);

@@ -5,8 +5,8 @@ import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { PartContext } from "../../lib/parts/part-loop.ts";
 import type { QuietPathPorts, TunnelPeer } from "../ports.ts";
-import type { Mesh } from "../render/mesh.ts";
-import type { PeerOrders } from "../render/peer-changes.ts";
+import type { Mesh, MeshPeer } from "../render/mesh.ts";
+import { type PeerOrders, withBypasses } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";
 import { type QuietFindings, QuietPaths, type QuietPathsOptions } from "./quiet-paths.ts";
 
@@ -72,6 +72,10 @@ export class PathKeeper {
     const silent = this.#findings?.silentVoters ?? [];
     const works = peers.filter(({ quiet }) => quiet?.isVoter && quiet.isDirect && !quiet.isOffline);
     return works.flatMap(({ node }) => (silent.includes(node) ? [] : node));
+  }
+
+  routedPeers({ peers }: Mesh): readonly MeshPeer[] {
+    return withBypasses(peers, this.#findings?.orders);
   }
 
   /** The present keep-alive of a quiet peer. */

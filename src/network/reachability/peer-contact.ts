@@ -14,6 +14,10 @@ export class PeerContact {
   /** The calls of this board since the peer became unreachable, and the tries of a direct path beside a relay. */
   readonly calls = new Attempts();
   readonly tries = new Attempts();
+  /** The tries of a direct path since this board lost its link, and its relay too. */
+  readonly bypasses = new Attempts();
+  /** When a handshake for the peer last went to the doorbell. */
+  rangMs = Number.NEGATIVE_INFINITY;
   /** When this board last told the peer where its packets come from. */
   toldMs = Number.NEGATIVE_INFINITY;
   #counters: Pick<TunnelPeer, "handshakeSeconds" | "receivedBytes" | "sentBytes">;

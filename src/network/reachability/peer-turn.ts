@@ -14,6 +14,9 @@ const retrySeconds = { usual: 300, metered: 21_600 };
 const callPauseMs = 10_000;
 /** A call within this time after another one is already being answered. */
 const sameCallMs = 3_000;
+/** If a call brings no session, WireGuard's next handshake, after 5 s, goes to the peer's own endpoint. */
+const knockAfterMs = { from: 3_000, to: 8_000 };
+export const tryPauseMs = 60_000;
 const tellPauseMs = 30_000;
 /** When to check again after a new peer or a greeting. */
 const soonMs = 5_000;
@@ -34,6 +37,8 @@ export interface Turn {
   readonly isUnreachable: boolean;
   /** Whether this board's own link is metered. */
   readonly isMetered: boolean;
+  /** Whether this board has been without its link for seconds, so that no note passes and its Node cannot change. */
+  readonly isCutOff: boolean;
   readonly nowMs: number;
   resets: boolean;
   greets: boolean;
@@ -41,8 +46,19 @@ export interface Turn {
 }
 
 /** Whether the board keeps the path alive although it is not used. */
-function isKeptAlive({ path, isMetered }: Turn): boolean {
-  return path.isVoter && !isMetered;
+function isKeptAlive({ path, isMetered, isCutOff }: Turn): boolean {
+  return !isMetered && (path.isVoter || (isCutOff && path.shielded === "self"));
+}
+
+/** Whether packets go directly although the Nodes name a relay. The peer has the same session, and does the same. */
+function bypassesRelay({ peer, path, contact, isCutOff }: Turn): boolean {
+  return isCutOff && peer.via !== undefined && !path.isVoter && contact.hasSession;
+}
+
+function ringsDoorbell({ path, contact, isCutOff, nowMs }: Turn): boolean {
+  const rangAgoMs = nowMs - contact.rangMs;
+  const knocks = rangAgoMs >= knockAfterMs.from && rangAgoMs < knockAfterMs.to;
+  return path.shielded === "peer" && !contact.hasSession && !isCutOff && !knocks;
 }
 
 /** Whether the board keeps its router's mapping open for the present session. */
@@ -77,24 +93,39 @@ export function exchangeCalls(turn: Turn): void {
   if (!isUnreachable) contact.calls.clear();
   const isDue = isUnreachable && contact.calls.isDue(callPauseMs, nowMs);
   if (isDue) contact.calls.record(nowMs);
-  if (isDue || (seen.hasSent && isDoorbell(held?.endpoint))) turn.notes.add("call");
+  const hasRung = seen.hasSent && isDoorbell(held?.endpoint);
+  if (seen.isHeard) contact.rangMs = Number.NEGATIVE_INFINITY;
+  if (hasRung && nowMs - contact.rangMs >= knockAfterMs.to) contact.rangMs = nowMs;
+  if (isDue || hasRung) turn.notes.add("call");
+}
+
+/** While the board is cut off, tries the direct path to a peer whose relay is gone too, and leaves it when the relay is heard. */
+export function bypassRelay(turn: Turn, isRelayHeard: boolean): void {
+  const { peer, contact, isCutOff, isMetered, isUnreachable, nowMs } = turn;
+  if (!isCutOff || isRelayHeard) contact.bypasses.clear();
+  if (isRelayHeard && bypassesRelay(turn)) reset(turn);
+  const isNeeded = isCutOff && !isRelayHeard && isUnreachable && peer.via !== undefined && !contact.hasSession;
+  if (!isNeeded || isMetered || !contact.bypasses.isDue(tryPauseMs, nowMs)) return;
+  contact.bypasses.record(nowMs);
+  greet(turn);
 }
 
 /** `isMissed` says whether the peer is a voter that this board's place lists as missed. */
 export function orderFor(turn: Turn, isMissed: boolean): PeerOrder {
-  const { peer, path, contact, resets, greets } = turn;
+  const { peer, contact, resets, greets } = turn;
   return {
     resets,
     greets,
     keepaliveSeconds: keepaliveSeconds(turn, isMissed),
-    ringsDoorbell: path.shielded === "peer" && !contact.hasSession,
+    ringsDoorbell: ringsDoorbell(turn),
+    bypassesRelay: bypassesRelay(turn),
     isLost: contact.isSilent || (peer.via !== undefined && !contact.hasSession),
   };
 }
 
 function keepaliveSeconds(turn: Turn, isMissed: boolean): number {
   const { path, contact } = turn;
-  if (!path.isVoter) return isHeldOpen(turn) ? defaultKeepaliveSeconds : 0;
+  if (!path.isVoter) return isKeptAlive(turn) || isHeldOpen(turn) || bypassesRelay(turn) ? defaultKeepaliveSeconds : 0;
   if (!turn.isMetered)
     return isMissed || (contact.isSilent && path.isOffline) ? retrySeconds.usual : defaultKeepaliveSeconds;
   if (isMissed || contact.isSilent) return retrySeconds.metered;
@@ -104,8 +135,12 @@ function keepaliveSeconds(turn: Turn, isMissed: boolean): number {
 export function dueMs(turn: Turn): number {
   const { contact, isNew, greets, notes, nowMs } = turn;
   const untilMs = contact.awaitedUntilMs;
-  const isSoon = isNew || greets || notes.has("call") || untilMs !== undefined;
+  // Nothing but the counters tells of a peer that bypasses the relay.
+  const mayBypass = turn.isCutOff && turn.peer.via !== undefined;
+  const isSoon = isNew || greets || mayBypass || notes.has("call") || untilMs !== undefined;
+  const knockMs = [knockAfterMs.from, knockAfterMs.to].map((ms) => contact.rangMs + ms).find((ms) => ms > nowMs);
   return Math.min(
+    (contact.hasSession ? undefined : knockMs) ?? Number.POSITIVE_INFINITY,
     untilMs ?? Number.POSITIVE_INFINITY,
     isSoon ? nowMs + soonMs : Number.POSITIVE_INFINITY,
     isHeldOpen(turn) ? nowMs + recentMs - contact.unusedForMs(nowMs) : Number.POSITIVE_INFINITY,

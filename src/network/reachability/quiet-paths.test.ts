@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "../../../test/support/network/simulated-mesh.ts";
 import { judgeRelays } from "./judge-relays.ts";
+import { QuietPaths } from "./quiet-paths.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -145,6 +146,59 @@ describe("a direct path", () => {
     fleet.pass(5 * minuteMs);
     expect(fleet.relayOf(caller, apart)).toBeUndefined();
   });
+});
+
+describe("two LANs of a site without a label, whose uplink is cut,", () => {
+  function startSite() {
+    const fleet = new SimulatedMesh([{}, { router: 1 }, { router: 1, lan: 1 }], 1);
+    const [one, other] = [fleet.board(1), fleet.board(2)];
+    return { fleet, one, other, site: [one, other] };
+  }
+
+  it("reach each other from both sides if only one has found the direct path", () => {
+    const { fleet, one, other, site } = startSite();
+    one.paths.setRelayedUse([other.name]);
+    fleet.pass(hourMs);
+    expect(fleet.relayOf(one, other)).toBeUndefined();
+    fleet.setUplink(site, false);
+    fleet.pass(10_000);
+    expect(fleet.deliver(other, one)).toBe(true);
+  });
+
+  it.each([false, true])("do without their relay until it returns (after a boot: %s)", (hasBooted) => {
+    const { fleet, one, other, site } = startSite();
+    if (hasBooted) for (const board of site) fleet.setPower(board, true);
+    fleet.setUplink(site, false);
+    one.paths.setUnreachable(new Set(["b000", other.name]));
+    fleet.pass(20_000);
+    expect([fleet.deliver(one, other), fleet.deliver(other, one)]).toEqual([true, true]);
+    one.paths.setUnreachable(new Set());
+    fleet.pass(hourMs);
+    expect([fleet.deliver(other, one), fleet.deliver(one, other)]).toEqual([true, true]);
+    // The other board's link takes longer to return than its tunnel.
+    fleet.blocked.clear();
+    fleet.setUplink([one], true);
+    fleet.pass(40_000);
+    expect(listFailedPairs(fleet)).toEqual([]);
+  });
+});
+
+it("a voter behind NAT reaches a public board, whose own handshakes do not arrive", () => {
+  const fleet = new SimulatedMesh([{ router: 1 }, {}], 1);
+  const [voter, board] = [fleet.board(0), fleet.board(1)];
+  fleet.deliver(voter, board);
+  fleet.pass(10_000);
+  expect([fleet.deliver(voter, board), fleet.deliver(board, voter)]).toEqual([true, true]);
+});
+
+it("a board's place forgets a board that has left the fleet", () => {
+  const paths = new QuietPaths({ isMetered: false, isReturning: true });
+  const fleet = startFleet(5, 0);
+  const { lan } = fleet.board(3);
+  const published = { ...lan, relayed: ["b004", "gone"], missedVoters: ["gone"], seenBy: ["gone"] };
+  const { peers } = fleet.meshOf(fleet.board(3));
+  const { place } = paths.check({ peers, tunnelPeers: [], published, lan, isVoter: false, nowMs: 0 });
+  expect(place).toEqual({ ...lan, relayed: ["b004"] });
 });
 
 it("a board that reaches no relay says so, and the others do not", () => {

@@ -10,6 +10,7 @@ import type { PeerOrder } from "../render/peer-changes.ts";
 import { PeerContact } from "./peer-contact.ts";
 import {
   answerMsMax,
+  bypassRelay,
   dueMs,
   endSession,
   exchangeCalls,
@@ -20,11 +21,13 @@ import {
   reset,
   type Turn,
   tellSource,
+  tryPauseMs,
 } from "./peer-turn.ts";
 
 /** After so long without a link, a voter may have booted, and peers may have stopped asking for this board. */
 const linkDownMs = { voterBooted: 5_000, forgotten: 60_000 };
-const tryPauseMs = 60_000;
+/** A link that only changes its voter is back sooner than this. */
+const cutOffMs = 5_000;
 /** A direct path that has failed is tried so often even if it is not used. That takes about an hour. */
 const idleTriesMax = 7;
 const reachedLansMax = 8;
@@ -74,6 +77,8 @@ export class QuietPaths {
   #linkLostMs: number | undefined;
   /** For how long the link was down, if it has returned since the last check. */
   #linkWasDownMs: number | undefined;
+  /** When the board counts as cut off; infinite while it has its link. */
+  #cutOffAtMs = Number.POSITIVE_INFINITY;
   /** The keys of the peers whose sessions need a keep-alive as soon as they begin. */
   #sleeping: ReadonlySet<string> = new Set();
 
@@ -105,9 +110,11 @@ export class QuietPaths {
   }
 
   setConnected(isConnected: boolean, nowMs: number): void {
+    this.#cutOffAtMs = isConnected ? Number.POSITIVE_INFINITY : Math.min(this.#cutOffAtMs, nowMs + cutOffMs);
+    if (isConnected === this.#isConnected) return;
     this.#isConnected = isConnected;
     if (isConnected) this.#linkWasDownMs = nowMs - (this.#linkLostMs ?? nowMs);
-    this.#linkLostMs = isConnected ? undefined : (this.#linkLostMs ?? nowMs);
+    this.#linkLostMs = isConnected ? undefined : nowMs;
   }
 
   /** Whether these counters show a session that needs a keep-alive. */
@@ -120,6 +127,7 @@ export class QuietPaths {
     // What seemed missing just before the link was lost is not published.
     this.#place = movePlace(this.#isConnected && this.#contacts.size > 0 ? this.#place : published, lan);
     const turns = this.#beginTurns(check);
+    this.#forgetFormerBoards(check.peers);
     const linkWasDownMs = this.#linkWasDownMs;
     this.#linkWasDownMs = undefined;
     const isBack = (tunnelPeers.length === 0 && this.#isKnownToPeers) || (linkWasDownMs ?? 0) >= linkDownMs.forgotten;
@@ -127,8 +135,12 @@ export class QuietPaths {
     const voters = turns.filter(({ path }) => path.isVoter);
     // If no voter answers, the board's own uplink is probably down. That says nothing about any path.
     const hasUplink = this.#isConnected && voters.some(({ contact }) => !contact.isSilent && !isAwaited(contact));
+    const heardVoters = new Set<string | undefined>(
+      voters.flatMap(({ peer, seen }) => (seen.isHeard ? peer.node : [])),
+    );
     for (const turn of turns) {
       endSession(turn);
+      if (!turn.path.isVoter) bypassRelay(turn, heardVoters.has(turn.peer.via));
       if (isBack && turn.peer.via === undefined && turn.path.shielded !== "peer") greet(turn);
       if (turn.path.isVoter) this.#watchVoter(turn, hasUplink, linkWasDownMs);
       else if (!check.isVoter) this.#watchBoard(turn, hasUplink);
@@ -151,7 +163,7 @@ export class QuietPaths {
       place: this.#place,
       silentVoters: voters.flatMap(({ peer, contact }) => (contact.isSilent ? peer.node : [])),
       isRelayUsed: turns.some(({ peer, seen }) => seen.isUsed && relays.has(peer.node)),
-      againMs: Math.min(...turns.map((turn) => dueMs(turn))) - nowMs,
+      againMs: Math.min(...turns.map((turn) => dueMs(turn)), ...[this.#cutOffAtMs].filter((ms) => ms > nowMs)) - nowMs,
     };
   }
 
@@ -161,6 +173,14 @@ export class QuietPaths {
 
   #list(list: PlaceList, name: string, isListed: boolean): void {
     this.#place = withListed(this.#place, list, name, isListed);
+  }
+
+  #forgetFormerBoards(peers: readonly MeshPeer[]): void {
+    for (const list of ["missedVoters", "seenBy", "relayed"] as const) {
+      for (const name of this.#place[list] ?? []) {
+        if (!peers.some(({ node }) => node === name)) this.#list(list, name, false);
+      }
+    }
   }
 
   #beginTurns({ peers, tunnelPeers, nowMs }: QuietCheck): Turn[] {
@@ -178,7 +198,8 @@ export class QuietPaths {
       // A session from before this process goes on.
       const isNew = before === undefined ? !contact.hasSession : hasChanged;
       const [seen, events] = [contact.observe(held, nowMs), allEvents.get(node) ?? new Set<PeerEvent>()];
-      const facts = { isNew, isUnreachable: this.#unreachable.has(node), isMetered: this.#isMetered, nowMs };
+      const isUnreachable = this.#unreachable.has(node);
+      const facts = { isNew, isUnreachable, isMetered: this.#isMetered, isCutOff: nowMs >= this.#cutOffAtMs, nowMs };
       return { peer, path, contact, held, seen, events, ...facts, resets: false, greets: false, notes: new Set() };
     });
   }
@@ -204,7 +225,8 @@ export class QuietPaths {
       contact.tries.record(nowMs);
     }
     if (seen.isHeard) this.#list("relayed", peer.node, false);
-    if (peer.via === undefined) return;
+    // Without its link the board could not publish what it finds.
+    if (peer.via === undefined || !this.#isConnected) return;
     const hasSpace = (this.#place.reachedLans?.length ?? 0) < reachedLansMax;
     const isReached = seen.isHeard && contact.tries.count > 0 && held?.endpoint === peer.endpoint;
     if (isReached && hasSpace && path.newLan !== undefined) this.#list("reachedLans", path.newLan, true);

@@ -76,6 +76,12 @@ it("routers tell two sites with the same addresses apart, and so do labels", () 
   expect(relayOf(node(1, behind("a"), "barn"), node(2, behind("a"), "mill"))).toBe("b0");
 });
 
+it("labels tell two sites apart also if the voter stands at one of them", () => {
+  const nodes = [node(0, behind("a"), "barn"), node(1, behind("a"), "barn"), node(2, behind("a"), "mill")];
+  expect(findPeer(1, 2, nodes, newVoter)?.via).toBe("b0");
+  expect(findPeer(0, 2, nodes, newVoter)?.quiet?.shielded).toBe("peer");
+});
+
 it.each([
   ["the peer has no place", {}, newVoter],
   ["its place is damaged", { [placeAnnotation]: "{" }, newVoter],

@@ -81,9 +81,7 @@ function reachesVoter(one: PathEnd, other: PathEnd): boolean {
 
 /** Whether a packet arrives at `to` after any time of silence. */
 function canSendFirst(from: PathEnd, to: PathEnd, voters: readonly PathEnd[]): boolean {
-  // Routers may have the same hardware address. A person's labels know better.
-  const areAtTwoSites = from.site !== undefined && to.site !== undefined && from.site !== to.site;
-  if (to.isVoter || (areNeighbours(from, to) && !areAtTwoSites)) return true;
+  if (to.isVoter || areNeighbours(from, to)) return true;
   if (to.place !== undefined && lists(from.place, "reachedLans", nameLan(to.place, to.site))) return true;
   return voters.some((voter) => isInNetworkOf(from, voter) && isInNetworkOf(to, voter));
 }
@@ -96,5 +94,7 @@ function isInNetworkOf(board: PathEnd, voter: PathEnd): boolean {
 function areNeighbours(one: PathEnd, other: PathEnd): boolean {
   // Modems of one make give each board the same address, and have the same hardware address.
   if (one.place === undefined || other.place === undefined || one.endpoint === other.endpoint) return false;
-  return isSameLan(one.place, other.place) || (one.site !== undefined && one.site === other.site);
+  // Routers may have the same hardware address too. A person's labels know better.
+  if (one.site !== undefined && other.site !== undefined) return one.site === other.site;
+  return isSameLan(one.place, other.place);
 }

@@ -17,6 +17,8 @@ export interface PeerOrder {
   readonly greets: boolean;
   /** Whether its endpoint is the doorbell, because it must be called before it can be reached. */
   readonly ringsDoorbell: boolean;
+  /** Whether its packets go directly, although the Nodes name a relay. */
+  readonly bypassesRelay: boolean;
   /** Whether the endpoint on its Node is better than the one from which it was last heard. */
   readonly isLost: boolean;
 }
@@ -25,6 +27,17 @@ export interface PeerOrders {
   readonly byNode: ReadonlyMap<string, PeerOrder>;
   /** The doorbell's address and port, if an order needs it. */
   readonly doorbell: string | undefined;
+}
+
+/** The peers with the paths that their packets really take. */
+export function withBypasses(
+  peers: readonly MeshPeer[],
+  orders: PeerOrders["byNode"] | undefined,
+): readonly MeshPeer[] {
+  return peers.map((peer) => {
+    const { via: _, ...direct } = peer;
+    return orders?.get(peer.node)?.bypassesRelay ? direct : peer;
+  });
 }
 
 export function isDoorbell(endpoint: string | undefined): boolean {
@@ -53,7 +66,7 @@ export function renderPeerChanges(
   memory: PeerMemory,
 ): string[] {
   const held = new Map(actual.map((peer) => [peer.publicKey, peer]));
-  const desired = nodes.map((peer) => withCurrentKey(peer, held));
+  const desired = withBypasses(nodes, memory.orders?.byNode).map((peer) => withCurrentKey(peer, held));
   const wanted = new Set(desired.flatMap(({ publicKey, nextKey = "" }) => [publicKey, nextKey]));
   // A relayed peer may have no prefix. It stays a peer, so that its handshakes show when the direct path works.
   const routed = Map.groupBy(desired, ({ node, via }) => via ?? node);
@@ -97,7 +110,7 @@ function keptAliveOrder({ node, via }: MeshPeer, memory: PeerMemory): PeerOrder 
   const { keepaliveSeconds: usual = defaultKeepaliveSeconds } = memory;
   const isLost = memory.isLost(node);
   const keepaliveSeconds = via !== undefined && isLost ? Math.max(usual, relayedKeepaliveSeconds) : usual;
-  return { keepaliveSeconds, resets: false, greets: false, ringsDoorbell: false, isLost };
+  return { keepaliveSeconds, resets: false, greets: false, ringsDoorbell: false, bypassesRelay: false, isLost };
 }
 
 function chooseEndpoint(

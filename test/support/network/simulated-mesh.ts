@@ -116,6 +116,16 @@ export class SimulatedMesh {
     this.#changeFleet();
   }
 
+  /** Cuts the uplink between these boards and all others, or restores it. */
+  setUplink(site: readonly SimulatedBoard[], works: boolean): void {
+    for (const board of site) {
+      const pairs = this.boards.filter((other) => !site.includes(other)).map(({ name }) => `${board.name} ${name}`);
+      for (const pair of pairs) this.blocked[works ? "delete" : "add"](pair);
+      board.paths.setConnected(works, this.#nowMs);
+      board.dueMs = 0;
+    }
+  }
+
   pass(ms: number): void {
     for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; this.#nowMs += stepMs) {
       this.#checkDueBoards();
@@ -180,7 +190,7 @@ export class SimulatedMesh {
     const orders = { byNode: findings.orders, doorbell: `${doorbellAddress}:1` };
     this.#apply(board, renderPeerChanges(tunnelPeers, peers, { declared: new Map(), isLost: () => false, orders }));
     for (const [note, to] of findings.notes) this.#passNote(board, note, to);
-    if (placeReport.text(findings.place) === placeReport.text(published)) return;
+    if (!board.paths.isConnected || placeReport.text(findings.place) === placeReport.text(published)) return;
     const { metadata, spec } = this.#nodes.get(board.name) ?? { metadata: { name: "" } };
     const annotations = { ...metadata.annotations, ...placeReport.entry(findings.place) };
     this.#nodes.set(board.name, { metadata: { ...metadata, annotations }, spec });
@@ -194,8 +204,9 @@ export class SimulatedMesh {
   }
 
   #passNote(from: SimulatedBoard, note: PeerNote, to: readonly string[]): void {
+    if (!from.paths.isConnected) return;
     from.packets += 1;
-    for (const board of this.boards.filter(({ name, isOn }) => isOn && to.includes(name))) {
+    for (const board of this.boards.filter(({ name, isOn, paths }) => isOn && paths.isConnected && to.includes(name))) {
       board.packets += 1;
       board.paths.hear(from.name, note);
       board.dueMs = 0;

@@ -35,7 +35,7 @@ export function quietPathPorts({ board, desired, link }: Context): QuietPathPort
 /** Passes notes and the state of the link to the network, and gives the Node its first place. The mesh keeps that up to date. */
 export async function joinQuietPaths(context: Context, network: BoardNetwork, ports: QuietPathPorts): Promise<void> {
   const { node, desired, reporter, link, isConnected } = context;
-  isConnected.subscribe((connected) => network.setConnected(connected));
+  isConnected.follow((connected) => network.setConnected(connected));
   link.onMessage((kind, payload) => {
     const received = kind === "tunnel" ? jsonAs(receivedNoteSchema, payload) : undefined;
     if (received !== undefined) network.hear(received.from, received.note);
