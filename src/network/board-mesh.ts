@@ -29,7 +29,7 @@ import { PathWatch } from "./reachability/path-watch.ts";
 import type { QuietPathsOptions } from "./reachability/quiet-paths.ts";
 import { reconcileBridge, reconcileRoutingRules, reconcileTunnel } from "./reconcile-mesh.ts";
 import { type Mesh, type MeshNode, type MeshPeer, type MeshVoter, meshFingerprint, planMesh } from "./render/mesh.ts";
-import { renderKeepalives, renderPeerResets } from "./render/peer-changes.ts";
+import { isDoorbell, renderKeepalives, renderPeerResets } from "./render/peer-changes.ts";
 import { readPathReport, writePathReport } from "./render/relays.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./render/rule-table.ts";
 
@@ -110,6 +110,7 @@ export class BoardMesh {
   #lightChecksLeft = 0;
   /** Whether packets wait for the next check. */
   #isUrgent = false;
+  #isFullCheckPutOff = false;
   /** The board's own addresses, as of the last full check. */
   #addresses: readonly InterfaceAddress[] = [];
   /** Whether the tunnel had too few peers when its counters were last read. */
@@ -270,7 +271,22 @@ export class BoardMesh {
 
   async stop(): Promise<void> {
     await this.#loop.stop();
+    await this.#leaveDoorbell().catch((error: unknown) => {
+      this.#ports.log.warn("cannot give idle peers their own endpoints back", { cause: messageOf(error) });
+    });
     this.#keeper?.stop();
+  }
+
+  /** Nobody answers the doorbell from now on, but a peer's own endpoint may work. */
+  async #leaveDoorbell(): Promise<void> {
+    const peers = this.#peersByKey;
+    if (!peers.values().some(({ quiet }) => quiet?.shielded === "peer")) return;
+    const { tunnel } = this.#ports;
+    const args = ((await tunnel.peers()) ?? []).flatMap(({ publicKey, endpoint }) => {
+      const declared = peers.get(publicKey)?.endpoint;
+      return isDoorbell(endpoint) && declared !== undefined ? ["peer", publicKey, "endpoint", declared] : [];
+    });
+    if (args.length > 0) await tunnel.set(args);
   }
 
   /** Checks the tunnel before anything else. */
@@ -349,10 +365,11 @@ export class BoardMesh {
 
   /** Returns whether this check covers the bridge and the rules. If it is urgent, the next one does that. */
   #beginCheck(damage: string | undefined): boolean {
-    const isUrgent = this.#isUrgent && damage === undefined;
+    const isUrgent = this.#isUrgent && damage === undefined && !this.#isFullCheckPutOff;
     this.#isUrgent = false;
     const isFull = damage !== undefined || this.#lightChecksLeft === 0;
-    if (isUrgent && isFull) this.#loop.wake();
+    this.#isFullCheckPutOff = isUrgent && isFull;
+    if (this.#isFullCheckPutOff) this.#loop.wake();
     if (!isUrgent) this.#lightChecksLeft = (isFull ? checksPerFullCheck : this.#lightChecksLeft) - 1;
     return isFull && !isUrgent;
   }

@@ -78,7 +78,7 @@ dashboard:
   - test/lab/dashboard*
 network:
   - src/{network,platform/host/network,platform/nftables}/**
-  - src/daemon/**/{earlier-clock,from-outside,moving,relayed-paths}.*
+  - src/daemon/**/{doorbell,earlier-clock,from-outside,moving,relayed-paths}.*
   - test/lab/{hotspot-and-proxy,network-policies,quiet-tunnels,service-traffic,taken-ports}.*
 
 # The whole.
