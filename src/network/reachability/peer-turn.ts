@@ -159,6 +159,8 @@ export function reset(turn: Turn): void {
 /** Sends the peer an empty packet. Only a handshake gets an answer. */
 export function greet(turn: Turn): void {
   turn.greets = true;
+  // The note would arrive after the handshake, and end the new session at the peer.
+  turn.notes.delete("hangUp");
   if (!turn.contact.hasSession) turn.contact.expectAnswer(turn.nowMs + answerMsMax.greeted);
 }
 

@@ -165,6 +165,17 @@ describe("two LANs of a site without a label, whose uplink is cut,", () => {
     expect(fleet.deliver(other, one)).toBe(true);
   });
 
+  it("still reach each other just after its return", () => {
+    const { fleet, one, other, site } = startSite();
+    other.paths.setRelayedUse([one.name]);
+    fleet.pass(hourMs);
+    fleet.setUplink(site, false);
+    fleet.pass(5 * minuteMs);
+    fleet.setUplink(site, true);
+    fleet.pass(10_000);
+    expect([fleet.deliver(other, one), fleet.deliver(one, other)]).toEqual([true, true]);
+  });
+
   it.each([false, true])("do without their relay until it returns (after a boot: %s)", (hasBooted) => {
     const { fleet, one, other, site } = startSite();
     if (hasBooted) for (const board of site) fleet.setPower(board, true);
