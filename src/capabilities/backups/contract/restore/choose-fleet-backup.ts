@@ -5,8 +5,11 @@ import { UsageError } from "../../../../lib/errors.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
 import { type Backup, chooseBackup, containsAllClaims, ownerTag, sortKeyMs } from "../backup-catalogue.ts";
 
-/** A fleet that has made backups for this long after another's last one is its successor, and no empty stand-in. */
-const successionMs = 7 * 24 * 3_600_000;
+const dayMs = 24 * 3_600_000;
+/** Backups that end this long before those of an established fleet are its predecessor's. */
+const successionMs = 7 * dayMs;
+/** Less than the six days between the first and the last of the nightly backups that stay by default. */
+const establishedMs = 5 * dayMs;
 
 /**
  * Chooses the newest backup of the lost fleet. `backups` are sorted newest first. `standIns` has the authorities of the
@@ -18,7 +21,7 @@ export function chooseFleetBackup(backups: readonly Backup[], standIns: readonly
   const hasData = (backup: Backup) =>
     others.some((each) => ownerTag(each) === ownerTag(backup) && each.claims.some(({ files }) => files > 0));
   const useful = newest.some(hasData) ? newest.filter(hasData) : newest;
-  const left = useful.filter((one, index) => !useful.slice(0, index).some((later) => replaces(later, one)));
+  const left = useful.filter((one, index) => !useful.slice(0, index).some((later) => replaces(later, one, others)));
   if (left.length <= 1) return chooseBackup(left, undefined);
   const choices = left.map((backup) => `--backup ${backup.id} (${describeBackup(backup)})`);
   throw new UsageError(
@@ -29,13 +32,15 @@ export function chooseFleetBackup(backups: readonly Backup[], standIns: readonly
 /** Whether the fleet has made backups for so long that it is no stand-in for a lost one. */
 export function isEstablished(backups: readonly Backup[], authority: string): boolean {
   const times = backups.filter((backup) => backup.authority === authority).map(sortKeyMs);
-  return Math.max(...times) - Math.min(...times) > successionMs;
+  return Math.max(...times) - Math.min(...times) > establishedMs;
 }
 
-function replaces(later: Backup, earlier: Backup): boolean {
-  if (sortKeyMs(later) - sortKeyMs(earlier) > successionMs) return true;
+function replaces(later: Backup, earlier: Backup, all: readonly Backup[]): boolean {
+  const isLongAfter = sortKeyMs(later) - sortKeyMs(earlier) > successionMs;
+  // An empty start may come weeks after the loss.
+  if (later.authority !== earlier.authority) return isLongAfter && isEstablished(all, later.authority);
   const keys = earlier.claims.map(({ claim }) => claim);
-  return later.authority === earlier.authority && containsAllClaims(later, keys);
+  return isLongAfter || containsAllClaims(later, keys);
 }
 
 function describeBackup({ fleet, schedule, timeMs, claims }: Backup): string {
