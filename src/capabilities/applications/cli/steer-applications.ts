@@ -1,7 +1,6 @@
 /** `rollout restart`, `rollout undo`, `suspend`, `resume` and `backup now` for applications. */
 
 import { resourceOfKind } from "../../../api/api-path.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { revisionResource } from "../../../api/rules/workload-revisions.ts";
 import type { ApplicationData, NamedApplications } from "../../../cli/objects/application-words.ts";
@@ -68,8 +67,7 @@ export async function listApplicationData(named: NamedApplications): Promise<rea
   for await (const application of readNamed(named)) {
     const { namespace, name } = application;
     // A template may use a claim that was deleted, which a restore creates again.
-    const used = (await readTiesOfNamespace(named.session, namespace)).ofApplication(application);
-    const claims = used.filter((claim) => !isBoardClaim(claim));
+    const claims = (await readTiesOfNamespace(named.session, namespace)).ofApplication(application);
     found.push({ namespace, name, claims, folders: await locateDataFolders(named.session, application) });
   }
   return found;

@@ -39,6 +39,8 @@ export interface FleetFromBackup extends RestoredFleet {
   /** The lost board whose labels and folders this board gets. */
   readonly heirOf: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
+  /** A warning for each claim and path that gets an older backup than its last one. */
+  readonly newerBackups: readonly string[];
   /** True if claims wait for the reports of boards. */
   readonly isSearching: boolean;
   /** True if a later backup shows a rekey. A rekey that no backup has followed cannot be seen. */

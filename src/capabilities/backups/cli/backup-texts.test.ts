@@ -13,6 +13,7 @@ function describeRestore(fields: Partial<FleetFromBackup>, hasKeptBoards = false
     paths: [],
     folders: [],
     labels: {},
+    newerBackups: [],
     ...fields,
   };
   const circumstances = { isCordoned: false, hasKeptBoards, startLine: "" };

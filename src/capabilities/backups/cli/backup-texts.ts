@@ -7,6 +7,7 @@ import { rekeyedBoardsNotice, restoredKeysNotice } from "../../../cli/snapshot-c
 import { byteText } from "../../../lib/byte-text.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
+import { newerBackupRemedy } from "../contract/restore/newer-backup.ts";
 import { formatPathRestoreCommand } from "../contract/saved-paths.ts";
 import type { CompletedFleetRestore, FleetFromBackup, FleetReplacement, FolderOutcome } from "./backup-actions.ts";
 
@@ -82,6 +83,7 @@ export function describeRestoredFleet(
       "For about a minute after the start, no pod with a claim starts, while boards return. A claim goes on with newer data that one of them has: switch surviving boards on first.\n",
     rows.length > 0 &&
       `Without newer data, each claim gets its backup on the board of its first pod, which waits for it:\n${textTable(rows)}`,
+    ...restored.newerBackups.map((warning) => `Warning: ${warning}. ${newerBackupRemedy}.\n`),
     copied.length > 0 &&
       `These claims have a copy on a board that is kept. If it is newer than the backup, they wait for \`bramble volume promote\`: ${copied.join(", ")}.\n`,
     byHand.length > 0 &&

@@ -1,8 +1,11 @@
 /** `bramble backup restore app/NAME`: restores all claims and folders of an application from one backup. */
+import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { formatTime } from "../../../api/meta/time.ts";
+import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { ApplicationData } from "../../../cli/objects/application-words.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { dataMissingCondition } from "../../volumes/contract/volume-names.ts";
 import {
   areSavedAtOneMoment,
   type Backup,
@@ -17,23 +20,25 @@ import {
   refuseNewBeginning,
   type ScheduleBackups,
 } from "../contract/restore/choose-restore.ts";
-import { type PreparedRestore, prepareRestore } from "../contract/restore/restore-group.ts";
+import { describeNewerBackup } from "../contract/restore/newer-backup.ts";
+import { findClaim, type PreparedRestore, prepareRestore } from "../contract/restore/restore-group.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../contract/source-entries.ts";
-import { type ClaimFlags, readScheduleBackups, refuseEarlierGroup } from "./restore-objects.ts";
+import { type ClaimFlags, readScheduleBackups, refuseEarlierGroup, warnOfNewerBackup } from "./restore-objects.ts";
 
 export async function restoreApplication(
   session: ObjectSession,
-  data: ApplicationData,
+  all: ApplicationData,
   flags: ClaimFlags,
 ): Promise<void> {
   const { io } = session;
+  const data = { ...all, claims: await listNeededClaims(session, all, flags) };
   const { name, namespace, folders } = data;
   const claims = data.claims.map((claim) => `${namespace}/${claim}`);
   if (claims.length + folders.length === 0) throw new UsageError(`${name} has no claim and no folder to restore`);
   const source = await readScheduleBackups(session, flags);
   const present = folders.flatMap(({ path, boards }) => boards.map((board) => pathKey({ board, path })));
   if (flags.backup === undefined) refuseNewBeginning(source, [...claims, ...present]);
-  const { backup, keys } = chooseWholeBackup(source, data, flags.backup);
+  const { backup, keys, history } = chooseWholeBackup(source, data, flags.backup);
   const unsaved = [
     ...claims.filter((key) => !keys.includes(key)).map(describeClaimOrPath),
     ...folders
@@ -54,6 +59,7 @@ export async function restoreApplication(
     steps.push(await prepareRestore(session, choice, { ...flags, ...(to !== undefined && { to }) }));
   }
   io.err(`Restoring ${keys.join(", ")} from the backup ${backup.id} of ${formatTime(backup.timeMs)}.\n`);
+  warnOfNewerBackup(io, describeNewerBackup(history, backup, keys));
   if (!areSavedAtOneMoment(backup, keys))
     io.err(
       `Warning: the backup ${backup.id} has not saved them at one moment, so check that their data fits together\n`,
@@ -61,6 +67,16 @@ export async function restoreApplication(
   for (const newer of steps.flatMap(({ newerData }) => newerData)) io.err(`Warning: ${newer}\n`);
   for (const step of steps) await step.run();
   io.out(`application/${name} restored\n`);
+}
+
+/** The claim that ties pods to a board has no data, and other projects may use it. It comes along only if its board is lost. */
+async function listNeededClaims(session: ObjectSession, { namespace, claims }: ApplicationData, { to }: ClaimFlags) {
+  const needed = claims.filter((name) => !isBoardClaim(name));
+  for (const name of claims.filter(isBoardClaim)) {
+    const claim = await findClaim(session, { namespace, name });
+    if (to !== undefined || isConditionTrue(claim?.status.conditions, dataMissingCondition)) needed.push(name);
+  }
+  return needed;
 }
 
 /** Chooses the backup `id`, or the newest one that has all of the application's data that the schedule has ever saved. */
@@ -78,7 +94,7 @@ function chooseWholeBackup(source: ScheduleBackups, data: ApplicationData, id: s
     throw new UsageError(`no backup up to ${newest.id} has data of ${data.name}: ${remedy}`);
   }
   const whole = history.find((each) => containsAllClaims(each, keys));
-  if (whole !== undefined && (id === undefined || whole === newest)) return { backup: whole, keys };
+  if (whole !== undefined && (id === undefined || whole === newest)) return { backup: whole, keys, history };
   const lacking = keys.filter((key) => findSavedClaim(newest, key) === undefined);
   const remedy = whole === undefined ? "" : `add --backup ${whole.id}, which has all of it, or `;
   throw new UsageError(

@@ -68,6 +68,21 @@ async function run(line: string, failing: readonly string[] = [], refusedMethod?
   return { ...said, asked };
 }
 
+async function planOnPage() {
+  const transport = api.api.asTransport(administrator);
+  const requests: RequestSession = {
+    request: async (request) => successBody(await transport.request(request)),
+    get io(): never {
+      return expect.unreachable("a plan neither waits nor prints");
+    },
+  };
+  const { body } = await api.get("/apis/bramble.io/v1/backupschedules/nightly");
+  const source = { ...list, schedule: backupScheduleResource.schema.parse(body), authority: "0f".repeat(8) };
+  const claim = { namespace: "default", name: "db" };
+  const wanted = { claim, backup: undefined, isBeside: false, only: false, to: undefined, force: true };
+  return planRestore(requests, source, wanted);
+}
+
 /** `items` are the namespace's manifests in the backup. */
 function restoreNamespace(backup: string, listed: BackupList, items: readonly object[]) {
   const bodies: Loose = { [backupListPath]: listed, [backupObjectsPath]: { metadata: {}, items } };
@@ -123,12 +138,35 @@ it("restores the claims of one pod from the newest backup that has both, and say
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
 });
 
+describe("a restore names the newer backup that it passes over for an older one with the whole group", () => {
+  const passed = /the backup 0000000b of .* has newer data of default\/db, but not all that belongs with it/;
+
+  it("of a claim", async () => {
+    expect((await restore("")).err).toMatch(passed);
+    for (const flags of ["--only", "--backup 0000000a"]) expect((await restore(flags)).err).not.toMatch(passed);
+  });
+
+  it("of a namespace", async () => {
+    const groups = [names.map((name) => `default/${name}`)];
+    const items = [{ apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } }];
+    const { apiVersion, kind, spec } = (await api.get(`${claimsPath}/db`)).body;
+    const claim = { apiVersion, kind, metadata: { name: "db", namespace: "default" }, spec };
+    const listed = { backups: ownBackups.map((backup) => ({ ...backup, groups })) };
+    expect((await restoreNamespace("0000000b", listed, [...items, claim])).err).toMatch(passed);
+  });
+
+  it("in the dashboard", async () => {
+    expect((await planOnPage()).warnings.join()).toMatch(/backup 0000000b .* has newer data of default\/db/);
+  });
+});
+
 it("asks which data is meant if the claim began anew beside another fleet's backup, and marks the fleets", async () => {
   const claims = [{ namespace: "default", name: "files", olderBackup: "0000000f" }];
   await send("PATCH", "/apis/bramble.io/v1/backupschedules/nightly/status", { status: { claims } });
   const { err, asked } = await restore("");
   expect(err).toMatch(/default\/files began anew .* --backup 0000000f .* this fleet's with --backup 0000000a/);
   expect(asked).toEqual({});
+  await expect(planOnPage()).rejects.toMatchObject({ option: "backup", problem: expect.not.stringContaining("--") });
   expect((await run("backup restore namespace default")).err).toContain("default/files began anew");
   expect((await restore("--backup 0000000f")).asked).toEqual({ db: "0000000f", files: "0000000f" });
   expect((await run("backup list")).out).toMatch(
@@ -152,6 +190,16 @@ describe("a stopped application of two services", () => {
   it.each(["app/shop", "app shop"])("gets all its claims from one backup, as %s", async (words) => {
     const { err, code, asked } = await run(`backup restore ${words}`);
     expect([code, asked], err).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+    expect(err).toMatch(/the backup 0000000b of .* has newer data of default\/db/);
+  });
+
+  it("takes the claim that ties it to its board along to another board, and only then", async () => {
+    const { spec } = (await api.get(`${claimsPath}/db`)).body;
+    const metadata = { name: "same-board", labels: { [composeProjectLabel]: "shop" } };
+    await send("POST", claimsPath, { metadata, spec: { ...spec, volumeName: undefined } });
+    list = { backups: [backupOf("0000000a", [...names, "same-board"])] };
+    expect((await run("backup restore app/shop")).err).not.toContain("same-board");
+    expect((await run("backup restore app/shop --to b1")).err).toMatch(/Restoring .*default\/same-board/);
   });
 
   it("is refused a backup that lacks one of them", async () => {
@@ -223,18 +271,7 @@ describe("a restore says when the trash has newer data than the backup, and not 
   });
 
   it("in the dashboard", async () => {
-    const transport = api.api.asTransport(administrator);
-    const requests: RequestSession = {
-      request: async (request) => successBody(await transport.request(request)),
-      get io(): never {
-        return expect.unreachable("a plan neither waits nor prints");
-      },
-    };
-    const { body } = await api.get("/apis/bramble.io/v1/backupschedules/nightly");
-    const source = { ...list, schedule: backupScheduleResource.schema.parse(body), authority: "0f".repeat(8) };
-    const claim = { namespace: "default", name: "db" };
-    const wanted = { claim, backup: undefined, isBeside: false, only: false, to: undefined, force: true };
-    expect((await planRestore(requests, source, wanted)).warnings).toEqual([
+    expect((await planOnPage()).warnings).toEqual([
       "The pod app belongs to no application, so it does not start again.",
       `Note that ${newer} ${command} --replace`,
       expect.stringContaining("older than the namespace default"),

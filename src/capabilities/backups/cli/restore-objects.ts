@@ -14,7 +14,12 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { valuesWarnings } from "../../rollouts/contract/annotations.ts";
 import { splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { normalizeAbsolutePath } from "../../volumes/contract/host-paths.ts";
-import { areSavedAtOneMoment, type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
+import {
+  areSavedAtOneMoment,
+  type Backup,
+  findLastGroupBackup,
+  listBackupsUpTo,
+} from "../contract/backup-catalogue.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { pathKey } from "../contract/path-key.ts";
 import {
@@ -26,6 +31,7 @@ import {
   type ScheduleBackups,
 } from "../contract/restore/choose-restore.ts";
 import { findNewerData } from "../contract/restore/find-newer-data.ts";
+import { describeNewerBackup, newerBackupRemedy } from "../contract/restore/newer-backup.ts";
 import {
   allowEarlierBackups,
   allowForeignBackup,
@@ -93,6 +99,7 @@ async function restoreGroup(
     io.err(
       `Pods use ${key} together with ${others.join(", ")}, so all are restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}. With --only, the others would stay as they are.\n`,
     );
+  warnOfNewerBackup(io, choice.newerBackup);
   if (!areSavedAtOneMoment(backup, [key, ...others]))
     io.err(
       `Warning: the backup ${backup.id} has not saved them at one moment, so check that their data fits together\n`,
@@ -146,6 +153,7 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
   // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
+  const history = listBackupsUpTo(backups, backup.id);
   for (const manifest of objects.filter(isClaimManifest)) {
     const claim = persistentVolumeClaimResource.schema.parse(manifest);
     const present = await findClaim(session, { namespace, name: claim.metadata.name });
@@ -153,6 +161,7 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
     const own = { ...request, backup: moment?.id ?? request.backup };
     const newer = await findNewerData(session, { namespace, name: claim.metadata.name }, moment);
     if (newer !== undefined) io.err(`Warning: ${newer}\n`);
+    warnOfNewerBackup(io, moment && describeNewerBackup(history, moment, [objectKey(claim)]));
     if (present === undefined) await createIfMissing(session, withRestoreRequest(manifest, own));
     if (moment === undefined) io.err(`Warning: no backup has data of the claim ${claim.metadata.name}\n`);
     else if (present === undefined) created.push(claim);
@@ -185,6 +194,10 @@ function missingNamespaceError({ id, stateTimeMs, claims }: Backup, namespace: s
   return new UsageError(
     `the backup ${id} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
   );
+}
+
+export function warnOfNewerBackup(io: ObjectSession["io"], warning: string | undefined): void {
+  if (warning !== undefined) io.err(`Warning: ${warning}. ${newerBackupRemedy}\n`);
 }
 
 function warnOfRepeatedState(io: ObjectSession["io"], { id, stateTimeMs }: Backup): void {

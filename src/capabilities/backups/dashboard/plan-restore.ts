@@ -116,11 +116,12 @@ function describePresentData({ claim, to, lostVolume }: Replacement): string {
 async function listWarnings(
   requests: RequestSession,
   { namespace }: ClaimName,
-  { key, left, formerBackup, isForeign, backup }: RestoreChoice,
+  { key, left, formerBackup, newerBackup, isForeign, backup }: RestoreChoice,
 ): Promise<string[]> {
   return [
     left.length > 0 &&
       `The same pods use ${left.join(", ")}, which is not restored, and may not fit the restored data.`,
+    newerBackup !== undefined && `Note that ${newerBackup}. To get the newer data, restore only that claim.`,
     formerBackup !== undefined &&
       `${key} once started again without its earlier data. To get that data, choose the backup ${formerBackup}.`,
     (await opensEarlierBackups(requests, namespace, backup)) &&

@@ -215,3 +215,15 @@ it("gives a board of another name the labels and the folders of the only one", (
   expect(schedule.spec.hostPaths).toEqual(["new:/srv"]);
   expect([folders, paths]).toMatchObject([[{ path: "/srv/a", root: "/srv" }], []]);
 });
+
+it("names the newer backup of a claim whose application was last saved whole long before", () => {
+  const groups = [["shop/on-lost", "shop/on-away"]];
+  const backupOf = (id: string, keys: readonly string[]) => {
+    const claims = keys.map((claim) => ({ claim, snapshot: id, files: 1, bytes: 1 }));
+    return { ...fleet.backup, id, claims, groups };
+  };
+  const backups = [backupOf("0000000a", ["shop/on-lost"]), backupOf("00000009", groups.flat())];
+  expect(planLostBoardRemoval(objects, { ...fleet, backups }).newerBackups).toEqual([
+    expect.stringMatching(/^the backup 0000000a .* has newer data of shop\/on-lost/),
+  ]);
+});

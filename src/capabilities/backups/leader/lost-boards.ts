@@ -32,7 +32,8 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { beginSearch, type FirstSearchReason } from "../contract/data-search.ts";
-import { parsePathKey } from "../contract/path-key.ts";
+import { parsePathKey, pathKey } from "../contract/path-key.ts";
+import { describeNewerBackup } from "../contract/restore/newer-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import { listSavedPaths, toStatusLists } from "../contract/source-entries.ts";
 import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
@@ -87,6 +88,8 @@ export interface FleetChanges {
   readonly folders: readonly SavedFolder[];
   /** The paths that backups have of the other lost boards, each with the newest backup up to the chosen one. */
   readonly paths: readonly (BoardPath & { readonly backup: string })[];
+  /** A warning for each claim and path that gets an older backup than its last one. */
+  readonly newerBackups: readonly string[];
   /** The claims that the state lacks, but whose data was saved after it. */
   readonly missingClaims: readonly string[];
 }
@@ -164,6 +167,10 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
       fleet,
     ),
     paths: paths.filter(({ board }) => board !== heirOf),
+    newerBackups: [...waiting.map(objectKey), ...paths.map(pathKey)].flatMap((key) => {
+      const chosen = findLastGroupBackup(fleet.backups, backup.id, key);
+      return (chosen && describeNewerBackup(listBackupsUpTo(fleet.backups, backup.id), chosen, [key])) ?? [];
+    }),
     missingClaims: listClaimsSavedAfterState(fleet.backups, backup).filter(
       (key) => parsePathKey(key) === undefined && !objects.claims.some((claim) => objectKey(claim) === key),
     ),

@@ -85,7 +85,7 @@ export async function restoreState(
     },
   });
   assert(changes !== undefined, "a restored state has been amended");
-  const { lostBoards, waiting, copied, byHand, paths, folders, heirOf, labels, isSearching } = changes;
+  const { lostBoards, waiting, copied, byHand, paths, folders, heirOf, labels, isSearching, newerBackups } = changes;
   const claims = waiting.map((claim) => ({ claim, timeMs: findLastGroupBackup(backups, backup.id, claim)?.timeMs }));
   const theft = hasStateFromBeforeTheft(backups, backup)
     ? { original: findLastBackupWithOwnState(backups, backup.id)?.id, missingClaims: changes.missingClaims }
@@ -102,6 +102,7 @@ export async function restoreState(
     heirOf,
     labels,
     isSearching,
+    newerBackups,
     isBeforeRekey,
     theft,
   };

@@ -22,10 +22,10 @@ export interface VolumeFlags {
 
 /** A refusal that the user can answer with an option. The dashboard shows `problem`, and a field for the option. */
 export class OptionNeededError extends UsageError {
-  readonly option: "force" | "to";
+  readonly option: "force" | "to" | "backup";
   readonly problem: string;
 
-  constructor(option: "force" | "to", problem: string, remedy: string) {
+  constructor(option: OptionNeededError["option"], problem: string, remedy: string) {
     super(`${problem}: ${remedy}`);
     this.option = option;
     this.problem = problem;

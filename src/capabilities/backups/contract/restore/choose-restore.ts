@@ -2,6 +2,7 @@
 import { formatTime } from "../../../../api/meta/time.ts";
 import { byteText } from "../../../../lib/byte-text.ts";
 import { UsageError } from "../../../../lib/errors.ts";
+import { OptionNeededError } from "../../../volumes/contract/claim-operations.ts";
 import {
   type Backup,
   chooseBackup,
@@ -13,6 +14,7 @@ import {
 import type { BackupSchedule } from "../backup-schedule.ts";
 import { findNamesake } from "../older-backups.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../source-entries.ts";
+import { describeNewerBackup } from "./newer-backup.ts";
 
 /** A schedule, with the backups in its repository, newest first. */
 export interface ScheduleBackups {
@@ -41,6 +43,8 @@ export interface RestoreChoice {
   readonly left: readonly string[];
   /** Another backup, with the data that the claim or path had before it started again without that data. */
   readonly formerBackup: string | undefined;
+  /** The warning that a later backup has only a part of the group. */
+  readonly newerBackup?: string | undefined;
 }
 
 /** Chooses the backup `id`, else the schedule's newest with a wanted claim, else its newest. Throws `UsageError`. */
@@ -64,14 +68,13 @@ export function chooseRestore(
   if (flags.backup === undefined) refuseNewBeginning(source, [key, ...(flags.only === true ? [] : usedWith)]);
   const { id } = chooseScheduleBackup(source, flags.backup, (each) => each === key);
   const isFixed = flags.backup !== undefined || flags.only === true;
-  const found = planGroupRestore(listBackupsUpTo(source.backups, id), key, usedWith, isFixed);
+  const history = listBackupsUpTo(source.backups, id);
+  const found = planGroupRestore(history, key, usedWith, isFixed);
   if (found === undefined) {
     const foreign = source.backups.find((each) => each.authority !== source.authority && findSavedClaim(each, key));
-    const remedy =
-      foreign === undefined
-        ? "see `bramble backup list`"
-        : `another fleet's backup has it, so add --backup ${foreign.id}`;
-    throw new UsageError(`no backup up to ${id} has ${describeClaimOrPath(key)}: ${remedy}`);
+    const problem = `no backup up to ${id} has ${describeClaimOrPath(key)}`;
+    if (foreign === undefined) throw new UsageError(`${problem}: see \`bramble backup list\``);
+    throw new OptionNeededError("backup", problem, `another fleet's backup has it, so add --backup ${foreign.id}`);
   }
   const { backup, others, lacking } = found;
   const [former] = statusEntriesByKey(source.schedule.status).get(key)?.formerBackups ?? [];
@@ -83,6 +86,7 @@ export function chooseRestore(
     others: flags.only === true ? [] : others,
     left: flags.only === true ? [...others, ...lacking] : lacking,
     formerBackup: flags.backup === undefined && former !== backup.id ? former : undefined,
+    newerBackup: describeNewerBackup(history, backup, [key, ...others]),
   };
 }
 
@@ -100,8 +104,10 @@ export function refuseNewBeginning({ schedule, backups, authority }: ScheduleBac
     };
     // The users of a namespace see no backups of other fleets.
     const ofOlder = older === undefined ? `--backup ${id} (needs an administrator)` : describe(older);
-    throw new UsageError(
-      `${describeClaimOrPath(key)} began anew in this fleet, and another fleet's backup has older data of that name: choose that with ${ofOlder}${own === undefined ? "" : `, or this fleet's with ${describe(own)}`}`,
+    throw new OptionNeededError(
+      "backup",
+      `${describeClaimOrPath(key)} began anew in this fleet, and another fleet's backup has older data of that name`,
+      `choose that with ${ofOlder}${own === undefined ? "" : `, or this fleet's with ${describe(own)}`}`,
     );
   }
 }
