@@ -3,25 +3,36 @@ import { beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
+import { type Backup, backupListPath } from "../../backups/contract/backup-catalogue.ts";
 import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
 
 const core = "/api/v1/namespaces/default";
 const volumes = "/api/v1/persistentvolumes";
 const copied = ["first", "second"];
 let api: TestApi;
+let backups: readonly Backup[];
 
 const patch = (path: string, body: object) => api.send("PATCH", path, body, "application/merge-patch+json");
 const planOn = (source: string) => copyPlanOrder.entry({ ...createInitialPlan(source), keepers: ["b1"] });
 
-async function addPod(name: string, claims: readonly string[]): Promise<void> {
+async function addPod(name: string, claims: readonly string[], path?: string): Promise<void> {
   const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name, uid: "u", controller: true };
   const used = claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
-  const spec = { nodeName: "b2", volumes: used, containers: [{ name: "a", image: "a" }] };
+  const folders = path === undefined ? [] : [{ name: "folder", hostPath: { path } }];
+  const volumeMounts = folders.map(({ name }) => ({ name, mountPath: "/data" }));
+  const spec = {
+    nodeName: "b2",
+    volumes: [...used, ...folders],
+    containers: [{ name: "a", image: "a", volumeMounts }],
+  };
   await api.send("POST", `${core}/pods`, { metadata: { name, ownerReferences: [owner] }, spec });
 }
 
 beforeEach(async () => {
   api = await TestApi.open();
+  backups = [];
+  const schedule = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups" };
+  await api.send("POST", "/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec: schedule });
   await api.send("POST", "/api/v1/nodes", {
     metadata: { name: "b1" },
     status: { conditions: [{ type: "Ready", status: "True" }] },
@@ -50,11 +61,10 @@ function promote(words: string, refused: readonly string[] = []) {
   const copies = [{ node: "b1", state: "Complete", ageMs: 90_000, isOnline: true }];
   const claims = copied.map((name) => ({ namespace: "default", name, node: "b2", offlineMs: 60_000, copies }));
   const transport = api.api.asTransport(administrator);
+  const bodies: Loose = { [overviewPath]: { applications: [], attention: [], claims }, [backupListPath]: { backups } };
   const withOverview: Loose = {
     request: (request: Loose, signal: Loose) =>
-      request.path === overviewPath
-        ? { status: 200, body: { applications: [], attention: [], claims } }
-        : transport.request(request, signal),
+      request.path in bodies ? { status: 200, body: bodies[request.path] } : transport.request(request, signal),
   };
   return brambleCommand(`volume promote ${words}`, {
     actions: { connect: async () => connectionTo(withOverview) },
@@ -90,6 +100,51 @@ it("goes on past an application that fails, and does the rest when it is run aga
   expect(again).toMatchObject({ code: 0, out: expect.stringContaining("bramble boards remove b2 --leave-claims") });
   expect(again.out).not.toContain("second");
   expect(await listPods()).toEqual(["alone"]);
+});
+
+/** `afterMs` counts from the creation of the namespace. */
+async function buildBackup(id: string, afterMs: number, keys: readonly string[]): Promise<Backup> {
+  const timeMs = Date.parse((await api.get(core)).body.metadata.creationTimestamp) + afterMs;
+  const claims = keys.map((claim) => ({ claim, snapshot: id, files: 1, bytes: 1 }));
+  return { id, timeMs, fleet: "home", authority: "0f", schedule: "nightly", claims };
+}
+
+it("gives the users of a namespace no backup of a deleted one of that name", async () => {
+  backups = [await buildBackup("0000000a", -60_000, ["default/alone"])];
+  const { out } = await promote("--board b2 --to b1");
+  expect(out).toMatch(/left as they are:\n.*default\/alone \(alone\): .*0000000a.* older than the namespace/);
+});
+
+it("takes a claim and its folder from one backup, and names a newer one that lacks the folder", async () => {
+  await addPod("writer", ["first"], "/srv/first");
+  backups = [
+    await buildBackup("0000000b", 2_000, ["default/first"]),
+    await buildBackup("0000000a", 1_000, ["default/first", "b2:/srv/first"]),
+  ];
+  const { out, err } = await promote("--board b2 --to b1");
+  expect(out).toMatch(/\(first\): on b1, from the backup 0000000a .* because the folder \/srv\/first has no copy/);
+  expect(err).toMatch(/the backup 0000000b of .* has newer data of default\/first/);
+});
+
+it("knows the folder of an application that has no pod, as after the board was removed", async () => {
+  const volumes = [
+    { name: "claim", persistentVolumeClaim: { claimName: "first" } },
+    { name: "folder", hostPath: { path: "/srv/first" } },
+  ];
+  const containers = [{ name: "a", image: "a", volumeMounts: [{ name: "folder", mountPath: "/data" }] }];
+  const template = { metadata: { labels: { app: "shop" } }, spec: { volumes, containers } };
+  await api.send("POST", "/apis/apps/v1/namespaces/default/deployments", {
+    metadata: { name: "shop" },
+    spec: { selector: { matchLabels: { app: "shop" } }, template },
+  });
+  backups = [await buildBackup("0000000a", 1_000, ["default/first", "b2:/srv/first"])];
+  expect((await promote("--board b2 --to b1")).out).toContain("default/shop (first): on b1, from the backup 0000000a");
+});
+
+it("says how an application goes on without a folder that no backup has", async () => {
+  await addPod("writer", ["first"], "/srv/first");
+  const { out } = await promote("--board b2");
+  expect(out).toMatch(/`bramble volume promote first -n default`.*no backup has first and \/srv\/first/);
 });
 
 it.each([

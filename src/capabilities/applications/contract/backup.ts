@@ -23,7 +23,7 @@ export function listDataClaims({ parts, shared }: Application): PlainObject[] {
 }
 
 /** Lists the paths of boards that the application's templates write to. */
-export function listDataFolders({ workloads }: Application): string[] {
+export function listDataFolders({ workloads }: Pick<Application, "workloads">): string[] {
   const paths = workloads
     .flatMap((workload) => findPodTemplate(workload) ?? [])
     .flatMap((template) => (template.spec.volumes ?? []).flatMap((volume) => writableHostPath(template, volume) ?? []));

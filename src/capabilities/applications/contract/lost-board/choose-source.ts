@@ -11,6 +11,8 @@ import { describeLostChanges, listCompleteCopies } from "../../../../protocol/te
 import type { ClaimOverview } from "../../../../protocol/telemetry/overview.ts";
 import { type Backup, containsAllClaims } from "../../../backups/contract/backup-catalogue.ts";
 import { parsePathKey } from "../../../backups/contract/path-key.ts";
+import { describeNewerBackup } from "../../../backups/contract/restore/newer-backup.ts";
+import { opensEarlierBackups } from "../../../backups/contract/restore/open-earlier-backups.ts";
 import { prepareRestore } from "../../../backups/contract/restore/restore-group.ts";
 import { readVolumeAndBoard } from "../../../volumes/contract/claim-operations.ts";
 import { joinClaimNames, type PlacedClaim } from "../../../volumes/contract/claim-siblings.ts";
@@ -42,10 +44,13 @@ export async function prepareFromCopies(
   { overview, to }: RecoveryContext,
 ): Promise<DataSource> {
   const { claims, folders } = application;
-  if (folders.length > 0) throw new UsageError(`the folder ${folders.join(", ")} has no copy`);
   const copiesOf = (placed: PlacedClaim) => listCompleteCopies(findOverview(overview, placed) ?? { copies: [] });
   const lacking = claims.filter((each) => copiesOf(each).length === 0);
   if (lacking.length > 0) throw new UsageError(`there is no complete copy of ${joinClaimNames(lacking)}`);
+  if (folders.length > 0)
+    throw new UsageError(
+      `the folder ${folders.join(", ")} has no copy (to use the claims' copies without it: \`bramble volume promote ${claims[0].claim.metadata.name} -n ${application.namespace}\`)`,
+    );
   const warnings: string[] = [];
   const note = (text: string) => warnings.push(text.replace(/^Warning: /, "").trimEnd());
   const quiet = { request: session.request, io: { ...session.io, out() {}, err: note } };
@@ -115,15 +120,20 @@ export async function prepareFromBackup(
   if (found === undefined)
     throw new UsageError(problems[0] ?? `no backup has ${[joinClaimNames(claims), ...folders].join(" and ")}`);
   const { backup, schedule } = found;
+  if (await opensEarlierBackups(session, namespace, backup))
+    throw new UsageError(
+      `its last whole backup, ${backup.id}, is older than the namespace, whose users would get the data of a deleted one. If they may, run \`bramble backup restore claim ${first.claim.metadata.name} -n ${namespace} --backup ${backup.id} --to BOARD\``,
+    );
   const others = new Set([...keys.slice(1), ...folders.flatMap((folder) => findFolder(backup, folder) ?? [])]);
   const choice = { key, schedule, backup, isForeign: false, others: [...others], left: [], formerBackup: undefined };
   const flags = { force: true, to: context.to ?? (await chooseBoard(session, application, context)) };
   const { newerData } = await prepareRestore(session, choice, flags);
   const ageMs = Math.max(0, session.io.nowMs() - backup.timeMs);
   const loss = describeLoss(findOverview(context.overview, first), ageMs);
+  const history = backups.map((each) => each.backup);
   return {
     text: `on ${flags.to}, from the backup ${backup.id} of ${formatTime(backup.timeMs)}${loss}`,
-    warnings: [...problems, ...newerData],
+    warnings: [...problems, ...newerData, describeNewerBackup(history, backup, [key, ...others]) ?? []].flat(),
     isSlow: true,
     // Other applications may have taken long, so this looks at the pods again.
     run: async () => (await prepareRestore(session, choice, flags)).run(),

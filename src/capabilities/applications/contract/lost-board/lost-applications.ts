@@ -4,8 +4,10 @@ import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { findPodTemplate } from "../../../../api/rules/applications/object-uses.ts";
 import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
 import { readClaimTies } from "../../../../api/rules/applications/read-claim-ties.ts";
+import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { list, type RequestSession } from "../../../../api/typed-requests.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
@@ -13,6 +15,7 @@ import { isTemporaryClaim } from "../../../backups/contract/claim-backup.ts";
 import type { PlacedClaim } from "../../../volumes/contract/claim-siblings.ts";
 import { writableHostPaths } from "../../../volumes/contract/host-paths.ts";
 import { dataMissingCondition } from "../../../volumes/contract/volume-names.ts";
+import { listDataFolders } from "../backup.ts";
 
 /** An application with data on the board. Applications that share a claim count as one. */
 export interface LostApplication {
@@ -49,6 +52,11 @@ function boardOf({ metadata }: PersistentVolume): string | undefined {
   return metadata.labels?.[boardLabel];
 }
 
+function usesAnyClaim(workload: PlainObject, names: readonly string[]): boolean {
+  const { volumes = [] } = findPodTemplate(workload)?.spec ?? {};
+  return volumes.some(({ persistentVolumeClaim }) => names.includes(persistentVolumeClaim?.claimName ?? ""));
+}
+
 async function findInNamespace(
   session: RequestSession,
   namespace: string,
@@ -73,14 +81,17 @@ async function findInNamespace(
     const names = ties.ofOneMoment(nameOf(first));
     const users = applications.filter((each) => ties.ofApplication(each).some((name) => names.includes(name)));
     const own = pods.filter((pod) => claimsOfPod(pod).some(({ name }) => names.includes(name)));
-    const folders = own.flatMap(writableHostPaths).filter(({ board }) => board === first.board);
+    const mounted = own.flatMap(writableHostPaths).filter(({ board }) => board === first.board);
+    // A stopped application has no pods, nor has a board that was removed.
+    const lostNames = [first, ...rest].map(({ claim }) => claim.metadata.name);
+    const workloads = users.flatMap((each) => each.workloads).filter((each) => usesAnyClaim(each, lostNames));
     const title = users.map(({ name }) => `${namespace}/${name}`).join(" and ");
     const lost: LostApplication = {
       namespace,
       title: title || `the claim ${namespace}/${first.claim.metadata.name}`,
       claims: [first, ...rest],
       others: group.filter((each) => !isLost(each)),
-      folders: [...new Set(folders.map(({ path }) => path))],
+      folders: [...new Set([...mounted.map(({ path }) => path), ...listDataFolders({ workloads })])],
       pods: own,
       listNeighbours: (claim) => ties.onOneBoard(nameOf(claim)),
     };
