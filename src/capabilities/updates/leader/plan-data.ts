@@ -114,9 +114,11 @@ function findObstacle(snapshot: DataSnapshot, owner: string): Wait | undefined {
   if (offlineWriter !== undefined) return { waits: `its pod cannot be ended while ${offlineWriter} is offline` };
   const ofApplication = withoutData ? undefined : findObstacleInApplication(snapshot);
   if (ofApplication !== undefined) return ofApplication;
-  for (const { claim, board, isOnline, isBoardTooOld, order } of volumes) {
+  for (const { claim, board, isOwn, isOnline, isBoardTooOld, order } of volumes) {
     const failure = `the data of the claim ${claim} cannot be kept`;
-    if (!isOnline) return { waits: `${failure} while ${board} is offline` };
+    const whileOffline = `${failure} while ${board} is offline`;
+    // The board of another service may never return. It has its own alert, so this has no `command`.
+    if (!isOnline) return { waits: isOwn ? whileOffline : withWayOut(whileOffline, snapshot).waits };
     if (isBoardTooOld) return withWayOut(`${failure}, because ${board} needs ${release}. Upgrade that board`, snapshot);
     if (order !== undefined && order.owner !== owner)
       return { waits: `the claim ${claim} is being kept for the update of ${order.owner.replace(".", "/")}` };

@@ -45,8 +45,11 @@ export function planKeeping(snapshot: TogetherSnapshot, owner: string): Keeping 
     const report = volume.reports.find((each) => each.update === update && each.round === present.round);
     return { ...volume, state: report?.state, problem: report?.problem };
   });
-  if (answers.every(({ state }) => state === "kept"))
-    return { orders: new Map(), hasBegun: true, status: from.length > 0 ? { kept: { update, claims, from } } : {} };
+  if (answers.every(({ state }) => state === "kept")) {
+    // The orders are withdrawn one by one, and each names the whole set.
+    const kept = { update, claims: [...(ordered[0]?.order?.together?.claims ?? [])], from };
+    return { orders: new Map(), hasBegun: true, status: from.length > 0 ? { kept } : {} };
+  }
   if (pods.bound.includes(update)) return { orders: new Map(), hasBegun: true, status: {} };
   const step = planStep(present, answers, isWaiting && from.length > 0);
   const order = { owner, update, together: { ...step, claims } };

@@ -16,7 +16,7 @@ const expected = {
   "update-without-claim": { undone: [["rows", "schema-1"]], undo: offer("pgdata"), returned: [["rows"]] },
   "update-with-lost-half": { said: expect.stringContaining("but uploads cannot return"), returned: migrated },
   "update-while-database-is-away": {
-    held: { starts: [0], waits: "the data of the claim pgdata cannot be kept while b2 is offline" },
+    held: { starts: [0], waits: expect.stringMatching(/pgdata cannot be kept while b2 is offline.*--without-data/) },
     starts: [0, 1],
   },
   "updates-of-both-services": { web: [0, 1], db: [0, 1], hasOrder: false },
