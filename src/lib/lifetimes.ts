@@ -262,7 +262,7 @@ const bounded = {
   },
   deletedApplications: {
     what: "[the objects and files of a deleted application](design/applications.md#restoring)",
-    how: "Kept while a trash has its data. If it had none, or its claims stayed, kept for {ageMs}. Removed {graceMs} after its data has gone or it runs again. The oldest go when a namespace has more than {namespaceBytes}.",
+    how: "Kept while a trash has its data. If it had none, or its claims stayed, kept for {ageMs}. Removed {graceMs} after its data has gone or it runs again, but {ageMs} after a restore that has failed. The oldest go when a namespace has more than {namespaceBytes}.",
     ageMs: 7 * dayMs,
     graceMs: 10 * minuteMs,
     namespaceBytes: 8 * mebibyte,

@@ -16,6 +16,7 @@ import {
   theftRecordNamespace,
   theftRecordType,
 } from "../../theft/contract/theft-record.ts";
+import { recordsNamespace, type StoredRecord } from "./deleted/deleted-application.ts";
 import type { ReadApplication } from "./read-application.ts";
 
 const texts = z.record(z.string(), z.string()).default({});
@@ -52,9 +53,13 @@ export async function checkRestoredValues(
 /** Returns warnings for the objects of a deleted application. It gets them all the same, because its data may need them. */
 export async function listStolenValues(
   session: RequestSession,
-  namespace: string,
-  objects: readonly PlainObject[],
+  { secret, deleted: { name, namespace, objects } }: StoredRecord,
 ): Promise<string[]> {
+  // A voter that was stolen after the deletion had the values only in the record.
+  const ofRecords = await readStolenDigests(session, recordsNamespace);
+  const [voter] = Object.values(digestObject(secret)).flatMap((digest) => ofRecords?.get(digest) ?? []);
+  if (voter !== undefined)
+    return [`This restores the Secrets of ${name}, which the stolen board ${voter} had: replace them.`];
   const thefts = await readStolenDigests(session, namespace);
   return objects.flatMap((object) =>
     Object.entries(digestObject(object)).flatMap(([key, digest]) => {

@@ -1,12 +1,16 @@
 /** What a real API server keeps of deleted applications, and when the leader removes that. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { createSender } from "../../../client/reply.ts";
 import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
+import { epochMs } from "../../../lib/dates.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
+import { secretHolding } from "../../theft/contract/holding.ts";
+import { theftRecord, toExposure } from "../../theft/contract/theft-record.ts";
 import { listRecords } from "../contract/deleted/deleted-application.ts";
 import { applicationsLeader } from "./reconcile.ts";
 
@@ -14,6 +18,7 @@ const core = "/api/v1/namespaces/default";
 const deployments = "/apis/apps/v1/namespaces/default/deployments";
 let api: TestApi;
 let term: AbortController;
+let leaderRequests: number;
 
 async function send(method: "POST" | "PATCH" | "DELETE", path: string, body?: object): Promise<Loose> {
   const reply = await api.send(method, path, body, method === "PATCH" ? "application/merge-patch+json" : undefined);
@@ -41,7 +46,16 @@ beforeEach(async () => {
   api = await TestApi.open();
   term = new AbortController();
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
-  const client = new ApiClient(api.api.asTransport(administrator));
+  const transport = api.api.asTransport(administrator);
+  const counting = Object.assign(Object.create(transport), {
+    request(request: Loose, signal: Loose) {
+      leaderRequests += 1;
+      return transport.request(request, signal);
+    },
+    watch: transport.watch.bind(transport),
+  });
+  leaderRequests = 0;
+  const client = new ApiClient(counting);
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   void runControllers(context, applicationsLeader(context).controllers, term.signal);
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
@@ -126,3 +140,62 @@ it("bounds what one namespace can leave on the voters", async () => {
   await passMinutes(1, 1);
   await expect.poll(async () => (await listKept()).length).toBe(6);
 }, 60_000);
+
+it("keeps what a failed restore has not brought back, although the application runs again", async () => {
+  for (const path of [`${core}/services/wiki`, `${deployments}/wiki`]) await send("DELETE", path);
+  const transport = api.api.asTransport(administrator);
+  const failing: Loose = {
+    request: (request: Loose, signal: Loose) =>
+      request.method === "POST" && request.path.endsWith("/services")
+        ? { status: 403, body: { message: "refused" } }
+        : transport.request(request, signal),
+  };
+  const restore = (through: Loose) =>
+    brambleCommand("volume trash restore app/wiki", {
+      actions: { connect: async () => connectionTo(through) },
+      nowMs: epochMs(api.clock.now()),
+    });
+  expect((await restore(failing)).err).toContain("wiki has its data, but lacks service/wiki");
+  await passMinutes(60);
+  expect(await restore(transport)).toMatchObject({ code: 0, out: expect.stringContaining("service/wiki created") });
+  expect(await listKept()).toEqual([]);
+});
+
+it("keeps no record that is larger than a Secret may be, also if the claims alone are", async () => {
+  const home = "/api/v1/namespaces/large";
+  await send("POST", "/api/v1/namespaces", { metadata: { name: "large" } });
+  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+  const [labels, annotations] = [{ "bramble.io/compose-project": "large" }, { note: "x".repeat(250_000) }];
+  for (let number = 0; number < 20; number += 1)
+    await send("POST", `${home}/persistentvolumeclaims`, {
+      metadata: { name: `c${number}`, labels, annotations },
+      spec,
+    });
+  await send("DELETE", home);
+  expect(await listKept()).toEqual([]);
+}, 60_000);
+
+it("does not look at all records of a namespace again for each further one", async () => {
+  const { spec } = (await api.get(`${deployments}/wiki`)).body;
+  const counts: number[] = [];
+  for (let number = 0; number < 4; number += 1) {
+    leaderRequests = 0;
+    await send("POST", deployments, { metadata: { name: `copy-${number}` }, spec });
+    await send("DELETE", `${deployments}/copy-${number}`);
+    await passMinutes(1, 1);
+    counts.push(leaderRequests);
+  }
+  expect(counts[3]).toBe(counts[1]);
+});
+
+it("warns in a restore that a stolen voter had the Secrets of the deleted application", async () => {
+  for (const path of [`${core}/secrets/login`, `${deployments}/wiki`]) await send("DELETE", path);
+  const secrets = "/api/v1/namespaces/kube-system/secrets";
+  const [record] = (await api.get(secrets)).body.items;
+  const holding = secretHolding("kube-system", record.metadata.name, "a Secret in the fleet's state");
+  await send("POST", secrets, theftRecord("shed", [toExposure(holding, { secret: () => record } as Loose)]));
+  const { code, err } = await brambleCommand("volume trash restore app/wiki", {
+    actions: { connect: async () => connectionTo(api.api.asTransport(administrator)) },
+  });
+  expect([code, err]).toEqual([0, expect.stringMatching(/the Secrets of wiki, which the stolen board shed had/)]);
+});

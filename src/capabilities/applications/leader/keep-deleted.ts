@@ -29,6 +29,7 @@ import { encodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
 import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { epochMs } from "../../../lib/dates.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { isClaimObject } from "../../compose/contract/workload-data.ts";
 import { isCopyName } from "../../rollouts/contract/values/stamped-copies.ts";
@@ -50,9 +51,12 @@ import { buildRecord, isSameApplication, mergeRecords, type NamespaceContents } 
 const keptResources = [...workloadResourceNames, ...partResources].filter(
   (resource) => resource !== "pods" && resource !== "replicasets",
 );
+const ownerResources: readonly string[] = [...workloadResourceNames, "persistentvolumeclaims"];
 const valueResources = ["configmaps", "secrets"];
 /** The API's limit of 1 MiB for a Secret, in base64 and with a margin. It holds for all records of one deletion. */
 const dataLengthMax = 1_300_000;
+
+const encodeRecord = memoize(buildRecordData);
 
 export const applicationsApiPlugin: ApiPlugin = {
   admission: {
@@ -101,9 +105,10 @@ async function keep(context: AdmissionContext, request: AdmissionRequest): Promi
     const deleted = fits ? whole : { ...whole, objects: whole.objects.filter(isClaimObject), isTooLarge: true };
     if (!fits && earlier?.deleted.isTooLarge !== true)
       request.warn(`the objects of ${application.name} are too large to keep: only its data can be restored`);
+    if (measure(deleted) > lengthLeft) continue;
     if (isWhole && application.workloads.length > 0)
       request.warn(`the namespace has an application. ${describeWayBack(application)}`);
-    if (sameJson(buildRecordData(deleted), earlier?.secret["data"])) continue;
+    if (sameJson(encodeRecord(deleted), earlier?.secret["data"])) continue;
     lengthLeft -= measure(deleted);
     writes = mergeSideWrites(writes, putRecord(context, deleted, earlier));
     writes = mergeSideWrites(writes, await markVolumes(context, application, present));
@@ -131,10 +136,12 @@ async function findAffected(
     type === "compose" || [...parts, ...shared.map(({ object }) => object)].some(isClaimObject);
   const listAffected = (objects: readonly PlainObject[]) =>
     findApplications(objects).filter(isAffected).filter(mayHaveRecord);
+  // Most namespaces have neither claims nor projects, and their deletions must not pay for reading all Services.
+  const owners = (await read(ownerResources)).filter(mayBeKept);
+  if (namespace !== undefined && owners.length === 0 && findGroup(oldObject.metadata) === undefined) return undefined;
   // The values are read only when they are needed, because they are many, large and encrypted.
-  const frame = (await read(keptResources.filter((each) => !valueResources.includes(each))))
-    .filter(mayBeKept)
-    .map(toPlain);
+  const others = await read(keptResources.filter((each) => ![...ownerResources, ...valueResources].includes(each)));
+  const frame = [...owners, ...others].map(toPlain);
   const isValue = isSecret(oldObject) || isConfigMap(oldObject);
   if (listAffected(isValue ? [...frame, toPlain(oldObject)] : frame).length === 0) return undefined;
   const objects = [...frame, ...(await read([...valueResources, "serviceaccounts"])).map(toPlain)];
@@ -153,7 +160,7 @@ function toPlain(object: ApiObject): PlainObject {
 }
 
 function measure(deleted: DeletedApplication): number {
-  return Object.values(buildRecordData(deleted)).join("").length;
+  return Object.values(encodeRecord(deleted)).join("").length;
 }
 
 function putRecord(
@@ -165,7 +172,7 @@ function putRecord(
   const id = earlier?.id ?? chooseId(deleted);
   const { uid = newUid(), creationTimestamp = formatTime(clock.now()) } = earlier?.secret.metadata ?? {};
   const metadata = { name: recordPrefix + id, namespace: recordsNamespace, uid, creationTimestamp };
-  const secret = { apiVersion: "v1", kind: "Secret", metadata, type: recordType, data: buildRecordData(deleted) };
+  const secret = { apiVersion: "v1", kind: "Secret", metadata, type: recordType, data: encodeRecord(deleted) };
   const key = objectKey(secretResource, metadata);
   return { compares: [], mutations: [{ type: "put", key, value: encodeObject(secret) }] };
 }

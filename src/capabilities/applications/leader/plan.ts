@@ -2,6 +2,7 @@
 import type { Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { lifetimes } from "../../../lib/lifetimes.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { volumeReportOf } from "../../volumes/contract/volume-report.ts";
 import {
   type DeletedApplication,
@@ -21,7 +22,8 @@ export interface RecordFacts {
 
 /** Whether a person may still want to restore the application. Data that a trash may have counts as being there. */
 export function isRecordNeeded(deleted: DeletedApplication, facts: RecordFacts): boolean {
-  const { namespace, volumes, deletedMs } = deleted;
+  const { namespace, volumes, deletedMs, restoreBeganMs } = deleted;
+  if (restoreBeganMs !== undefined && facts.nowMs - restoreBeganMs < lifetimes.deletedApplications.ageMs) return true;
   if (volumes.some((volume) => mayBeInTrash(namespace, volume, facts))) return true;
   if (facts.isRunning || facts.nowMs - deletedMs >= lifetimes.deletedApplications.ageMs) return false;
   const withData = volumes.filter(({ hadDirectory }) => hadDirectory);
@@ -38,9 +40,13 @@ function mayBeInTrash(namespace: string, volume: FormerVolume, { nodes, findVolu
   });
 }
 
-/** Whether newer records use up the space of the record's namespace, whose users must not fill the voters' disks. */
-export function exceedsNamespaceLimit(record: StoredRecord, all: readonly StoredRecord[]): boolean {
-  const own = sortNewestFirst(all.filter(({ deleted }) => deleted.namespace === record.deleted.namespace));
-  const lengths = own.slice(0, own.indexOf(record) + 1).map(({ secret }) => JSON.stringify(secret).length);
-  return lengths.reduce((sum, length) => sum + length, 0) > lifetimes.deletedApplications.namespaceBytes;
+const measure = memoize((record: StoredRecord) => JSON.stringify(record.secret).length);
+
+/** Lists the records for which newer ones leave the namespace no space. Its users must not fill the voters' disks. */
+export function listExcessRecords(namespace: string, all: readonly StoredRecord[]): StoredRecord[] {
+  let length = 0;
+  return sortNewestFirst(all.filter(({ deleted }) => deleted.namespace === namespace)).filter((record) => {
+    length += measure(record);
+    return length > lifetimes.deletedApplications.namespaceBytes;
+  });
 }

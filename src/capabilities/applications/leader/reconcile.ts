@@ -7,13 +7,18 @@ import { listApplications } from "../../../api/rules/applications/read-applicati
 import { done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
-import { objectKey } from "../../../client/object-cache.ts";
 import { createSender } from "../../../client/reply.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { lifetimes } from "../../../lib/lifetimes.ts";
-import { readRecord, recordType, type StoredRecord } from "../contract/deleted/deleted-application.ts";
-import { exceedsNamespaceLimit, isRecordNeeded } from "./plan.ts";
+import {
+  readRecord,
+  recordPrefix,
+  recordsNamespace,
+  recordType,
+  type StoredRecord,
+} from "../contract/deleted/deleted-application.ts";
+import { isRecordNeeded, listExcessRecords } from "./plan.ts";
 
 const { graceMs } = lifetimes.deletedApplications;
 
@@ -24,7 +29,12 @@ export function applicationsLeader(context: ControllerContext): ControllerExtens
   const volumes = informers.for(persistentVolumeResource);
   /** Since when each record has seemed unneeded. A deletion takes a while, and a board reports its trash afterwards. */
   const unneededSinceMs = new Map<string, number>();
-  const listRecordSecrets = () => Array.from(secrets.cache.values()).filter(({ type }) => type === recordType);
+  const listExcess = ({ deleted }: StoredRecord) => {
+    const all = Array.from(secrets.cache.values()).flatMap(
+      (each) => (each.type === recordType && readRecord(each)) || [],
+    );
+    return listExcessRecords(deleted.namespace, all);
+  };
 
   async function isNeeded({ deleted }: StoredRecord): Promise<boolean> {
     const present = await listApplications(createSender(client.transport), deleted.namespace);
@@ -42,8 +52,7 @@ export function applicationsLeader(context: ControllerContext): ControllerExtens
     const sinceMs = unneededSinceMs.get(key) ?? clock.monotonicMs();
     unneededSinceMs.delete(key);
     if (secret === undefined || record === undefined) return done;
-    const all = listRecordSecrets().flatMap((each) => readRecord(each) ?? []);
-    if (!exceedsNamespaceLimit(record, all)) {
+    if (!listExcess(record).some(({ id }) => id === record.id)) {
       if (await isNeeded(record)) return { kind: "after", delayMs: graceMs };
       const delayMs = sinceMs + graceMs - clock.monotonicMs();
       if (delayMs > 0) unneededSinceMs.set(key, sinceMs);
@@ -57,10 +66,9 @@ export function applicationsLeader(context: ControllerContext): ControllerExtens
   const wakeRecords = watch(secrets, ({ type, key, object }) => {
     if (object.type !== recordType) return [];
     unneededSinceMs.delete(key);
-    const namespace = type === "deleted" ? undefined : readRecord(object)?.deleted.namespace;
-    return listRecordSecrets()
-      .filter((each) => readRecord(each)?.deleted.namespace === namespace)
-      .map(objectKey);
+    const record = type === "deleted" ? undefined : readRecord(object);
+    if (record === undefined) return [];
+    return [key, ...listExcess(record).map(({ id }) => `${recordsNamespace}/${recordPrefix}${id}`)];
   });
   return {
     controllers: [defineController(context, { name: "deleted-applications", watches: [wakeRecords], reconcile })],

@@ -42,6 +42,8 @@ const deletedApplicationSchema = z.object({
   volumes: z.array(formerVolumeSchema),
   /** True if only the claims had space in the record. */
   isTooLarge: z.boolean().optional(),
+  /** When a restore has last begun. One that ends well removes the record. */
+  restoreBeganMs: z.number().optional(),
 });
 export type DeletedApplication = z.infer<typeof deletedApplicationSchema>;
 

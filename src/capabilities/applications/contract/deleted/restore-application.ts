@@ -35,9 +35,10 @@ interface RestoreOptions {
 /** Changes nothing. Throws `UsageError` unless the data of all claims is there. */
 export async function prepareApplicationRestore(
   session: RequestSession,
-  { secret, deleted }: StoredRecord,
+  record: StoredRecord,
   options: RestoreOptions,
 ): Promise<ApplicationRestore> {
+  const { secret, deleted } = record;
   const { name, namespace, home } = deleted;
   const claims = await locateData(session, deleted);
   await requireAllData(session, deleted, claims);
@@ -57,22 +58,29 @@ export async function prepareApplicationRestore(
       `The namespace ${namespace} was created again. Its present users get the data and Secrets of ${name}.`,
     );
   const run = async () => {
-    if (await createIfMissing(session, home)) await noteNewNamespace(session, secret, deleted);
+    // The data leaves the trash first. After a failure, only the record has the rest.
+    const begun = { ...deleted, restoreBeganMs: session.io.nowMs() };
+    await writeRecord(session, secret, begun);
+    if (await createIfMissing(session, home)) await noteNewNamespace(session, secret, begun);
     for (const claim of claims) await createClaimWithoutTrash(session, claim);
     await returning.run();
     const result = await restoreObjects(session, deleted, options);
     await deleteObject(session.request, secret);
     return result;
   };
-  const stolen = await listStolenValues(session, namespace, deleted.objects);
+  const stolen = await listStolenValues(session, record);
   return { questions, warnings: [...returning.warnings, ...stolen], run };
 }
 
 /** A second attempt then knows that the namespace has no other users. */
-async function noteNewNamespace({ request }: RequestSession, secret: PlainObject, deleted: DeletedApplication) {
-  const { uid } = (await readObject(request, pathOfObject(deleted.home))).metadata;
+async function noteNewNamespace(session: RequestSession, secret: PlainObject, deleted: DeletedApplication) {
+  const { uid } = (await readObject(session.request, pathOfObject(deleted.home))).metadata;
   const home = { ...deleted.home, metadata: { ...deleted.home.metadata, uid } };
-  await mergePatch(request, pathOfObject(secret), { data: buildRecordData({ ...deleted, home }) });
+  await writeRecord(session, secret, { ...deleted, home });
+}
+
+async function writeRecord({ request }: RequestSession, secret: PlainObject, deleted: DeletedApplication) {
+  await mergePatch(request, pathOfObject(secret), { data: buildRecordData(deleted) });
 }
 
 async function restoreObjects(
