@@ -88,11 +88,18 @@ it("restores a deleted application from the trash, and offers to go on without a
   await poll("get pods -n shop").toContain("Running");
 
   const [, board] = /^shop +db +(pi-\d)/m.exec((await bramble("volume status")).out) ?? [];
+  const pinned = JSON.stringify({ spec: { template: { spec: { nodeName: board } } } });
+  await bramble(`patch deployment nginx -p ${pinned}`);
+  await poll("rollout status deployment/nginx").toContain("successfully rolled out");
   await open(`#/boards/${board}`);
   await button("Pull the plug").click();
   await poll("get boards").toContain("NotReady");
   await page.getByRole("button", { name: `Recover the applications of ${board}` }).click();
-  await page.getByText(/shop\/shop \(db\): there is no complete copy of db/).waitFor();
+  const dialog = page.getByRole("dialog", { name: `Go on without ${board}?` });
+  await dialog.getByText(/shop\/shop \(db\): there is no complete copy of db/).waitFor();
+  await dialog.getByText(/without data on .*: started elsewhere/).waitFor();
+  await dialog.getByRole("button", { name: "Recover" }).click();
+  await page.getByText(`The applications go on without ${board}. Some data is only on that board`).waitFor();
   await button("Plug in").click();
   await button("Pull the plug").waitFor();
 });
