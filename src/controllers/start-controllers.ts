@@ -78,7 +78,7 @@ export function* makeControllers(
   for (const { controllers } of extensions) yield* controllers;
 }
 
-function mergeHooks(extensions: readonly ControllerExtension[]): ControllerHooks {
+export function mergeHooks(extensions: readonly ControllerExtension[]): ControllerHooks {
   const all = extensions.map(({ hooks = {} }) => hooks);
   const names = all.flatMap(Object.keys).filter((name) => name !== "holdsEviction");
   assert(new Set(names).size === names.length, "only one extension gives each hook");

@@ -58,6 +58,7 @@ export class LabStage implements Stage {
     trashMs: 150_000,
     slackMs: 3_000,
   };
+  readonly workingDirectory: string;
   readonly #lab: Lab;
   readonly #witness: string;
   readonly #cutOff = new Set<string>();
@@ -68,6 +69,7 @@ export class LabStage implements Stage {
 
   constructor(lab: Lab) {
     this.#lab = lab;
+    this.workingDirectory = labDirectory(lab.record.name);
     this.#witness = join(labDirectory(lab.record.name), "witness");
     mkdirSync(this.#witness, { recursive: true });
     writeFileSync(join(this.#witness, "log"), "");
@@ -236,7 +238,7 @@ export class LabStage implements Stage {
   async #run(program: string, args: readonly string[], input = ""): Promise<Answer> {
     let answer: Answer | undefined;
     // Some advice saves a file in the working directory.
-    const options = { cwd: labDirectory(this.#lab.record.name), timeout: timeoutMs, killSignal: "SIGINT" } as const;
+    const options = { cwd: this.workingDirectory, timeout: timeoutMs, killSignal: "SIGINT" } as const;
     const child = execFile(program, [...args, "--kubeconfig", this.#lab.kubeconfig], options, (error, out, err) => {
       answer = { isOk: error === null, text: out + err || (error === null ? "" : messageOf(error)) };
     });

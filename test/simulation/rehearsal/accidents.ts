@@ -24,6 +24,8 @@ export async function accident(user: User, notes: Notes, step: Accident): Promis
       return damageMarker(user, notes);
     case "loseDirectory":
       return loseDirectory(user, notes);
+    case "loseTrashEntry":
+      return loseTrashEntry(user, notes);
     default: {
       const board = await user.boardAs(step.board, notes);
       return user.dead.has(board) || !user.stage.maySpare(board) ? undefined : strike(user, board, step);
@@ -112,6 +114,20 @@ async function loseDirectory(user: User, notes: Notes): Promise<void> {
   await user.stage.powerOn(board, true);
 }
 
+/** Only data that was kept for an update, so that the claim still has all its writes. */
+async function loseTrashEntry(user: User, notes: Notes): Promise<void> {
+  const board = await user.boardAs("home", notes);
+  const { claim, disk, volume } = await placeOf(user, notes, board);
+  const notePathOf = (entry: string) => entry.replace(`-${volume}`, ".json");
+  const entry = entriesOf(join(disk, ".trash"))
+    .filter((path) => path.endsWith(volume) && existsSync(notePathOf(path)))
+    .find((path) => readFileSync(notePathOf(path), "utf8").includes('"update":'));
+  if (entry === undefined) return;
+  user.tell(`The trash of ${board} loses what it has kept of ${notes.app.name}/${claim}.`);
+  user.sightings.sometimes("kept data is lost");
+  rmSync(entry, { recursive: true });
+}
+
 async function damageCopy(user: User, notes: Notes, how: "remove" | "truncate" | "overwrite"): Promise<void> {
   const board = await user.boardAs("keeper", notes);
   const { claim, disk, volume } = await placeOf(user, notes, board);
@@ -155,6 +171,14 @@ export async function joinAnew(user: User, board: string): Promise<void> {
 
 /** Gives all boards but the dead ones their power, network and disks. */
 export async function repair(user: User): Promise<void> {
+  if (user.withoutUplink.size > 0) user.tell("The site's uplink returns.");
+  for (const board of user.withoutUplink) user.stage.upheavals?.setUplink(board, true);
+  user.withoutUplink.clear();
+  await repairBoards(user);
+}
+
+/** The same, but for the site's uplink. */
+export async function repairBoards(user: User): Promise<void> {
   const { stage } = user;
   stage.ambush(undefined);
   user.tell("All boards that can do so get their power, network and disks back.");

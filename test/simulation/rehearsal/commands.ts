@@ -1,10 +1,23 @@
 /** Carries out the user's steps. One that makes no sense at its moment is left out, or refused by the fleet. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { z } from "zod";
 import { unreachable } from "../../../src/lib/assert.ts";
 import { followAdvice } from "./follow-advice.ts";
-import { claim, claimsPath, classesPath, deployment, storageClass, volumesPath } from "./manifests.ts";
+import {
+  claim,
+  claimsPath,
+  classesPath,
+  composeFile,
+  deployment,
+  deploymentsPath,
+  storageClass,
+  volumesPath,
+} from "./manifests.ts";
 import type { Application, Command } from "./steps.ts";
 import type { Notes, User } from "./user.ts";
+
+const defaultClassAnnotation = "storageclass.kubernetes.io/is-default-class";
 
 /** A restore of an earlier state would undo what these do to objects. */
 const changesObjects: readonly Command["type"][] = [
@@ -93,12 +106,19 @@ async function create(user: User, notes: Notes): Promise<void> {
   if (items.length > 0) return;
   const copies = { plain: "without copies", copied: "with a copy", ssd: "on the SSD, with a copy" }[app.storage];
   const promotion = app.promotesItself ? " and promote-after" : "";
-  user.tell(`Create the application ${app.name}, with new claims (${app.claims.join(", ")}) ${copies}${promotion}.`);
+  const form = app.isProject ? "Compose project" : "application";
+  const standby = app.hasStandby ? ", and a standby" : "";
+  user.tell(
+    `Create the ${form} ${app.name}, with new claims (${app.claims.join(", ")}) ${copies}${promotion}${standby}.`,
+  );
   user.oracle.createdAnew(app.name);
   notes.isRetained = false;
   notes.savedVolumes.clear();
   await stage.create(classesPath, storageClass(stage, app.storage));
-  for (const name of app.claims) await stage.create(claimsPath(app.name), claim(stage, app, name));
+  if (app.isProject)
+    await stage.kubectl(`annotate storageclass ${app.storage} --overwrite ${defaultClassAnnotation}=true`);
+  else for (const name of app.claims) await stage.create(claimsPath(app.name), claim(stage, app, name));
+  if (app.hasStandby) await stage.kubectl(`label node ${stage.boards.join(" ")} --overwrite bramble.io/site=farm`);
   await deploy(user, notes);
 }
 
@@ -111,14 +131,20 @@ export async function ensureNamespace({ stage }: User, name: string): Promise<bo
   return found.data?.status.phase === "Active";
 }
 
-async function deploy(user: User, notes: Notes): Promise<void> {
+export async function deploy(user: User, notes: Notes): Promise<void> {
   const { stage } = user;
-  const { name } = notes.app;
+  const { app, workload } = notes;
+  const { name } = app;
   notes.isDeployed = true;
-  if (notes.app.updatesItself) stage.upheavals?.startRollouts();
-  await user.awaitStart(name, () =>
-    stage.create(`/apis/apps/v1/namespaces/${name}/deployments`, deployment(stage, notes.app)),
-  );
+  notes.isStopped = false;
+  if (app.updatesItself) stage.upheavals?.startLeaderPart("rollouts");
+  if (app.isProject) stage.upheavals?.startLeaderPart("compose");
+  if (app.hasStandby) stage.upheavals?.startLeaderPart("sites");
+  await user.awaitStart(name, () => {
+    if (!app.isProject) return stage.create(deploymentsPath(name), deployment(stage, app, workload));
+    writeFileSync(join(stage.workingDirectory, "compose.yaml"), JSON.stringify(composeFile(app, workload)));
+    return user.type("bramble", `apply -f compose.yaml -n ${name}`);
+  });
   await user.claimsIn(name);
 }
 
@@ -132,13 +158,14 @@ async function wait(user: User, time: "copy" | "trash"): Promise<void> {
 
 async function remove(user: User, notes: Notes, withNamespace: boolean): Promise<void> {
   const { stage, oracle } = user;
-  const { name, claims } = notes.app;
+  const { name, claims, isProject } = notes.app;
   if ((await user.claimsIn(name)).size === 0) return;
   await user.status();
   oracle.givenUp(name, claims, stage.nowMs(), notes.isRetained);
   if (withNamespace) oracle.leftGivenUp(name, stage.nowMs());
   notes.isDeployed = false;
-  const objects = [`deployment/${name}`, ...claims.map((one) => `pvc/${one}`)];
+  const workloads = [notes.workload, ...(isProject ? ["app"] : [])];
+  const objects = [...workloads.map((one) => `deployment/${one}`), ...claims.map((one) => `pvc/${one}`)];
   const words = withNamespace ? `namespace ${name}` : `${objects.join(" ")} -n ${name} --ignore-not-found`;
   await user.type("kubectl", `delete ${words} --wait=false`);
   await stage.pass(stage.times.reactMs);
@@ -238,7 +265,7 @@ async function deployAgain(user: User, notes: Notes): Promise<void> {
   const { app } = notes;
   const claims = await user.claimsIn(app.name);
   if (notes.isDeployed || !app.claims.every((name) => claims.has(name))) return;
-  user.tell(`Create the Deployment ${app.name} again.`);
+  user.tell(`Create the application ${app.name} again.`);
   await deploy(user, notes);
 }
 

@@ -9,6 +9,8 @@ const roundsMax = 3;
 const choices = /^volume (promote|start-empty|(adopt|trash restore) (?!.*--as))/;
 /** Then no advice can know the newest data, and the owner has been told so. */
 const unknownOrder = /or have changes that the copy lacks|(cannot|could not) tell wh/;
+/** The offer after an undone update, which says that it goes back. */
+const earlierData = /return to the data from before the update/i;
 /** The second is a clone that has gone on alone after its volume had moved. */
 const olderData = /may have older data\.|has changes that the claim lacks/;
 const usageErrors = /unknown (command|option)|missing required|too many arguments/;
@@ -70,6 +72,13 @@ async function type(user: User, advised: string, about: Attention, typed: Set<st
   const advisedWithout = user.boardsOutOfReach();
   const { name, claims } = notes.app;
   const consent = { namespace: name, claims, sinceMs: -Infinity, board: notes.home, replaces: true };
-  await user.consent(answer, unknownOrder.test(about.advice + answer.text) ? consent : { ...consent, advisedWithout });
+  if (earlierData.test(about.advice)) {
+    user.oracle.givenUp(name, claims, user.stage.nowMs());
+    await user.consent(answer, { ...consent, isOfOneMoment: true });
+  } else
+    await user.consent(
+      answer,
+      unknownOrder.test(about.advice + answer.text) ? consent : { ...consent, advisedWithout },
+    );
   return undefined;
 }

@@ -3,7 +3,7 @@
  * one of several steps that make sense there. Acts may be left out, and any other step may come between them.
  */
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import type { Accident, Application, Deed, Role, Step, Storage } from "./steps.ts";
+import type { Accident, Application, Deed, Pair, Role, Step, Storage } from "./steps.ts";
 
 type Act = readonly Deed[];
 
@@ -80,6 +80,10 @@ interface Theme {
   readonly acts: readonly Act[];
   readonly needsBackups?: true;
   readonly updatesItself?: true;
+  /** What its application may be like. */
+  readonly forms?: readonly Partial<Application>[];
+  /** Its commands are often killed. */
+  readonly hasKills?: true;
 }
 
 const withCopies: readonly Storage[] = ["copied", "copied", "ssd"];
@@ -174,9 +178,121 @@ const themesOfUpheavals: readonly Theme[] = [
   },
 ];
 
+const single = { endsSlowly: true };
+const twoClaims = { endsSlowly: true, claims: ["db", "files"] };
+const project = { ...twoClaims, isProject: true, promotesItself: false };
+const withStandby = { promotesItself: true, hasStandby: true };
+
+const save = { type: "save" } as const;
+const restore = { type: "restore" } as const;
+const returnData = { type: "returnData" } as const;
+const rename: Act = [false, false, true].map((deletesFirst) => ({ type: "rename", deletesFirst }));
+const restores: Act = [restore, restore, { type: "restore", to: "other" }, { type: "restore", to: "keeper" }];
+const pairs = (firsts: readonly Pair["first"][], seconds: readonly Pair["second"][]): Act =>
+  firsts.flatMap((first) =>
+    seconds.flatMap((second) =>
+      [0, 3_000, 12_000].map((afterMs) => ({ type: "atOnce", first, second, afterMs }) as const),
+    ),
+  );
+const move = { type: "move", board: "other" } as const;
+const twoAtOnce = pairs(
+  [save, save, restore, move],
+  [save, save, restore, move, { type: "rename", deletesFirst: false }],
+);
+
+/** Their applications end slowly, and some have several services. */
+const themesOfApplications: readonly Theme[] = [
+  // A workload or a service gets another name.
+  {
+    storages: any,
+    forms: [single, single, twoClaims, project],
+    hasKills: true,
+    acts: [rename, write, [...rename, ...departure, { type: "deletePodsByForce" }], write],
+  },
+  // The application is stopped meanwhile.
+  {
+    storages: ["plain", "plain", ...any],
+    forms: [twoClaims, twoClaims, project],
+    acts: [
+      [{ type: "suspend" }],
+      [...departure, ...departure, ...absence],
+      [...promote, save, ...write],
+      [{ type: "resume" }],
+      write,
+    ],
+  },
+  // An update of one service migrates the database of another.
+  {
+    storages: any,
+    updatesItself: true,
+    forms: [project],
+    acts: [write, update.slice(0, 1), write, [...update, ...departure, ...mishap.slice(0, 2)], advice],
+  },
+  // The user wants the data from before an update that has served.
+  {
+    storages: any,
+    updatesItself: true,
+    forms: [twoClaims, twoClaims, project],
+    hasKills: true,
+    acts: [
+      [{ type: "update", isBroken: false }],
+      [{ type: "undo" }],
+      [...write, { type: "loseTrashEntry" }],
+      [returnData, returnData, returnData, ...pairs([returnData], [returnData, save]).slice(1, 4)],
+      write,
+    ],
+  },
+  // A standby takes over while its site is away, and the user loses patience with the pod.
+  {
+    storages: ["copied", "copied", "ssd"],
+    forms: [withStandby, { ...twoClaims, ...withStandby }],
+    acts: [
+      [{ type: "siteAway" }],
+      [...on("powerCut", "home", "home"), ...on("cutOff", "home")],
+      waitForCopy,
+      write,
+      [{ type: "deletePodsByForce" }],
+      [{ type: "powerBack" }],
+      (["home", "home", "home", "keeper"] as const).map((board) => ({ type: "siteBack", board })),
+      write,
+    ],
+  },
+  // An archive is saved and restored.
+  {
+    storages: any,
+    forms: [single, twoClaims, project],
+    hasKills: true,
+    acts: [[save], write, [...restores, ...restores, ...loss, ...departure], write, [save, ...restores], write],
+  },
+  // Two people work on one claim.
+  {
+    storages: any,
+    forms: [single, twoClaims, project],
+    hasKills: true,
+    acts: [[save], write, twoAtOnce, write, twoAtOnce],
+  },
+  // A restore meets a fleet that still looks for the newest data.
+  {
+    storages: any,
+    forms: [single, twoClaims],
+    hasKills: true,
+    acts: [
+      saveFleet,
+      departure,
+      write,
+      [save],
+      on("powerCut", "home"),
+      restoreFleet,
+      [...restores, save],
+      repair,
+      advice,
+    ],
+  },
+];
+
 export interface StoryOptions {
   readonly hasBackups: boolean;
-  /** Then every odd seed has a theme of upheavals. */
+  /** Then a third of the seeds have a theme of applications, and a third one of upheavals. */
   readonly hasUpheavals?: boolean;
   /** Ends the names of the applications, for several stories in one fleet. */
   readonly suffix?: string;
@@ -189,8 +305,14 @@ export function inventStory(seed: number, { hasBackups, hasUpheavals, suffix = "
     storages,
     acts,
     updatesItself = false,
-  } = pick(random, hasUpheavals && seed % 2 === 1 ? themesOfUpheavals : possible);
-  const app = { ...inventApplication(random, `notes${suffix}`, storages), updatesItself };
+    forms,
+    hasKills,
+  } = pick(random, hasUpheavals ? chooseThemes(seed, possible) : possible);
+  const app = {
+    ...inventApplication(random, `notes${suffix}`, storages),
+    updatesItself,
+    ...(forms && pick(random, forms)),
+  };
   const apps = random.below(8) === 0 ? [app, inventApplication(random, `shop${suffix}`, any)] : [app];
   const steps: Step[] = apps.flatMap((one) => [
     { type: "create", app: one } as const,
@@ -201,9 +323,21 @@ export function inventStory(seed: number, { hasBackups, hasUpheavals, suffix = "
   for (const act of acts) {
     if (random.below(6) === 0) steps.push({ ...pick(random, others), app: pick(random, apps) });
     if (random.below(6) === 0) steps.push({ ...inventAmbush(random), app });
-    if (random.below(10) > 0) steps.push({ ...pick(random, act), app });
+    if (hasKills && random.below(3) === 0) steps.push({ ...inventKill(random), app });
+    // A theme of applications needs all of its acts more often than the others do.
+    if (random.below(forms === undefined ? 10 : 30) > 0) steps.push({ ...pick(random, act), app });
   }
   return steps;
+}
+
+function chooseThemes(seed: number, usual: readonly Theme[]): readonly Theme[] {
+  if (seed % 3 === 1) return themesOfApplications;
+  return seed % 2 === 1 ? themesOfUpheavals : usual;
+}
+
+function inventKill(random: Random): Deed {
+  const by = pick(random, ["SIGKILL", "SIGKILL", "Ctrl-C"] as const);
+  return { type: "kill", by, calls: random.below(pick(random, [4, 12, 40])), isRepeated: random.below(3) === 0 };
 }
 
 function inventApplication(random: Random, name: string, storages: readonly Storage[]): Application {

@@ -1,10 +1,12 @@
 /** The objects that the user of a rehearsal creates. */
+import { imageOf } from "./fleet/registry.ts";
 import type { Stage } from "./stage.ts";
 import type { Application, Storage } from "./steps.ts";
 
 export const classesPath = "/apis/storage.k8s.io/v1/storageclasses";
 export const volumesPath = "/api/v1/persistentvolumes";
 export const claimsPath = (namespace: string) => `/api/v1/namespaces/${namespace}/persistentvolumeclaims`;
+export const deploymentsPath = (namespace: string) => `/apis/apps/v1/namespaces/${namespace}/deployments`;
 
 const secondsText = (durationMs: number) => `${durationMs / 1_000}s`;
 
@@ -39,16 +41,47 @@ export function claim({ times }: Stage, app: Application, name: string, volumeNa
   };
 }
 
-export function deployment(stage: Stage, { name, claims, updatesItself }: Application): object {
+function listWorkloadAnnotations({ updatesItself, hasStandby }: Application): Record<string, string> {
+  return {
+    ...(updatesItself && { "bramble.io/updates": "patch" }),
+    ...(hasStandby && { "bramble.io/standby": "1" }),
+  };
+}
+
+/** `database` is the name of that service. */
+export function composeFile(app: Application, database: string): object {
+  const { name, claims, endsSlowly } = app;
+  const service = (own: readonly string[], environment: object) => ({
+    restart: "always",
+    stop_grace_period: endsSlowly ? "10s" : "2s",
+    environment: { ...environment, ...(endsSlowly && { ENDS_SLOWLY: "yes" }) },
+    volumes: own.map((one) => `${one}:/data/${one}:nocopy`),
+  });
+  return {
+    name,
+    services: {
+      [database]: { image: "registry.example/database:15", ...service(claims.slice(0, 1), { DATABASE: name }) },
+      app: {
+        image: imageOf(0),
+        deploy: { labels: listWorkloadAnnotations(app) },
+        ...service(claims.slice(1), { APPLICATION: name, NEEDS_DATABASE: "yes" }),
+      },
+    },
+    volumes: Object.fromEntries(claims.map((one) => [one, {}])),
+  };
+}
+
+export function deployment(stage: Stage, app: Application, name: string): object {
+  const { claims, updatesItself, endsSlowly } = app;
   const labels = { app: name };
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name, ...(updatesItself && { annotations: { "bramble.io/updates": "patch" } }) },
+    metadata: { name, annotations: listWorkloadAnnotations(app) },
     spec: {
       strategy: { type: updatesItself ? "RollingUpdate" : "Recreate" },
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: stage.podSpec(name, claims, false) },
+      template: { metadata: { labels }, spec: stage.podSpec(app.name, claims, false, endsSlowly) },
     },
   };
 }

@@ -4,10 +4,10 @@
  *
  * Every flushed write can still be had, unless the user agreed to that loss, it is within the stated age of a copy or backup
  * whose board died, or its time in the trash is over. No pod starts on data that is empty, older, damaged, another claim's or
- * from two moments, without a report. An update starts no second writer. Advice works as it is typed, and leads to older data
- * only where the newest is destroyed, out of reach, or in another history.
+ * from two moments, without a report. No claim has two writers, and no archive is torn. Advice works as it is typed, and leads
+ * to older data only where the newest is destroyed, out of reach, or in another history.
  */
-import { contentOf, type Observation } from "./stage.ts";
+import { type Archive, contentOf, type Observation } from "./stage.ts";
 
 export type Harm =
   | "lost"
@@ -18,6 +18,8 @@ export type Harm =
   | "two moments"
   | "two writers"
   | "migrated"
+  | "torn"
+  | "stopped"
   | "advice";
 
 export class Violation extends Error {
@@ -49,6 +51,10 @@ export interface Consent {
   readonly board: string | undefined;
   /** The user has chosen other content for single claims. Their present data may go to the trash. */
   readonly replaces: boolean;
+  /** The other content is that of all claims at one moment. */
+  readonly isOfOneMoment?: boolean;
+  /** The contents of the files that the other content is known to have. */
+  readonly keeps?: readonly string[];
   readonly acceptsDamage: boolean;
   /** Set if the user has only typed the fleet's advice: the boards that were out of reach then. */
   readonly advisedWithout?: readonly string[];
@@ -57,6 +63,8 @@ export interface Consent {
 interface Instance {
   readonly namespace: string;
   readonly board: string;
+  /** A service may have its database on another board. */
+  readonly boardOf: (claim: string) => string;
   readonly number: number;
   readonly wasCutOff: boolean;
   /** What it has found and written. */
@@ -70,6 +78,7 @@ export interface Write {
   readonly atMs: number;
   readonly number: number;
   readonly by: Instance;
+  readonly board: string;
   /** No single moment has this write without these. */
   readonly after: readonly Write[];
   /** `current`: the application must find it. `left`: it has gone on without. `hidden`: of an earlier claim of that name. */
@@ -104,11 +113,18 @@ export class Oracle {
   /** The starts on older data, by namespace, of which the fleet has yet to tell. */
   readonly #untold = new Map<string, { readonly board: string; readonly text: string }>();
   #count = 0;
+  #recoveryBegin = Infinity;
 
   /** Throws `Violation`. */
   observe(observation: Observation, circumstances: Circumstances): void {
     if (observation.type === "write") this.#written(observation);
-    else if (observation.isReader) for (const write of this.#intact(observation)) this.#recovered.add(write);
+    else if (observation.type === "overlap") {
+      const { namespace, claim, board } = observation;
+      throw new Violation(
+        "two writers",
+        `${namespace} starts a writer of ${claim} on ${board}, while another one uses the same data.`,
+      );
+    } else if (observation.isReader) for (const write of this.#intact(observation)) this.#recovered.add(write);
     else this.#started(observation, circumstances);
   }
 
@@ -119,6 +135,18 @@ export class Oracle {
     this.told(consent.namespace);
     return () => {
       entry.to = this.#count;
+    };
+  }
+
+  /** Returns a function that judges the archive, and throws `Violation`. */
+  beginArchive(namespace: string, claim: string, circumstances: Circumstances): (archive: Archive) => void {
+    const before = this.#of(namespace, [claim]).filter(({ standing }) => standing === "current");
+    return ({ files, hasChanged }) => {
+      const fail = (text: string) => new Violation("torn", `The archive of ${namespace}/${claim} ${text}.`);
+      if (hasChanged) throw fail("was read while the application wrote");
+      const isExpected = (write: Write) => !write.isExcused && !this.#mayLack(write, "", circumstances);
+      const lacking = before.filter((write) => !(write.file in files) && isExpected(write));
+      if (lacking.length > 0) throw fail(`is incomplete: ${namesOf(lacking)} missing`);
     };
   }
 
@@ -144,7 +172,7 @@ export class Oracle {
     this.#turnedBack.add(board);
     // No other board has heard of these, so nobody can miss them.
     for (const write of this.#writes.values())
-      if (write.by.board === board && write.by.wasCutOff && write.spares?.size === 0) write.standing = "left";
+      if (write.board === board && write.by.wasCutOff && write.spares?.size === 0) write.standing = "left";
   }
 
   /** The namespace's claims may have two histories from now on. */
@@ -205,9 +233,10 @@ export class Oracle {
       if (write.spares?.delete(board) === true && write.spares.size === 0) write.isExcused = true;
   }
 
-  /** From now on, what pods find counts as recovered. */
+  /** From now on, what new pods find and write counts as recovered. */
   beginRecovery(): void {
     this.#recovered.clear();
+    this.#recoveryBegin = this.#count;
   }
 
   /** The writes that the user has a right to, and has not got back. Those given up before `trashSinceMs` have expired. */
@@ -220,7 +249,8 @@ export class Oracle {
   #written({ instance, claim, file, atMs }: Extract<Observation, { type: "write" }>): void {
     const by = this.#instances.get(instance);
     if (by === undefined) throw new Error(`the instance ${instance} writes before its start`);
-    const { namespace, view, board } = by;
+    const { namespace, view } = by;
+    const board = by.boardOf(claim);
     const previous = [...view].findLast((write) => write.claim === claim && write.by === by);
     const latest = [...this.#instances.values()].findLast((one) => one.namespace === namespace && !one.wasCutOff);
     const write: Write = {
@@ -230,9 +260,10 @@ export class Oracle {
       atMs,
       number: this.#count++,
       by,
+      board,
       after: [...view],
       // A pod that the fleet has given up writes to data whose fate is decided.
-      standing: previous?.standing ?? (latest === undefined || latest.board === board ? "current" : "left"),
+      standing: previous?.standing ?? (latest === undefined || latest.boardOf(claim) === board ? "current" : "left"),
       homes: new Set([board]),
       spares: undefined,
       givenUpMs: previous?.givenUpMs,
@@ -241,23 +272,20 @@ export class Oracle {
     };
     this.#writes.set(contentOf(namespace, claim, file), write);
     view.add(write);
+    if (by.number >= this.#recoveryBegin) this.#recovered.add(write);
   }
 
   #started(start: Start, circumstances: Circumstances): void {
     const { namespace, board } = start;
     const view = new Set(this.#intact(start));
     const earlier = [...this.#instances.values()].findLast((one) => one.namespace === namespace && one.board === board);
-    const instance = { namespace, board, view, number: this.#count++, wasCutOff: start.isCutOff };
+    const boardOf = (claim: string) => start.boards?.[claim] ?? board;
+    const instance = { namespace, board, boardOf, view, number: this.#count++, wasCutOff: start.isCutOff };
     this.#instances.set(start.instance, instance);
     const fresh = this.#consents.filter((consent) => consent.namespace === namespace && !consent.isUsed);
     const fail = (harm: Harm, text: string) => new Violation(harm, `${namespace} starts on ${board} ${text}`);
     const isReplaced = fresh.some(({ replaces }) => replaces);
 
-    if (start.besideVersion !== undefined && start.besideVersion !== start.version)
-      throw fail(
-        "two writers",
-        `in version ${start.version}, while version ${start.besideVersion} uses the same data.`,
-      );
     const foreign =
       this.#foreign(start) ?? (isReplaced ? undefined : [...view].find((one) => one.standing === "hidden"));
     if (foreign !== undefined && !start.isCutOff)
@@ -271,7 +299,7 @@ export class Oracle {
     const expected = start.isCutOff && earlier !== undefined ? [...earlier.view] : this.#of(namespace);
     const lacking = expected.filter((write) => write.standing === "current" && !view.has(write));
     const unexplained = lacking.filter(
-      (write) => !broken.includes(write) && !this.#mayLack(write, board, circumstances),
+      (write) => !broken.includes(write) && !this.#mayLack(write, boardOf(write.claim), circumstances),
     );
     const [first] = unexplained;
     if (first !== undefined) {
@@ -283,8 +311,12 @@ export class Oracle {
       this.forked(namespace);
       return;
     }
-    const torn = gaps.filter((gap) => !broken.includes(gap) && gap.standing === "current");
-    if (torn.length > 0 && !isReplaced)
+    // The copies of two boards are never from one moment, and a promotion concerns only one of them.
+    const mustFit = (gap: Write) =>
+      fresh.some(({ isOfOneMoment }) => isOfOneMoment) ||
+      [...view].some((one) => one.board === gap.board && one.after.includes(gap));
+    const torn = gaps.filter((gap) => !broken.includes(gap) && gap.standing === "current" && mustFit(gap));
+    if (torn.length > 0 && !fresh.some(({ replaces, isOfOneMoment }) => replaces && !isOfOneMoment))
       throw fail("two moments", `with claims from two moments: ${namesOf(torn)} missing, but later writes are there.`);
 
     if (start.isCutOff) return;
@@ -297,7 +329,7 @@ export class Oracle {
       // The original is gone, and the user has chosen to go on without what a copy may have of it.
       write.isExcused ||= write.spares !== undefined;
     }
-    for (const write of view) this.#found(write, board);
+    for (const write of view) this.#found(write, boardOf(write.claim));
   }
 
   #found(write: Write, board: string): void {
@@ -313,8 +345,10 @@ export class Oracle {
     const { namespace, claim, atMs, number, by } = write;
     const isAgreed = this.#consents.some((consent) => {
       if (consent.namespace !== namespace || !consent.claims.includes(claim) || atMs < consent.sinceMs) return false;
+      if (consent.keeps?.includes(contentOf(namespace, claim, write.file)) === true) return false;
       if (consent.advisedWithout !== undefined && !isBeyondAdvice(write, consent.advisedWithout)) return false;
-      return number < consent.from || (by.board === consent.board && (by.number < consent.to || by.wasCutOff));
+      const isOnAgreedBoard = [write.board, ...consent.claims.map(by.boardOf)].includes(consent.board ?? "");
+      return number < consent.from || (isOnAgreedBoard && (by.number < consent.to || by.wasCutOff));
     });
     return isAgreed || (wasPromoted && write.spares?.has(board) !== true);
   }

@@ -27,8 +27,9 @@ export async function shrink(
 }
 
 const simplifications: readonly ((app: Application) => Application)[] = [
-  (app) => ({ ...app, claims: app.claims.slice(0, 1) }),
-  (app) => ({ ...app, promotesItself: false }),
+  (app) => ({ ...app, isProject: false }),
+  (app) => (app.isProject ? app : { ...app, claims: app.claims.slice(0, 1) }),
+  (app) => ({ ...app, promotesItself: app.hasStandby === true }),
   (app) => ({ ...app, storage: app.storage === "ssd" ? "copied" : app.storage }),
   (app) => ({ ...app, storage: "plain" }),
 ];

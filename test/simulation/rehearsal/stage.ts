@@ -18,8 +18,17 @@ export type Observation =
       readonly found: Found;
       /** The patch number of its image. */
       readonly version?: number;
-      /** The version of another instance that still runs on the same data. */
-      readonly besideVersion?: number | undefined;
+      /** The board of each claim, if that may be another one than its own. */
+      readonly boards?: Readonly<Record<string, string>>;
+      /** The boards that its own board reaches. */
+      readonly reachable?: readonly string[];
+    }
+  | {
+      /** A container has got a directory that another one still writes to. */
+      readonly type: "overlap";
+      readonly namespace: string;
+      readonly claim: string;
+      readonly board: string;
     }
   | {
       /** The file is flushed. */
@@ -34,6 +43,21 @@ export interface Answer {
   readonly isOk: boolean;
   /** Standard output, then standard error. */
   readonly text: string;
+  /** It was killed or interrupted, so nobody knows how much of its work is done. */
+  readonly wasKilled?: boolean;
+}
+
+/** Ends a command so many requests, messages and changes of files after its first write to the fleet. */
+export interface Kill {
+  readonly by: "SIGKILL" | "Ctrl-C";
+  readonly calls: number;
+}
+
+/** What `bramble volume save` has written. */
+export interface Archive {
+  readonly files: Readonly<Record<string, string>>;
+  /** An application wrote to the claim while it was read. */
+  readonly hasChanged: boolean;
 }
 
 export interface Times {
@@ -55,11 +79,14 @@ export interface Stage {
   readonly hasBackups: boolean;
   /** The `path` of a StorageClass for the boards' second disks. */
   readonly ssdPath: string;
+  /** Where commands run. */
+  readonly workingDirectory: string;
   /** The true time, whatever the boards' clocks say. */
   nowMs(): number;
   /** Lets time pass; less of it if `isDone`. */
   pass(durationMs: number, isDone?: () => boolean): Promise<void>;
-  bramble(line: string): Promise<Answer>;
+  /** Only a stage with upheavals gets a `kill`. */
+  bramble(line: string, kill?: Kill): Promise<Answer>;
   /** `delete`, `annotate` and `uncordon`. */
   kubectl(line: string): Promise<Answer>;
   /** Undefined if there is no such object. */
@@ -69,7 +96,7 @@ export interface Stage {
   patch(path: string, patch: object): Promise<void>;
 
   /** How a pod with these claims becomes the application, or a reader. */
-  podSpec(namespace: string, claims: readonly string[], isReader: boolean): object;
+  podSpec(namespace: string, claims: readonly string[], isReader: boolean, endsSlowly?: boolean): object;
   /** Each running instance of the application writes to its claims. */
   write(namespace: string): Promise<void>;
   /** All so far. */
@@ -98,7 +125,7 @@ export interface Stage {
   readonly upheavals?: Upheavals;
 }
 
-/** What turns a card or the fleet back in time, or changes an application's program. */
+/** What turns a card or the fleet back in time, changes an application's program, or takes a site away. */
 export interface Upheavals {
   /** For a board without power. The result puts the clone back, also without power. */
   cloneCard(board: string): () => void;
@@ -110,11 +137,16 @@ export interface Upheavals {
   stopVoter(): void;
   /** Gives the stopped voter this state, amended as by a restore, and starts it. */
   restoreFleet(saved: SavedFleet, keepsBoards: boolean): Promise<void>;
-  /** An update waits for the controllers of rollouts, which other stories leave out. */
-  startRollouts(): void;
+  startLeaderPart(part: LeaderPart): void;
+  /** Without its uplink, a board reaches the other boards, but no voter. */
+  setUplink(board: string, hasUplink: boolean): void;
+  readArchive(path: string): Archive;
   /** Adds the next patch release to the registry, and returns its number. */
   publish(isBroken: boolean): number;
 }
+
+/** Controllers that most stories leave out, to save time. An update waits for those of rollouts. */
+export type LeaderPart = "rollouts" | "compose" | "sites";
 
 /** The voter's keys and values. */
 export type SavedFleet = ReadonlyMap<string, string>;

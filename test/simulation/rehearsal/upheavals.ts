@@ -1,9 +1,8 @@
-/** Turns cards and the fleet back in time, retires boards, and publishes updates that migrate the data. */
+/** Turns cards and the fleet back in time, retires boards, and takes the site away. */
 import { assert, unreachable } from "../../../src/lib/assert.ts";
 import { listLosses } from "../../../src/protocol/telemetry/data-losses.ts";
-import { claimsOnCard, destroy, joinAnew } from "./accidents.ts";
-import { Violation } from "./oracle.ts";
-import { type SavedFleet, schemaFileOf, type Upheavals } from "./stage.ts";
+import { claimsOnCard, destroy, joinAnew, repairBoards } from "./accidents.ts";
+import type { SavedFleet, Upheavals } from "./stage.ts";
 import type { Upheaval } from "./steps.ts";
 import type { Notes, User } from "./user.ts";
 
@@ -38,8 +37,19 @@ export async function upheaval(user: User, notes: Notes, step: Upheaval): Promis
       user.tell("The majority is lost. The fleet is recovered on a survivor, which may have missed the last changes.");
       user.sightings.sometimes("a lost majority");
       return restoreFleet(user, upheavals, user.savedFleet ?? (await upheavals.saveFleet()), true);
-    case "update":
-      return update(user, upheavals, notes, step.isBroken);
+    case "siteAway":
+      user.tell("The site loses its uplink.");
+      for (const board of user.stage.boards) {
+        user.withoutUplink.add(board);
+        upheavals.setUplink(board, false);
+      }
+      return undefined;
+    case "powerBack":
+      return repairBoards(user);
+    case "siteBack":
+      return siteBack(user, upheavals, await user.boardAs(step.board, notes));
+    case "deletePodsByForce":
+      return user.type("kubectl", `delete pods --all -n ${notes.app.name} --force --grace-period=0`);
     default:
       return unreachable(step);
   }
@@ -112,23 +122,13 @@ async function restoreFleet(user: User, upheavals: Upheavals, saved: SavedFleet,
   }
 }
 
-/** Throws `Violation` if the former version comes back on the data that a broken one has migrated. */
-async function update(user: User, upheavals: Upheavals, { app }: Notes, isBroken: boolean): Promise<void> {
-  const { stage } = user;
-  const version = upheavals.publish(isBroken);
-  user.tell(`The registry gets version ${version}, which migrates the data${isBroken ? " and crashes" : ""}.`);
-  const findLastStart = () =>
-    stage
-      .observations()
-      .filter((one) => one.type === "start")
-      .findLast(({ namespace }) => namespace === app.name);
-  await user.awaitStart(app.name, () => user.type("bramble", `image updates --check -n ${app.name}`));
-  const broken = findLastStart();
-  if (!isBroken || broken?.version !== version) return;
-  await user.awaitStart(app.name, () => user.type("kubectl", `rollout undo deployment/${app.name} -n ${app.name}`));
-  const undone = findLastStart();
-  if (undone?.version === version || undone?.board !== broken.board) return;
-  user.sightings.sometimes("an update is undone");
-  if (Object.values(undone.found).some((files) => schemaFileOf(version) in files))
-    throw new Violation("migrated", `${app.name} goes back to version ${undone.version} with the data of ${version}.`);
+async function siteBack(user: User, upheavals: Upheavals, first: string): Promise<void> {
+  const { stage, withoutUplink } = user;
+  if (withoutUplink.size === 0) return;
+  user.tell(`The site's uplink returns. ${first} reaches the voter half a minute before the others.`);
+  upheavals.setUplink(first, true);
+  await stage.pass(2 * stage.times.reactMs);
+  for (const name of user.notes.keys()) await stage.write(name);
+  for (const board of withoutUplink) upheavals.setUplink(board, true);
+  withoutUplink.clear();
 }

@@ -9,13 +9,20 @@ import {
 import { Sightings } from "../sometimes.ts";
 import { claimsPath } from "./manifests.ts";
 import { type Consent, Oracle, type Statement } from "./oracle.ts";
-import type { Answer, SavedFleet, Stage } from "./stage.ts";
-import type { Application, Role } from "./steps.ts";
+import type { Answer, Observation, SavedFleet, Stage } from "./stage.ts";
+import type { Application, Operation, Role } from "./steps.ts";
 
 /** What the user remembers of an application. */
 export interface Notes {
   readonly app: Application;
+  /** The name of its Deployment, or of its project's database. */
+  workload: string;
   isDeployed: boolean;
+  isStopped: boolean;
+  /** The last file that `bramble volume save` has written, with the contents of the files in it. */
+  archive: { readonly file: string; readonly claim: string; readonly contents: readonly string[] } | undefined;
+  /** Where it has last started. Unlike `home`, this may be unknown to the fleet. */
+  runsOn: string | undefined;
   isRetained: boolean;
   /** The names of its PersistentVolumes, by claim. */
   readonly volumes: Map<string, string>;
@@ -49,6 +56,8 @@ export class User {
   /** Boards that have got a new card. */
   readonly reflashed = new Set<string>();
   readonly cutOff = new Set<string>();
+  readonly withoutUplink = new Set<string>();
+  nextKill: Extract<Operation, { type: "kill" }> | undefined;
   /** The last clone of a card, while that card is in the fleet. */
   clone: { readonly board: string; readonly putBack: () => void } | undefined;
   /** The last backup of the fleet, until the user creates or deletes objects: a restore would rightly undo that. */
@@ -58,6 +67,8 @@ export class User {
   readonly #onLine: (line: string) => void;
   #steps = 0;
   #observed: number;
+  /** Set while commands run at once: what to do once their starts have been judged. */
+  #afterwards: (() => void)[] | undefined;
 
   constructor(stage: Stage, onLine: (line: string) => void) {
     this.stage = stage;
@@ -75,11 +86,32 @@ export class User {
   }
 
   async type(program: "bramble" | "kubectl", line: string): Promise<Answer> {
+    const { stage } = this;
+    const kill = program === "bramble" ? this.nextKill : undefined;
     this.tell(`${program} ${line}`);
-    const answer = await this.stage[program](line);
+    const answer = await (program === "bramble" ? stage.bramble(line, kill) : stage.kubectl(line));
     if (program === "bramble" || !answer.isOk) this.remark(answer.text);
     if (program === "bramble" && answer.isOk) this.sightings.sometimes(commandName(line));
-    return answer;
+    if (kill === undefined || answer.wasKilled !== true) return answer;
+    this.nextKill = undefined;
+    this.remark(`\`${commandName(line)}\` was ended by ${kill.by}, ${kill.calls} calls after its first write.`);
+    this.sightings.sometimes("a command is killed");
+    // Only the work on data is the fleet's. Half an apply is its user's to finish.
+    if (!kill.isRepeated && line.startsWith("volume ")) return answer;
+    this.sightings.sometimes("a second attempt");
+    return { ...(await this.type(program, line)), wasKilled: true };
+  }
+
+  /** Runs the actions at once. A start may follow from any of them, so the oracle judges only when it has all their consents. */
+  async watchAfterwards(actions: readonly (() => Promise<unknown>)[]): Promise<void> {
+    const afterwards: (() => void)[] = [];
+    this.#afterwards = afterwards;
+    const running = actions.map((action) => action());
+    await Promise.allSettled(running);
+    this.#afterwards = undefined;
+    await Promise.all(running);
+    await this.watch();
+    for (const action of afterwards) action();
   }
 
   /** Types a command of `bramble` by which, if it succeeds, the application goes on with other data. */
@@ -91,25 +123,31 @@ export class User {
     return answer.isOk;
   }
 
+  /** Like `agree`, for a command that may have replaced the data although it fails. */
+  async order(line: string, consent: Omit<Consent, "acceptsDamage">): Promise<boolean> {
+    const answer = await this.type("bramble", line);
+    this.oracle.givenUp(consent.namespace, consent.claims, this.stage.nowMs());
+    await this.consent(answer, consent);
+    return answer.isOk;
+  }
+
   /** Tells the oracle of a command that was just answered. */
   async consent({ text }: Answer, consent: Omit<Consent, "acceptsDamage">): Promise<void> {
     const end = this.oracle.consent({ ...consent, acceptsDamage: /damaged/i.test(text) });
     await this.watch();
-    end();
+    if (this.#afterwards === undefined) end();
+    else this.#afterwards.push(end);
   }
 
   /** Lets the oracle judge what the applications have seen since the last call. Throws `Violation`. */
   async watch(): Promise<void> {
-    const { stage, oracle } = this;
-    for (const observation of stage.observations().slice(this.#observed)) {
+    if (this.#afterwards !== undefined) return;
+    for (const observation of this.stage.observations().slice(this.#observed)) {
       this.#observed += 1;
       const start = observation.type === "start" && !observation.isReader ? observation : undefined;
       const notes = start && this.notes.get(start.namespace);
-      const isCutOff = start?.isCutOff === true;
-      if (start !== undefined) this.remark(`${start.namespace} starts on ${start.board}.`);
-      if (notes !== undefined && !isCutOff) notes.home = start?.board;
-      const wasPromoted = notes?.app.promotesItself === true && !isCutOff && (await this.#wasPromoted(notes));
-      oracle.observe(observation, { wasPromoted });
+      if (start !== undefined && notes !== undefined) await this.#judgeStart(start, notes);
+      else this.oracle.observe(observation, { wasPromoted: false });
     }
   }
 
@@ -161,7 +199,9 @@ export class User {
   }
 
   boardsOutOfReach(): readonly string[] {
-    return this.stage.boards.filter((board) => !this.stage.hasPower(board) || this.cutOff.has(board));
+    return this.stage.boards.filter(
+      (board) => !this.stage.hasPower(board) || this.cutOff.has(board) || this.withoutUplink.has(board),
+    );
   }
 
   /** The claims of the namespace that are not being deleted, with their volumes. */
@@ -173,6 +213,21 @@ export class User {
       if (spec.volumeName !== undefined && notes?.app.claims.includes(metadata.name))
         notes.volumes.set(metadata.name, spec.volumeName);
     return new Map(lasting.map(({ metadata, spec }) => [metadata.name, spec.volumeName]));
+  }
+
+  async #judgeStart(start: Extract<Observation, { type: "start" }>, notes: Notes): Promise<void> {
+    const { app, runsOn } = notes;
+    // The user has allowed that in advance. The fleet may hear of it much later, but from now on this data is the application's.
+    const isTakeover = app.hasStandby === true && runsOn !== undefined && start.reachable?.includes(runsOn) === false;
+    const isCutOff = start.isCutOff && !(isTakeover && start.reachable?.length !== 1);
+    this.remark(`${start.namespace} starts on ${start.board}.`);
+    if (isTakeover && start.isCutOff && !isCutOff) this.sightings.sometimes("a standby takes over without the leader");
+    if (!isCutOff) {
+      notes.runsOn = start.board;
+      notes.home = start.boards?.[app.claims[0] ?? ""] ?? start.board;
+    }
+    const wasPromoted = app.promotesItself && !isCutOff && ((await this.#wasPromoted(notes)) || isTakeover);
+    this.oracle.observe({ ...start, isCutOff }, { wasPromoted });
   }
 
   async #wasPromoted(notes: Notes): Promise<boolean> {
@@ -190,9 +245,9 @@ export class User {
   }
 }
 
-/** A command that gives up waiting has made its request all the same. */
-export function hasMadeRequest({ isOk, text }: Answer): boolean {
-  return isOk || /has not (become|finished)/.test(text);
+/** A command that gives up waiting, or is killed, may have made its request all the same. */
+export function hasMadeRequest({ isOk, text, wasKilled = false }: Answer): boolean {
+  return isOk || wasKilled || /has not (become|finished)/.test(text);
 }
 
 function statementOf({ namespace, name, node, copies, backupAgeMs }: ClaimOverview, nowMs: number): Statement {

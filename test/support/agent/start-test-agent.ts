@@ -31,7 +31,13 @@ interface ExtensionOptions extends RolloutsOptions {
   readonly furtherExtensions: readonly OpenExtension[];
 }
 
-export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions>;
+/** What needs the board's claims, which exist only once the agent starts. */
+interface ClaimsOptions {
+  streamsOfClaims?(claims: BoardClaims, context: BoardContext): AgentOptions["streams"];
+  extensionsOfClaims?(claims: BoardClaims): readonly OpenExtension[];
+}
+
+export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions> & ClaimsOptions;
 
 export interface TestAgent extends Agent {
   readonly context: BoardContext;
@@ -60,7 +66,8 @@ export async function startTestAgent(
     ...options,
     claims,
     spareSpace: claims.directories.trash,
-    extensions: extensions(options),
+    streams: given.streamsOfClaims?.(claims, context) ?? options.streams,
+    extensions: [...extensions(options), ...(given.extensionsOfClaims?.(claims) ?? [])],
   });
   return {
     ...agent,

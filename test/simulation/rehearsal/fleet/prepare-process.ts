@@ -7,6 +7,10 @@ import type { Substitution } from "../known-faults.ts";
 import { serveBoardFiles } from "./board-files.ts";
 import { serveBoardPrograms } from "./board-programs.ts";
 
+/** The modules with which the transfers of volumes reach a voter, or accept a command. */
+const socketModules = /\/(administrator|voter-socket|accept-websocket)\.ts$/;
+const transferModules = /\/src\/capabilities\/volumes\/(linux\/[^/]+|leader\/archives\/[^/]+)$/;
+
 /** Returns a directory that is removed with the process. */
 export function prepareProcess(substitutions: readonly Substitution[]): string {
   const directory = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "bramble-rehearsal-"));
@@ -15,6 +19,10 @@ export function prepareProcess(substitutions: readonly Substitution[]): string {
   serveBoardPrograms(directory);
   syncBuiltinESMExports();
   registerHooks({
+    resolve(specifier, context, nextResolve) {
+      const isReplaced = socketModules.test(specifier) && transferModules.test(context.parentURL ?? "");
+      return nextResolve(isReplaced ? new URL("voter-sockets.ts", import.meta.url).href : specifier, context);
+    },
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
       if (url.endsWith("/src/capabilities/volumes/linux/copier/mesh-links.ts"))

@@ -1,9 +1,12 @@
-/** A board of a rehearsal: the real agent and the real parts for volumes and copies, with a card and an SSD in real directories. */
+/** A board of a rehearsal: the real agent and the real parts for volumes, copies and standbys, with a card and an SSD in real directories. */
 
 import { cpSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { podsService } from "../../../../src/agent/agent-services.ts";
+import { boardLabel } from "../../../../src/api/volume-names.ts";
 import type { SimulatedRuntimeOptions } from "../../../../src/capabilities/demo/board/simulated-runtime.ts";
+import { sitesExtension } from "../../../../src/capabilities/sites/board/agent-extension.ts";
+import { archiveServers } from "../../../../src/capabilities/volumes/board/archives/serve-archive.ts";
 import { claimsService } from "../../../../src/capabilities/volumes/board/board-claims.ts";
 import type { CopyLink } from "../../../../src/capabilities/volumes/board/transfer/ports.ts";
 import { copiesPart } from "../../../../src/capabilities/volumes/linux/copies-part.ts";
@@ -21,6 +24,8 @@ import { ApplicationEngine } from "./application-engine.ts";
 import { Boot, type Machine } from "./boot.ts";
 import { Cable, type Socket } from "./cable.ts";
 import type { Registry } from "./registry.ts";
+import { openSiteDecisions } from "./site-decisions.ts";
+import { slowArchiver } from "./slow-archiver.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface World extends Environment {
@@ -44,6 +49,8 @@ export class SimulatedBoard implements Machine {
   engine: ApplicationEngine;
   boot: Boot | undefined;
   isCutOff = false;
+  /** Without it, the board reaches the other boards, but no voter. */
+  hasUplink = true;
   hasSsd = true;
   isNearlyFull = false;
   readonly #world: World;
@@ -84,6 +91,12 @@ export class SimulatedBoard implements Machine {
     return own;
   }
 
+  /** Lists the running boards that this one reaches, itself first. */
+  listReachable(): readonly SimulatedBoard[] {
+    const others = [...this.#world.boards.values()].filter((other) => other !== this && other.boot !== undefined);
+    return [this, ...others.filter((other) => !this.isCutOff && !other.isCutOff)];
+  }
+
   powerOn(): void {
     const { timeline, clock } = this.#world;
     mkdirSync(join(this.card, "mount-point"), { recursive: true });
@@ -109,9 +122,16 @@ export class SimulatedBoard implements Machine {
     else this.#disconnect();
   }
 
+  setUplink(hasUplink: boolean): void {
+    if (hasUplink === this.hasUplink) return;
+    this.hasUplink = hasUplink;
+    if (hasUplink) this.#connect();
+    else this.leaveVoter();
+  }
+
   /** Connects to a voter that has started anew. */
   reconnect(): void {
-    if (!this.isCutOff) this.#connect();
+    this.#connect();
   }
 
   leaveVoter(): void {
@@ -142,6 +162,8 @@ export class SimulatedBoard implements Machine {
     const { random, log } = this.#world;
     const cable = new Cable(boot);
     const address = `10.99.0.${this.name.slice(1)}`;
+    const archiver = slowArchiver(boot.clock);
+    const unused = () => Promise.reject(new Error("the rehearsal opens no such stream"));
     const agent = await startTestAgent({
       node: this.name,
       facts: { ...testFacts, hostname: this.name, addresses: [address], bootId: `${this.#boots}` },
@@ -154,6 +176,26 @@ export class SimulatedBoard implements Machine {
       ...this.#world.keepTime?.(boot),
       random,
       log: log.with({ board: this.name }),
+      streamsOfClaims: (claims, { desired }) => ({
+        carrier: cable,
+        meter: { read: unused },
+        dialler: { dial: unused },
+        servers: archiveServers({
+          directories: claims.directories,
+          archiver,
+          isUsed: (volume) => claims.isUsed(volume),
+          isHere: (volume) =>
+            desired.slice.value.view.persistentVolume(volume)?.metadata.labels?.[boardLabel] === this.name,
+        }),
+      }),
+      extensionsOfClaims: (claims) => [
+        (host) =>
+          sitesExtension(host, {
+            claims: claims.standbys,
+            lacksLeader: () => false,
+            openDecisions: (options) => openSiteDecisions(this, boot, this.#world, options),
+          }),
+      ],
     });
     const services = new BoardServices(agent.context.onError);
     podsService.give(services, agent);
@@ -166,11 +208,11 @@ export class SimulatedBoard implements Machine {
     agent.context.desired.releaseStoredFleetPart();
     if (!boot.hasPower) return;
     this.#cable = cable;
-    if (!this.isCutOff) this.#connect();
+    this.#connect();
   }
 
   #connect(): void {
-    Boot.outside(() => this.#cable?.plugInto(this.#world.voter.socket));
+    if (!this.isCutOff && this.hasUplink) Boot.outside(() => this.#cable?.plugInto(this.#world.voter.socket));
   }
 
   #disconnect(): void {
@@ -187,7 +229,8 @@ export class SimulatedBoard implements Machine {
       observations,
       registry,
       locate,
-      isCutOff: () => this.isCutOff,
+      isCutOff: () => this.isCutOff || !this.hasUplink,
+      listReachable: () => this.listReachable().map(({ engine }) => engine),
       runtime: this.#world.engineOf?.(this.name),
     });
   }

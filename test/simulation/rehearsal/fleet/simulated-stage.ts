@@ -1,27 +1,26 @@
 /** Three boards and a voter in one process and in virtual time, as the stage of one story. */
 import crypto from "node:crypto";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import type { ApiReply, ApiRequest } from "../../../../src/api/exchange.ts";
 import type { Environment } from "../../../../src/client/controller.ts";
 import { assert } from "../../../../src/lib/assert.ts";
-import { type Clock, delay } from "../../../../src/lib/clock.ts";
+import type { Clock } from "../../../../src/lib/clock.ts";
 import { epochMs, fleetDate } from "../../../../src/lib/dates.ts";
 import type { Logger } from "../../../../src/lib/logger.ts";
 import { seededRandom } from "../../../../src/lib/random.ts";
-import { brambleCommand, connectionTo } from "../../../support/cli/bramble-command.ts";
 import { podWithClaims } from "../manifests.ts";
-import type { Ambush, Answer, Observation, Stage, Times, Upheavals } from "../stage.ts";
+import type { Ambush, Answer, Kill, Observation, Stage, Times, Upheavals } from "../stage.ts";
 import { Boot } from "./boot.ts";
 import { imageOf } from "./registry.ts";
+import { runCommand, timeoutMs } from "./run-command.ts";
 import { SimulatedBoard, type World } from "./simulated-board.ts";
 import { newUid, SimulatedVoter } from "./simulated-voter.ts";
+import { readArchive } from "./slow-archiver.ts";
 import { Timeline } from "./timeline.ts";
 
 const beginningMs = Date.UTC(2026, 2, 14, 9);
-/** Then the user presses Ctrl-C. */
-const timeoutMs = 240_000;
 
 export class SimulatedStage implements Stage, Disposable {
   readonly boards = ["b1", "b2", "b3"];
@@ -35,6 +34,7 @@ export class SimulatedStage implements Stage, Disposable {
     slackMs: 1_000,
   };
   readonly ssdPath: string;
+  readonly workingDirectory: string;
   readonly upheavals: Upheavals = {
     cloneCard: (board) => this.#board(board).cloneCard(),
     resetKeepingData: (board) => this.#board(board).eraseCard(["volumes", "copies"]),
@@ -50,7 +50,9 @@ export class SimulatedStage implements Stage, Disposable {
       await this.#world.timeline.finish(this.#voter.restore(saved, keepsBoards), timeoutMs);
       for (const board of this.#boards.values()) board.reconnect();
     },
-    startRollouts: () => this.#voter.startRollouts(),
+    startLeaderPart: (part) => this.#voter.startLeaderPart(part),
+    setUplink: (board, hasUplink) => this.#board(board).setUplink(hasUplink),
+    readArchive,
     publish: (isBroken) => this.#voter.registry.publish(isBroken),
   };
   readonly #world: World;
@@ -60,6 +62,9 @@ export class SimulatedStage implements Stage, Disposable {
 
   private constructor(directory: string, timeline: Timeline, environment: Environment, voter: SimulatedVoter) {
     this.ssdPath = join(directory, "ssd", "volumes");
+    this.workingDirectory = join(directory, "laptop");
+    mkdirSync(this.workingDirectory, { recursive: true });
+    process.chdir(this.workingDirectory);
     this.#voter = voter;
     this.#world = {
       ...environment,
@@ -106,21 +111,8 @@ export class SimulatedStage implements Stage, Disposable {
     return this.#world.timeline.pass(durationMs, isDone);
   }
 
-  async bramble(line: string): Promise<Answer> {
-    const { clock, timeline } = this.#world;
-    const interruption = new AbortController();
-    const cancel = clock.after(timeoutMs, () => interruption.abort(new Error("the user has pressed Ctrl-C")));
-    const running = brambleCommand(line, {
-      actions: {
-        connect: async () => connectionTo(this.#voter.api),
-        transferArchive: () => Promise.reject(new Error("the simulation sends no archives through a voter")),
-      },
-      nowMs: epochMs(clock.now()),
-      meanwhile: (delayMs) => delay(clock, delayMs, new AbortController().signal),
-      interruption: interruption.signal,
-    });
-    const { code, out, err } = await timeline.finish(running, 3 * timeoutMs).finally(cancel);
-    return { isOk: code === 0, text: out + err };
+  bramble(line: string, kill?: Kill): Promise<Answer> {
+    return runCommand(this.#world, this.#voter, line, kill);
   }
 
   /** `bramble` has these verbs of kubectl, too. */
@@ -143,11 +135,11 @@ export class SimulatedStage implements Stage, Disposable {
     await this.#request({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
   }
 
-  podSpec(namespace: string, claims: readonly string[], isReader: boolean): object {
-    return podWithClaims(claims, {
-      image: imageOf(0),
-      env: [{ name: isReader ? "READER" : "APPLICATION", value: namespace }],
-    });
+  podSpec(namespace: string, claims: readonly string[], isReader: boolean, endsSlowly = false): object {
+    const role = { name: isReader ? "READER" : "APPLICATION", value: namespace };
+    const env = [role, ...(endsSlowly ? [{ name: "ENDS_SLOWLY", value: "yes" }] : [])];
+    const spec = podWithClaims(claims, { image: imageOf(0), env });
+    return endsSlowly ? { ...spec, terminationGracePeriodSeconds: 10 } : spec;
   }
 
   async write(namespace: string): Promise<void> {

@@ -6,9 +6,13 @@ import { runtimeTimeZone } from "../../../../src/api/rules/cron-job/time-zone.ts
 import { defaultServiceRange } from "../../../../src/api/services/service-range.ts";
 import { createApiServer } from "../../../../src/apiserver/api-server.ts";
 import { type EventLimits, EventStore } from "../../../../src/apiserver/events/event-store.ts";
+import { FleetObjects } from "../../../../src/apiserver/streams/fleet-objects.ts";
+import { nameAfterPrefix } from "../../../../src/apiserver/streams/plugin-stream.ts";
+import type { Upgrade } from "../../../../src/apiserver/streams/upgrade.ts";
 import { FleetPresence } from "../../../../src/boards/presence/fleet-presence.ts";
 import type { PresenceChannel } from "../../../../src/boards/presence/presence-reporter.ts";
 import { type BoardsOptions, startBoards } from "../../../../src/boards/start-boards.ts";
+import { VoterStreams } from "../../../../src/boards/streams/voter-streams.ts";
 import { backupScheduling } from "../../../../src/capabilities/backups/contract/data-search.ts";
 import type { NewFleet } from "../../../../src/capabilities/backups/leader/lost-boards.ts";
 import { dataSearchController } from "../../../../src/capabilities/backups/leader/search/reconcile.ts";
@@ -16,19 +20,18 @@ import {
   planBackupRestoreChanges,
   planRestoreChanges,
 } from "../../../../src/capabilities/backups/linux/restored-objects.ts";
+import { composeLeader } from "../../../../src/capabilities/compose/leader/compose-leader.ts";
 import { rolloutsLeader } from "../../../../src/capabilities/rollouts/leader/rollouts-leader.ts";
+import { awayLeader } from "../../../../src/capabilities/sites/leader/away/away-leader.ts";
+import { standbysLeader } from "../../../../src/capabilities/sites/leader/standbys/standbys-leader.ts";
 import { createTheftFinder } from "../../../../src/capabilities/theft/leader/stolen-revisions.ts";
 import { updatesLeader } from "../../../../src/capabilities/updates/leader/updates-leader.ts";
-import { claimsController } from "../../../../src/capabilities/volumes/leader/claims/claims-reconcile.ts";
-import { volumesController } from "../../../../src/capabilities/volumes/leader/claims/volumes-reconcile.ts";
-import { volumeCopiesController } from "../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
-import { volumeDataController } from "../../../../src/capabilities/volumes/leader/data/reconcile.ts";
-import { drainsController, movesController } from "../../../../src/capabilities/volumes/leader/moves/reconcile.ts";
-import { splitClaimsController } from "../../../../src/capabilities/volumes/leader/split/reconcile.ts";
+import { volumesLeader } from "../../../../src/capabilities/volumes/leader/volumes-leader.ts";
 import { ApiClient } from "../../../../src/client/api-client.ts";
 import type { Controller, Environment } from "../../../../src/client/controller.ts";
 import type { ControllerContext } from "../../../../src/client/controller-context.ts";
 import { SharedInformers } from "../../../../src/client/shared-informers.ts";
+import type { ControllerExtension } from "../../../../src/controllers/controller-extension.ts";
 import { deploymentController } from "../../../../src/controllers/deployment/reconcile.ts";
 import { garbageCollectorController } from "../../../../src/controllers/garbage-collector/reconcile.ts";
 import { namespaceController } from "../../../../src/controllers/namespace/reconcile.ts";
@@ -37,27 +40,28 @@ import { nodeLifecycleController } from "../../../../src/controllers/node-lifecy
 import { podGcController } from "../../../../src/controllers/pod-gc/reconcile.ts";
 import { replicaSetController } from "../../../../src/controllers/replica-set/reconcile.ts";
 import { serviceAccountController } from "../../../../src/controllers/service-account/reconcile.ts";
-import { runControllers } from "../../../../src/controllers/start-controllers.ts";
+import { mergeHooks, runControllers } from "../../../../src/controllers/start-controllers.ts";
 import { taintEvictionController } from "../../../../src/controllers/taint-eviction/reconcile.ts";
 import { apiPlugins } from "../../../../src/daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../../../src/daemon/lists/kinds.ts";
 import { telemetryExtensions } from "../../../../src/daemon/lists/telemetry.ts";
 import { volumeAdditions } from "../../../../src/daemon/lists/volume-additions.ts";
 import { epochMs } from "../../../../src/lib/dates.ts";
-import type { Random } from "../../../../src/lib/random.ts";
+import { MetricRegistry } from "../../../../src/lib/metrics.ts";
+import { type Random, seededRandom } from "../../../../src/lib/random.ts";
 import { overviewPath } from "../../../../src/protocol/telemetry/overview.ts";
 import { schedulerController } from "../../../../src/scheduler/scheduler.ts";
+import type { SchedulerExtension } from "../../../../src/scheduler/scheduler-plugin.ts";
 import type { Mutation } from "../../../../src/store/types.ts";
 import { Telemetry } from "../../../../src/telemetry/telemetry.ts";
 import { administrator } from "../../../support/apiserver/test-api.ts";
 import { offlineSlices } from "../../../support/boards/offline-slices.ts";
 import { SingleVoterStore } from "../../../support/single-voter-store.ts";
-import type { SavedFleet } from "../stage.ts";
+import type { LeaderPart, SavedFleet } from "../stage.ts";
 import { Socket } from "./cable.ts";
 import { Registry } from "./registry.ts";
 import { thriftyApi } from "./thrifty-api.ts";
-
-const noArchives = { open: () => Promise.reject(new Error("the simulation sends no archives through a voter")) };
+import type { SocketEnd } from "./voter-sockets.ts";
 
 const leaderFacts = {
   kinds: builtInKinds,
@@ -67,12 +71,12 @@ const leaderFacts = {
   caPem: "the CA of a rehearsal\n",
   apiServers: { current: () => ({ addresses: [], port: 6443 }), onChange: () => {} },
   timeZones: runtimeTimeZone,
-  boardStreams: noArchives,
 };
 
 /** What a voter has in its memory, from its start to its loss. */
 interface Run {
   readonly socket: Socket;
+  readonly streams: VoterStreams;
   readonly telemetry: Telemetry;
   readonly presence: FleetPresence;
   readonly stopping: AbortController;
@@ -104,9 +108,10 @@ export class SimulatedVoter {
   readonly #environment: Environment;
   readonly #client: ApiClient;
   readonly #additions: VoterAdditions;
+  readonly #objects: FleetObjects;
+  readonly #parts = new Set<LeaderPart>();
   #run: Run;
   #leading = new AbortController();
-  #hasRollouts = false;
 
   private constructor(store: SingleVoterStore, environment: Environment, additions: VoterAdditions) {
     const { clock, random } = environment;
@@ -127,6 +132,7 @@ export class SimulatedVoter {
           ? { status: 200, body: JSON.parse(JSON.stringify(this.#run.telemetry.overview(undefined))) }
           : transport.request(request, ended),
     };
+    this.#objects = new FleetObjects(server);
     this.#store = store;
     this.#environment = environment;
     this.#additions = additions;
@@ -143,6 +149,19 @@ export class SimulatedVoter {
     return this.#run.socket;
   }
 
+  /** Opens the stream at that path. Returns a function that serves it. Throws `ApiError`. */
+  upgrade(path: string, socket: SocketEnd): Promise<() => Promise<void>> {
+    const { pathname, searchParams: query } = new URL(path, "wss://voter");
+    const sources = { ...this.#environment, objects: this.#objects, boards: this.#run.streams };
+    const asked = { socket, query, protocol: "websocket", user: administrator.user, signal: socket.closed.signal };
+    for (const stream of apiPlugins.flatMap(({ streams = [] }) => streams)) {
+      const name = nameAfterPrefix(stream.prefix, pathname);
+      // Only `acceptWebSocket` looks at the request and its socket, and `voter-sockets.ts` stands in for that.
+      if (name !== undefined) return stream.open(sources, name, asked as unknown as Upgrade);
+    }
+    throw new Error(`no plugin serves ${pathname}`);
+  }
+
   async save(): Promise<SavedFleet> {
     const { items } = await this.#store.reader.range({ prefix: "/" });
     return new Map(items.map(({ key, value }) => [key, value]));
@@ -151,6 +170,7 @@ export class SimulatedVoter {
   stop(): void {
     this.#leading.abort(new Error("the voter is lost"));
     this.#run.stopping.abort(new Error("the voter is lost"));
+    this.#run.streams.close();
   }
 
   /** Call `stop` first. The store stays the same, so revisions go on rising, as they do after a real restore. */
@@ -220,11 +240,19 @@ export class SimulatedVoter {
       },
       stopping.signal,
     );
-    return { socket, telemetry, presence: fleetPresence, stopping };
+    const streams = new VoterStreams({
+      boards: socket,
+      voters: { others: [], send() {}, onMessage() {} },
+      clock: environment.clock,
+      random: seededRandom(1),
+      metrics: new MetricRegistry(),
+    });
+    return { socket, streams, telemetry, presence: fleetPresence, stopping };
   }
 
-  startRollouts(): void {
-    this.#hasRollouts = true;
+  startLeaderPart(part: LeaderPart): void {
+    if (this.#parts.has(part)) return;
+    this.#parts.add(part);
     this.changeLeader();
   }
 
@@ -240,32 +268,33 @@ export class SimulatedVoter {
       ...context,
       ...leaderFacts,
       presence: this.#run.presence,
+      boardStreams: this.#run.streams,
       timeMs: () => epochMs(environment.clock.now()),
     };
-    const rollouts = this.#hasRollouts ? rolloutsLeader(leader, createTheftFinder(leader.informers)) : undefined;
+    const has = (part: LeaderPart) => this.#parts.has(part);
     // Those that pods and volumes depend on. The others would only cost time.
+    const extensions: readonly (ControllerExtension & SchedulerExtension)[] = [
+      volumesLeader(leader, volumeAdditions),
+      { controllers: [dataSearchController(context)], scheduling: backupScheduling },
+      ...(has("rollouts") ? [rolloutsLeader(leader, createTheftFinder(leader.informers))] : []),
+      updatesLeader(leader, this.registry.open),
+      ...(has("compose") ? [composeLeader(leader)] : []),
+      ...(has("sites") ? [awayLeader(leader, "voter"), standbysLeader(leader)] : []),
+    ];
+    const hooks = mergeHooks(extensions);
     const controllers = [
-      deploymentController(context, rollouts?.hooks),
-      replicaSetController(context),
+      deploymentController(context, hooks),
+      replicaSetController(context, hooks),
       nodeIpamController(context, leader.podCidr),
-      nodeLifecycleController(context, this.#run.presence),
-      taintEvictionController(context),
+      nodeLifecycleController(context, this.#run.presence, hooks),
+      taintEvictionController(context, hooks),
       podGcController(context),
       garbageCollectorController(context, builtInKinds),
       namespaceController(context, builtInKinds),
       serviceAccountController(context, leader.caPem),
-      claimsController(context),
-      volumesController(context),
-      volumeCopiesController(context, volumeAdditions.standbys),
-      movesController(context, noArchives),
-      drainsController(context, noArchives, volumeAdditions.otherData),
-      volumeDataController(context, volumeAdditions.backups),
-      splitClaimsController(context),
-      dataSearchController(context),
-      ...(rollouts?.controllers ?? []),
-      ...updatesLeader(leader, this.registry.open).controllers,
+      ...extensions.flatMap((extension) => extension.controllers),
       ...(this.#additions.controllers?.(context) ?? []),
-      schedulerController(context, [{ scheduling: backupScheduling }]),
+      schedulerController(context, extensions),
     ];
     void runControllers(context, controllers, signal);
   }

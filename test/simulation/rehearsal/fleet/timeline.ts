@@ -4,9 +4,16 @@ import { VirtualTime } from "../../virtual-time.ts";
 /** What Node still has to do, apart from waiting for real time. */
 const work = /^(Immediate|FSReq|CloseReq)/;
 
+interface Wait {
+  readonly isOver: () => boolean;
+  readonly ended: PromiseWithResolvers<void>;
+}
+
 export class Timeline {
   readonly #time = new VirtualTime();
+  readonly #waits = new Set<Wait>();
   #hasActed = false;
+  #isRunning = false;
 
   get nowMs(): number {
     return this.#time.nowMs;
@@ -23,17 +30,14 @@ export class Timeline {
     this.#time.leap(durationMs);
   }
 
-  /** Less of it if `isDone`. */
+  /** Less of it if `isDone`. Several callers may wait at once. */
   async pass(durationMs: number, isDone: () => boolean = () => false): Promise<void> {
     let isOver = false;
     const cancel = this.after(durationMs, () => (isOver = true));
-    do await new Promise(setImmediate);
-    while (isBusy());
-    while (!isOver && !isDone()) {
-      this.#hasActed = false;
-      await this.#time.step();
-      while (this.#hasActed && isBusy()) await new Promise(setImmediate);
-    }
+    const ended = Promise.withResolvers<void>();
+    this.#waits.add({ isOver: () => isOver || isDone(), ended });
+    if (!this.#isRunning) this.#run().catch(ended.reject);
+    await ended.promise;
     cancel();
   }
 
@@ -45,6 +49,31 @@ export class Timeline {
     await this.pass(durationMsMax, () => isSettled);
     if (!isSettled) throw new Error(`something has not ended within ${durationMsMax / 1_000} s`);
     return promise;
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    while (this.#waits.size > 0) {
+      // A caller whose wait has ended goes on before time does.
+      do await new Promise(setImmediate);
+      while (isBusy());
+      while (!this.#endWaits()) {
+        this.#hasActed = false;
+        await this.#time.step();
+        while (this.#hasActed && isBusy()) await new Promise(setImmediate);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  /** Returns whether any wait has ended. */
+  #endWaits(): boolean {
+    const over = [...this.#waits].filter(({ isOver }) => isOver());
+    for (const wait of over) {
+      this.#waits.delete(wait);
+      wait.ended.resolve();
+    }
+    return over.length > 0;
   }
 }
 
