@@ -187,6 +187,8 @@ const save = { type: "save" } as const;
 const restore = { type: "restore" } as const;
 const returnData = { type: "returnData" } as const;
 const rename: Act = [false, false, true].map((deletesFirst) => ({ type: "rename", deletesFirst }));
+const suspend: Act = [{ type: "suspend" }];
+const resume: Act = [{ type: "resume" }];
 const restores: Act = [restore, restore, { type: "restore", to: "other" }, { type: "restore", to: "keeper" }];
 const pairs = (firsts: readonly Pair["first"][], seconds: readonly Pair["second"][]): Act =>
   firsts.flatMap((first) =>
@@ -209,18 +211,14 @@ const themesOfApplications: readonly Theme[] = [
     hasKills: true,
     acts: [rename, write, [...rename, ...departure, { type: "deletePodsByForce" }], write],
   },
-  // The application is stopped meanwhile.
+  // The data of a stopped application changes its board.
   {
     storages: ["plain", "plain", ...any],
     forms: [twoClaims, twoClaims, project],
-    acts: [
-      [{ type: "suspend" }],
-      [...departure, ...departure, ...absence],
-      [...promote, save, ...write],
-      [{ type: "resume" }],
-      write,
-    ],
+    acts: [suspend, departure, [save, ...departure, ...write], resume, write],
   },
+  // The board of a stopped application is away.
+  { storages: withCopies, forms: [twoClaims, twoClaims, project], acts: [suspend, absence, promote, resume, write] },
   // An update of one service migrates the database of another.
   {
     storages: any,
