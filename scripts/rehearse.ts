@@ -3,6 +3,7 @@
  *
  * Prints the shortest story of each seed that loses data, and exits with 1 if there was any. `--stop` ends with the first,
  * and `--whole` leaves it as long as it is. `--tell` prints every story, and `--log` also the fleet's log.
+ * `--every 3` plays only each third seed: from 1, these are the stories of applications.
  * `--fault NAME` puts a fault of test/simulation/rehearsal/known-faults.ts back first.
  */
 import { enableCompileCache } from "node:module";
@@ -20,6 +21,7 @@ import { readArguments } from "./script-arguments.ts";
 const { values } = readArguments(import.meta.filename, 0, {
   seeds: { type: "string", default: "100" },
   from: { type: "string", default: "1" },
+  every: { type: "string", default: "1" },
   fault: { type: "string" },
   stop: { type: "boolean", default: false },
   whole: { type: "boolean", default: false },
@@ -47,7 +49,7 @@ const usedBefore = process.cpuUsage();
 const cpuSeconds = () => Object.values(process.cpuUsage(usedBefore)).reduce((sum, one) => sum + one) / 1e6;
 let count = 0;
 for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); count += 1) {
-  const seed = from + count;
+  const seed = from + count * Number(values.every);
   const steps = inventStory(seed, { hasBackups: false, hasUpheavals: true });
   const isTold = values.tell === true || values.log === true;
   if (isTold) console.log(`\nSeed ${seed}:`);
