@@ -8,7 +8,7 @@ const roundsMax = 3;
 /** These give a claim other data. */
 const choices = /^volume (promote|start-empty|(adopt|trash restore) (?!.*--as))/;
 /** Then no advice can know the newest data, and the owner has been told so. */
-const unknownOrder = /or have changes that the copy lacks|(cannot|could not) tell wh/;
+const unknownOrder = /or have changes that the copy lacks|and may have others|(cannot|could not) tell wh/;
 /** The offer after an undone update, which says that it goes back. */
 const earlierData = /return to the data from before the update/i;
 /** The second is a clone that has gone on alone after its volume had moved. */
@@ -31,12 +31,12 @@ export async function followAdvice(user: User): Promise<void> {
   const typed = new Set<string>();
   for (let round = 0; round < roundsMax; round += 1) {
     const problems = await readProblems(user);
-    const problem = problems.find(({ advice, command }) => isNew(findFirstCommand(advice, command), typed));
+    const problem = problems.find(({ advice, command }) => isNew(findFirstCommand(advice, typed, command), typed));
     if (problem === undefined) return;
     user.tell(`The fleet reports: ${problem.title}. ${problem.advice}`);
-    const line = findFirstCommand(problem.advice, problem.command) ?? "";
+    const line = findFirstCommand(problem.advice, typed, problem.command) ?? "";
     const refusal = await type(user, line, problem, typed);
-    const next = refusal === undefined ? undefined : findFirstCommand(refusal);
+    const next = refusal === undefined ? undefined : findFirstCommand(refusal, typed);
     if (isNew(next, typed)) await type(user, next, problem, typed);
     await user.stage.pass(user.stage.times.reactMs);
     await user.watch();
@@ -52,7 +52,10 @@ function isNew(line: string | undefined, typed: ReadonlySet<string>): line is st
 }
 
 /** Only commands for data count, and none that has a blank for the owner to fill, such as BOARD. */
-function findFirstCommand(advice: string, command?: string): string | undefined {
+function findFirstCommand(advice: string, typed: ReadonlySet<string>, command?: string): string | undefined {
+  // A halted operation has two ways out: on, and back.
+  const ways = Array.from(advice.matchAll(/`bramble (volume operation [^`]+ --[a-z]+)`/g), ([, line]) => line);
+  if (ways.length > 0) return ways.find((line) => isNew(line, typed));
   const first = /`(bramble [^`]+)`/.exec(advice)?.[1] ?? command ?? "";
   const line = /^bramble ((?:volume|image) [^&|]+)$/.exec(first)?.[1];
   return line === undefined || /\b[A-Z]{2,}\b/.test(line) ? undefined : line;
