@@ -141,6 +141,80 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       startsOnAnyData,
     ],
   },
+  // A new pod waits only for the ending pods of its own workload, so a renamed one starts beside the old writer.
+  "rename-overlaps": {
+    story: /Rename .*uses the same data/s,
+    substitutions: [
+      {
+        file: "src/capabilities/volumes/board/predecessors.ts",
+        from: "writesTo(user.pod, claim)",
+        to: "false",
+      },
+      {
+        file: "src/capabilities/volumes/leader/volumes-leader.ts",
+        from: "scheduling: earlierWritersPlugin(context),",
+        to: "",
+      },
+    ],
+  },
+  // An update keeps only the claims of its own workload, although it migrates the database of another service.
+  "database-not-kept": {
+    story: /Compose project.*The registry gets version.*(with the data of|from two moments)/s,
+    substitutions: [
+      {
+        file: "src/capabilities/updates/leader/data-facts.ts",
+        from: "const others = listOtherServices(informers, workload);",
+        to: "const others = [];",
+      },
+    ],
+  },
+  // Once a pod is deleted, its successor starts on the source, whatever the standby has done unseen.
+  "standby-forgotten": {
+    story: /site loses its uplink.*--force.*starts on b\d with older data/s,
+    substitutions: [
+      {
+        file: "src/capabilities/volumes/leader/copies/standby.ts",
+        from: "return !exists && findRoles(facts, plan) === undefined;",
+        to: "return false;",
+      },
+      {
+        file: "src/capabilities/volumes/leader/earlier-writers.ts",
+        from: "return exists ? undefined :",
+        to: "return true ? undefined :",
+      },
+      {
+        file: "src/capabilities/volumes/board/claims-of-standbys.ts",
+        from: "(!standby.isAsked && holdsPod(standby.pod))",
+        to: "true",
+      },
+    ],
+  },
+  // Each command holds a claim by itself and without looking, and releases whatever hold it finds at its end.
+  "hold-without-owner": {
+    story: /Two people type at once.*was read while the application wrote/s,
+    substitutions: [
+      {
+        file: "src/capabilities/volumes/contract/operations/run-operation.ts",
+        from: "await giveOrder(session, first, { ...order, id })",
+        to: "false",
+      },
+      {
+        file: "src/capabilities/volumes/contract/operations/claim-holds.ts",
+        from: "const refusal = describeHold(claim);",
+        to: "const refusal = undefined;",
+      },
+      {
+        file: "src/capabilities/volumes/contract/operations/operation-facts.ts",
+        from: "return isHeldBy(readHold(claim), order.id, needsOwner ? [] : texts);",
+        to: 'return progress.state !== "Free" && (readHold(claim) !== undefined || operation.status?.phase === "Acting");',
+      },
+      {
+        file: "src/capabilities/volumes/contract/operations/plan-operation.ts",
+        from: "if (hold === undefined) return { name, state };",
+        to: "return { name, state };",
+      },
+    ],
+  },
 };
 
 /** Throws if the source no longer has the text to replace, exactly once. */
