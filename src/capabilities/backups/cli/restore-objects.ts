@@ -22,6 +22,7 @@ import {
   chooseRestore,
   chooseScheduleBackup,
   type RestoreChoice,
+  refuseNewBeginning,
   type ScheduleBackups,
 } from "../contract/restore/choose-restore.ts";
 import { findNewerData } from "../contract/restore/find-newer-data.ts";
@@ -48,7 +49,7 @@ import {
   readTiesOfNamespace,
 } from "../contract/restore/restore-group.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
-import { parseClaimKey } from "../contract/source-entries.ts";
+import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { restorePodSecurity } from "./restore-pod-security.ts";
 import { findSchedule, listBackups } from "./schedule-requests.ts";
 
@@ -113,7 +114,7 @@ async function restoreGroup(
  * A user's pod can name any claim of a deleted namespace, and so lead the group to a backup of that namespace. `own` is
  * the backup that the claim would get alone.
  */
-async function refuseEarlierGroup(session: ObjectSession, { key, backup, others }: RestoreChoice, own: Backup) {
+export async function refuseEarlierGroup(session: ObjectSession, { key, backup, others }: RestoreChoice, own: Backup) {
   const namespace = parseClaimKey(key)?.namespace;
   if (namespace === undefined || backup.id === own.id) return;
   if (!(await opensEarlierBackups(session, namespace, backup)) || (await opensEarlierBackups(session, namespace, own)))
@@ -128,7 +129,10 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
   const { namespace = "", io } = session;
   const source = await readScheduleBackups(session, flags);
   const { backups, authority } = source;
-  const backup = chooseScheduleBackup(source, flags.backup, (claim) => claim.startsWith(`${namespace}/`));
+  const isWanted = (claim: string) => claim.startsWith(`${namespace}/`);
+  if (flags.backup === undefined)
+    refuseNewBeginning(source, Array.from(statusEntriesByKey(source.schedule.status).keys()).filter(isWanted));
+  const backup = chooseScheduleBackup(source, flags.backup, isWanted);
   const request = { schedule: source.schedule.metadata.name, backup: backup.id };
   const [itself, ...objects] = await fetchBackupObjects(session, request, namespace);
   if (itself === undefined) throw missingNamespaceError(backup, namespace);
@@ -190,7 +194,7 @@ function warnOfRepeatedState(io: ObjectSession["io"], { id, stateTimeMs }: Backu
   );
 }
 
-async function readScheduleBackups(session: ObjectSession, flags: ClaimFlags): Promise<ScheduleBackups> {
+export async function readScheduleBackups(session: ObjectSession, flags: ClaimFlags): Promise<ScheduleBackups> {
   const schedule = await findSchedule(session, flags.schedule);
   return { schedule, ...(await listBackups(session, schedule)) };
 }

@@ -6,7 +6,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition, withCondition } from "../../../api/meta/condition.ts";
-import { formatTime } from "../../../api/meta/time.ts";
+import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
@@ -37,6 +37,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { isSelectedForBackup } from "../contract/claim-backup.ts";
+import { findOlderBackup } from "../contract/older-backups.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
 import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
 import {
@@ -96,6 +97,8 @@ export class BackupRun {
   #stateTimeMs: number | undefined;
   /** The chosen paths that have backups, but no pod. They stay in the status, so that their next pod waits for them. */
   #unusedPaths: Entries = new Map();
+  /** All backups in the repository before this run, also those of other fleets. */
+  #found: readonly Backup[] = [];
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -149,7 +152,8 @@ export class BackupRun {
       repository: place,
       board: session.repositoryBoard,
     };
-    return parseBackups(snapshots).filter(isOwnedBy(this.#owner));
+    this.#found = parseBackups(snapshots);
+    return this.#found.filter(isOwnedBy(this.#owner));
   }
 
   async #saveClaimsAndState(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
@@ -172,12 +176,13 @@ export class BackupRun {
           outcome === undefined
             ? known.get(key)
             : this.#buildStatusEntry(outcome, findNewestBackup(earlier, key), known.get(key));
-        if (entry !== undefined) entries.set(key, entry);
+        const olderBackup = this.#findOlderBackup(key, known.get(key));
+        if (entry !== undefined) entries.set(key, { ...entry, olderBackup });
         if (outcome === undefined || outcome instanceof BackupError) continue;
         saved.push(outcome.saved);
         if (whyApart === undefined) continue;
         apart.push(key);
-        entries.set(key, { ...entry, message: describeApart(whyApart) });
+        entries.set(key, { ...entry, olderBackup, message: describeApart(whyApart) });
       }
       if (isDue && keys.length > 1) groups.push(keys);
     }
@@ -212,6 +217,13 @@ export class BackupRun {
         .filter(([key]) => !entries.has(key))
         .map(([key, entry]) => [key, { ...entry, message }]),
     );
+  }
+
+  /** Looks only until the first backup of the claim or path, so that a person is asked once. */
+  #findOlderBackup(key: string, known: BackedUpSource | undefined): string | undefined {
+    if (known?.time !== undefined) return known.olderBackup;
+    const { creationTimestamp = "" } = (this.#context.claims.get(key) ?? this.#schedule).metadata;
+    return findOlderBackup(this.#found, this.#owner.authority, key, parseTime(creationTimestamp) ?? 0)?.id;
   }
 
   /** A retry for some claims counts as the run that it completes. */
