@@ -219,9 +219,9 @@ export class User {
     const { app, runsOn } = notes;
     // The user has allowed that in advance. The fleet may hear of it much later, but from now on this data is the application's.
     const isTakeover = app.hasStandby === true && runsOn !== undefined && start.reachable?.includes(runsOn) === false;
-    const isCutOff = start.isCutOff && !(isTakeover && start.reachable?.length !== 1);
+    const isCutOff = start.isCutOff && !isTakeover;
     this.remark(`${start.namespace} starts on ${start.board}.`);
-    if (isTakeover && start.isCutOff && !isCutOff) this.sightings.sometimes("a standby takes over without the leader");
+    if (isTakeover && start.isCutOff) this.sightings.sometimes("a standby takes over without the leader");
     if (!isCutOff) {
       notes.runsOn = start.board;
       notes.home = start.boards?.[app.claims[0] ?? ""] ?? start.board;
