@@ -9,7 +9,7 @@ import { buildProgram } from "../../../src/cli/program.ts";
 import { runCli } from "../../../src/cli/run-cli.ts";
 import { buildStandaloneProgram } from "../../../src/cli/standalone-commands.ts";
 import { commandSets } from "../../../src/daemon/lists/commands.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (all: infer All) => void
   ? All
@@ -23,8 +23,8 @@ export interface Trial {
   readonly hasService?: boolean;
   /** Milliseconds since 1970 at which it begins; pauses take their time from there. */
   readonly nowMs?: number;
-  /** For commands that must not draw the same numbers as others. */
-  readonly random?: Random;
+  /** Two commands that run at once need different ones. */
+  readonly seed?: number;
   /** What happens while it pauses. */
   readonly meanwhile?: (delayMs: number) => Promise<void>;
   /** Answers questions, as at a terminal. */
@@ -102,16 +102,7 @@ export function standaloneProgramOf(word: string): Command | undefined {
 /** `words` are the arguments, or a line of them without quotes. */
 export async function brambleCommand(
   words: string | readonly string[],
-  {
-    actions,
-    debug = false,
-    hasService = false,
-    nowMs = 0,
-    random = seededRandom(3),
-    meanwhile,
-    ask,
-    interruption,
-  }: Trial,
+  { actions, debug = false, hasService = false, nowMs = 0, seed = 3, meanwhile, ask, interruption }: Trial,
 ) {
   const said = { out: "", err: "" };
   let time = nowMs;
@@ -122,7 +113,7 @@ export async function brambleCommand(
       ...idleContext,
       debug,
       hasService: () => hasService,
-      random,
+      random: seededRandom(seed),
       nowMs: () => time,
       ...(ask && { ask }),
       ...(interruption && { interruptible: (action) => action(interruption) }),

@@ -59,7 +59,7 @@ export async function runCommand(world: World, voter: SimulatedVoter, line: stri
         transferArchive,
       },
       nowMs: epochMs(clock.now()),
-      random,
+      seed: random.below(2 ** 30),
       meanwhile: (delayMs) => delay(command.clock, delayMs, new AbortController().signal),
       interruption: interruption.signal,
     });
