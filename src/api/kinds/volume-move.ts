@@ -15,6 +15,7 @@ export const moveOrderSchema = define(
     paused: z.boolean().default(false),
     only: z.boolean().optional(),
     drain: text,
+    by: text,
   },
   {
     id: "Any text that tells this order from the one before. The status repeats it.",
@@ -24,9 +25,16 @@ export const moveOrderSchema = define(
     paused: "Waits after the copy, and stops no pod yet.",
     only: "Takes along only the volumes that the same pods use.",
     drain: "The board whose drain has given this order.",
+    by: "The user who has given this order.",
   },
 );
 export type MoveOrder = z.infer<typeof moveOrderSchema>;
+
+export const stoppedPodSchema = define(`${prefix}.StoppedPod`, "A pod that stops for a move or an operation.", {
+  name: z.string(),
+  uid: z.string(),
+  stopped: z.boolean(),
+});
 
 export const moveStatusSchema = define(
   `${prefix}.MoveStatus`,
@@ -49,13 +57,7 @@ export const moveStatusSchema = define(
     message: z.string(),
     namespace: z.string(),
     volumes: z.array(define(`${prefix}.MovedVolume`, "A volume, and its claim.", { name: z.string(), claim: text })),
-    pods: z.array(
-      define(`${prefix}.StoppedPod`, "A pod that stops for a move.", {
-        name: z.string(),
-        uid: z.string(),
-        stopped: z.boolean(),
-      }),
-    ),
+    pods: z.array(stoppedPodSchema),
     byArchive: z.boolean(),
     note: text,
   },

@@ -13,6 +13,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { poll } from "../../../lib/poll.ts";
 import { findStrayDirectories } from "../contract/stray-directories.ts";
+import { findApplicationOfOrigin } from "../contract/volume-origin.ts";
 import {
   directoryTitle,
   isRedundantData,
@@ -145,6 +146,10 @@ export async function findInTrash(session: ObjectSession, name: string, namespac
   }
   const bestRank = Math.min(...named.map(rankOf));
   const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
+  if (best === undefined && /^[0-9a-f]{8}$/.test(name))
+    throw new UsageError(
+      `no board has the ID ${name} in its trash, so it may be restored already: see \`bramble volume trash list\` and \`bramble get pvc -A\``,
+    );
   if (best === undefined)
     throw new UsageError(
       `no board has ${name} of the namespace ${namespace} in its trash: see \`bramble volume trash list\`, and \`bramble volume strays\` for retained data`,
@@ -174,9 +179,10 @@ export function formatTrashTable(trash: readonly OnBoard<Trashed>[], nowMs: numb
   const rows = trash.map((entry) => {
     const { timeMs, keepMs } = entry;
     const age = timeMs === undefined || timeMs > nowMs + 60_000 ? "-" : shortDuration(Math.max(0, nowMs - timeMs));
-    return [...directoryTableCells(entry), age, shortDuration(keepMs), trashReasonText(entry)];
+    const application = toOneLine(findApplicationOfOrigin(entry.origin) ?? "-", 300);
+    return [...directoryTableCells(entry), age, shortDuration(keepMs), application, trashReasonText(entry)];
   });
-  return textTable([[...heads, "AGE", "KEPT FOR", "WHY"], ...rows]);
+  return textTable([[...heads, "AGE", "KEPT FOR", "APPLICATION", "WHY"], ...rows]);
 }
 
 export function formatStraysTable(strays: readonly OnBoard[]): string {
