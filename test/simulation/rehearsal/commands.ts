@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import type { ClaimOverview } from "../../../src/protocol/telemetry/overview.ts";
 import { unreachable } from "../../../src/lib/assert.ts";
 import { followAdvice } from "./follow-advice.ts";
 import {
@@ -214,17 +215,20 @@ async function createVolumes(user: User, notes: Notes): Promise<void> {
   await deploy(user, notes);
 }
 
+/** A promotion must keep what was written before this time. `rows` are from just now. */
+export function findOldestCopyMs({ stage }: User, rows: readonly ClaimOverview[]): number {
+  const copies = rows.flatMap((row) => row.copies).filter(({ state, isOnline }) => isOnline && state !== "Copying");
+  return stage.nowMs() - stage.times.slackMs - Math.max(0, ...copies.map(({ ageMs }) => ageMs ?? Infinity));
+}
+
 /** Each claim that is still on the old board, as the fleet may or may not take them together. */
 export async function promote(user: User, { app }: Notes, isForced: boolean): Promise<void> {
-  const { stage } = user;
   const rowsOf = async () =>
     (await user.status()).filter(({ namespace, name }) => namespace === app.name && app.claims.includes(name));
   for (const { name, node } of await rowsOf()) {
-    const askedMs = stage.nowMs() - stage.times.slackMs;
     const rows = await rowsOf();
     if (rows.find((row) => row.name === name)?.node !== node) continue;
-    const copies = rows.flatMap((row) => row.copies).filter(({ state, isOnline }) => isOnline && state !== "Copying");
-    const sinceMs = askedMs - Math.max(0, ...copies.map(({ ageMs }) => ageMs ?? Infinity));
+    const sinceMs = findOldestCopyMs(user, rows);
     const consent = { namespace: app.name, claims: app.claims, sinceMs, board: node, replaces: false };
     await user.agree(`volume promote ${name} -n ${app.name} --yes${isForced ? " --force" : ""}`, consent);
   }

@@ -217,8 +217,25 @@ const themesOfApplications: readonly Theme[] = [
     forms: [twoClaims, twoClaims, project],
     acts: [suspend, departure, [save, ...departure, ...write], resume, write],
   },
-  // The board of a stopped application is away.
-  { storages: withCopies, forms: [twoClaims, twoClaims, project], acts: [suspend, absence, promote, resume, write] },
+  // The board of an application is lost, which may be stopped.
+  {
+    storages: withCopies,
+    forms: [twoClaims, twoClaims, project],
+    acts: [
+      [...suspend, ...write],
+      [...absence, ...on("deadCard", "home")],
+      [...promote, { type: "promoteBoard" }],
+      resume,
+      write,
+    ],
+  },
+  // The wrong application is deleted.
+  {
+    storages: any,
+    forms: [single, twoClaims, project, project],
+    hasKills: true,
+    acts: [[...write, ...suspend, ...rename], [{ type: "deleteApplication" }], [{ type: "restoreApplication" }], write],
+  },
   // An update of one service migrates the database of another.
   {
     storages: any,

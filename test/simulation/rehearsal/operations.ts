@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { assert, unreachable } from "../../../src/lib/assert.ts";
-import { deploy } from "./commands.ts";
+import { deploy, findOldestCopyMs } from "./commands.ts";
 import { deployment, deploymentsPath } from "./manifests.ts";
 import { Violation } from "./oracle.ts";
 import { schemaFileOf, type Upheavals } from "./stage.ts";
@@ -31,6 +31,12 @@ export async function operation(user: User, notes: Notes, step: Operation): Prom
       return undo(user, notes);
     case "returnData":
       return returnData(user, notes, -Infinity);
+    case "deleteApplication":
+      return deleteApplication(user, notes);
+    case "restoreApplication":
+      return restoreApplication(user, notes);
+    case "promoteBoard":
+      return promoteBoard(user, notes);
     case "kill":
       user.nextKill = step;
       return undefined;
@@ -52,6 +58,41 @@ export async function setStopped(user: User, notes: Notes, isStopped: boolean): 
     "bramble",
     isStopped ? `suspend ${nameApplication(notes)} --yes` : `resume ${nameApplication(notes)}`,
   );
+}
+
+async function deleteApplication(user: User, notes: Notes): Promise<void> {
+  if (!notes.isDeployed || user.boardsOutOfReach().length > 0) return;
+  user.savedFleet = undefined;
+  await user.status();
+  user.oracle.givenUp(notes.app.name, notes.app.claims, user.stage.nowMs(), notes.isRetained);
+  notes.isDeployed = false;
+  await user.type("bramble", `delete ${nameApplication(notes)} --data trash --yes`);
+}
+
+const listSchema = z.object({ items: z.array(z.unknown()) });
+
+/** The user agrees to no loss, unless the command takes a copy. */
+async function restoreApplication(user: User, notes: Notes): Promise<void> {
+  const { name: namespace, claims } = notes.app;
+  if (notes.isDeployed) return;
+  const answer = await user.type("bramble", `volume trash restore ${nameApplication(notes)}`);
+  if (answer.isOk) user.sightings.sometimes("an application is restored");
+  if (/\bcop(y|ies)\b/.test(answer.text))
+    await user.consent(answer, { namespace, claims, sinceMs: -Infinity, board: notes.home, replaces: false });
+  notes.isDeployed = listSchema.parse(await user.stage.get(deploymentsPath(namespace))).items.length > 0;
+}
+
+async function promoteBoard(user: User, notes: Notes): Promise<void> {
+  const board = await user.boardAs("home", notes);
+  const rows = (await user.status()).filter(({ node }) => node === board);
+  const sinceMs = findOldestCopyMs(user, rows);
+  const answer = await user.type("bramble", `volume promote --board ${board} --yes`);
+  if (answer.isOk) user.sightings.sometimes("a board's applications are promoted");
+  // It may fail for one application, and go on with the others.
+  const consents = [...user.notes.values()].map(({ app: { name: namespace, claims } }) => {
+    return () => user.consent(answer, { namespace, claims, sinceMs, board, replaces: false });
+  });
+  await user.watchAfterwards(consents);
 }
 
 /** The Deployment, or a project's database, gets another name and keeps its claims. */

@@ -30,6 +30,7 @@ const seenInMany = [
   "a standby takes over without the leader",
   "advice is typed",
   "an accident in the middle of a step",
+  "an application is restored",
   "an update is undone",
   "an update of one service is undone",
   "data put aside is read",

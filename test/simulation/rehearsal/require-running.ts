@@ -7,8 +7,8 @@ import { Violation } from "./oracle.ts";
 import type { Step } from "./steps.ts";
 import type { Notes, User } from "./user.ts";
 
-/** Longer than the fleet waits for a command that has gone silent. */
-const patienceMs = 600_000;
+/** Longer than the fleet waits for a command that has gone silent, and shorter than the time in the trash. */
+const patienceMs = 240_000;
 
 /** After these, pods may rightly wait for a person's decision. */
 const losses: readonly Step["type"][] = [

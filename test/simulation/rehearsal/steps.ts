@@ -53,6 +53,7 @@ export type Operation =
   /** Without `deletesFirst`, the old workload goes a moment after the new one has come, as with `apply --prune`. */
   | { readonly type: "rename"; readonly deletesFirst: boolean }
   | { readonly type: "restore"; readonly to?: Role }
+  | { readonly type: "deleteApplication" | "restoreApplication" | "promoteBoard" }
   /** The new version migrates the data at its start. A broken one then crashes, and is undone. */
   | { readonly type: "update"; readonly isBroken: boolean }
   /** Ends a command of the next step. With `isRepeated`, the user types it again at once. */
@@ -121,6 +122,9 @@ const operationTypes: Readonly<Record<Operation["type"], true>> = {
   undo: true,
   returnData: true,
   kill: true,
+  deleteApplication: true,
+  restoreApplication: true,
+  promoteBoard: true,
 };
 
 export function isOperation(step: Deed): step is Operation {

@@ -97,7 +97,7 @@ export class User {
     this.remark(`\`${commandName(line)}\` was ended by ${kill.by}, ${kill.calls} calls after its first write.`);
     this.sightings.sometimes("a command is killed");
     // Only the work on data is the fleet's. Half an apply is its user's to finish.
-    if (!kill.isRepeated && line.startsWith("volume ")) return answer;
+    if (!kill.isRepeated && line.startsWith("volume ") && !line.includes(" app/")) return answer;
     this.sightings.sometimes("a second attempt");
     return { ...(await this.type(program, line)), wasKilled: true };
   }

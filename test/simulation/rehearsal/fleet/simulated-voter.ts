@@ -13,6 +13,7 @@ import { FleetPresence } from "../../../../src/boards/presence/fleet-presence.ts
 import type { PresenceChannel } from "../../../../src/boards/presence/presence-reporter.ts";
 import { type BoardsOptions, startBoards } from "../../../../src/boards/start-boards.ts";
 import { VoterStreams } from "../../../../src/boards/streams/voter-streams.ts";
+import { applicationsLeader } from "../../../../src/capabilities/applications/leader/reconcile.ts";
 import { backupScheduling } from "../../../../src/capabilities/backups/contract/data-search.ts";
 import type { NewFleet } from "../../../../src/capabilities/backups/leader/lost-boards.ts";
 import { dataSearchController } from "../../../../src/capabilities/backups/leader/search/reconcile.ts";
@@ -278,6 +279,7 @@ export class SimulatedVoter {
       { controllers: [dataSearchController(context)], scheduling: backupScheduling },
       ...(has("rollouts") ? [rolloutsLeader(leader, createTheftFinder(leader.informers))] : []),
       updatesLeader(leader, this.registry.open),
+      applicationsLeader(leader),
       ...(has("compose") ? [composeLeader(leader)] : []),
       ...(has("sites") ? [awayLeader(leader, "voter"), standbysLeader(leader)] : []),
     ];
