@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import type { BoardContext } from "../../../agent/board-context.ts";
 import { freeSpaceOf } from "../../../agent/disk/free-space.ts";
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
+import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
@@ -31,7 +32,7 @@ import type { LocalCopier } from "./kept/ports.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 import { requireBoundVolume, toClaimVolume } from "./persistent-volume.ts";
 import { StartGate } from "./positions/start-gate.ts";
-import { listPredecessors, type VolumeUser, waitingError } from "./predecessors.ts";
+import { isWritingContainer, listPredecessors, type VolumeUser, waitingError } from "./predecessors.ts";
 import { VolumeReclaimer } from "./reclaim.ts";
 import { VolumeDirectories } from "./volume-directories.ts";
 
@@ -122,10 +123,12 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     const claimed = this.#gate.guard(toClaimVolume(volume, pod, slice, context), volume, pod, claim);
     const prepare: ClaimVolume["prepare"] = async (place, signal = new AbortController().signal) => {
       await this.#requirePredecessorsEnded(pod, claim, volume);
+      await this.#requireStandbyIdle(pod, volume);
       await (await this.kept.get()).beforeUse(pod, volume, () => claimsOfPod(pod).map(findVolume), signal);
       return claimed.prepare(place, signal);
     };
-    return { ...claimed, prepare };
+    const findDevice = () => this.#requirePredecessorsEnded(pod, claim, volume).then(claimed.findDevice);
+    return { ...claimed, prepare, findDevice };
   }
 
   podSeen(pod: Pod, isReady: boolean): void {
@@ -205,7 +208,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   /** Without the pod's sandbox. */
-  async #listContainers(uid: string): Promise<readonly RuntimeContainer[]> {
+  async #listContainers(uid: string): Promise<readonly PodContainer[]> {
     return observePod(uid, await this.#pods.runtime.list(`${label.uid}=${uid}`)).containers;
   }
 
@@ -216,9 +219,21 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   /** Asks the engine, because a board without a link keeps an ended pod in its slice. */
   async #requirePredecessorsEnded(pod: Pod, claim: PodClaim, volume: PersistentVolume): Promise<void> {
     const predecessors = listPredecessors(pod, claim.name, this.#listUsers(volume.metadata.name));
-    if (predecessors.length === 0 || (await this.#listContainers(pod.metadata.uid ?? "")).length > 0) return;
+    if (predecessors.length === 0) return;
+    const own = await this.#listContainers(pod.metadata.uid ?? "");
+    if (own.some(({ name, state }) => state === "running" && isWritingContainer(pod, name, claim.name))) return;
     for (const predecessor of predecessors)
       if (await this.#hasLiveContainers(predecessor.metadata.uid ?? "")) throw waitingError(predecessor);
+  }
+
+  /** A pod that runs goes on. */
+  async #requireStandbyIdle({ metadata: { uid = "" } }: Pod, volume: PersistentVolume): Promise<void> {
+    const wait = this.standbys.explainWaitForStandby(volume, (held) => {
+      const pod = this.#pods.slice().pods.get(held);
+      return held === uid || (pod !== undefined && !isTerminating(pod) && !this.#pods.mayBeReplaced(pod));
+    });
+    if (wait !== undefined && !(await this.#hasLiveContainers(uid)))
+      throw new StepError("FailedMount", wait, { isPassing: true });
   }
 
   /** The uids of the pods that use the volume or wait for it. */
@@ -255,19 +270,20 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       events: reporter.events,
       openCopier: this.#ports.openCopier,
       runWhilePaused: (data, lastPass) => this.runWhilePaused(data, lastPass),
-      listUsers: (volume) => this.#listUsers(volume),
+      listUsers: (volume) => this.#listUsers(volume).filter(({ pod }) => !isPodFinished(pod)),
       hasStarted: (pod) => this.#hasStarted(pod),
       findVolume: ({ metadata }, claim) => this.#pods.slice().claim(metadata.namespace ?? "", claim)?.spec.volumeName,
       onError: this.#warnOfKeptData,
     });
   }
 
+  /** Includes finished pods, because the fleet may mark a pod as failed while its containers run. */
   #listUsers(volume: string): readonly VolumeUser[] {
     const { pods } = this.#pods.slice();
     return this.#pods
       .knownPods()
-      .filter((pod) => !isPodFinished(pod) && this.#volumesOfPod.get(pod.metadata.uid ?? "")?.includes(volume))
-      .map((pod) => ({ pod, isEnding: isTerminating(pod) || !pods.has(pod.metadata.uid ?? "") }));
+      .filter((pod) => this.#volumesOfPod.get(pod.metadata.uid ?? "")?.includes(volume))
+      .map((pod) => ({ pod, isEnding: isTerminating(pod) || isPodFinished(pod) || !pods.has(pod.metadata.uid ?? "") }));
   }
 
   #listVolumes(pod: Pod): readonly PersistentVolume[] {

@@ -3,14 +3,16 @@
 import { formatTime } from "../../../../api/meta/time.ts";
 import { shortDuration } from "../../../../api/printing.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
-import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
+import { type CopyPlan, describeWaitForStandby, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
 import { unreadableReportText } from "../../contract/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation, promoteAfterAnnotation } from "../../contract/copy-settings.ts";
 import { describeRejoining, describeUse } from "../../contract/data-instances.ts";
 import { describeRemedyWithoutCopy } from "../../contract/lost-data.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
+import { isTakingOver } from "../../contract/volume-state.ts";
 import { describeSourceDamage, getCopyDamage } from "./damage.ts";
 import {
+  answerMsMax,
   type CopyFacts,
   findBoardWithUnreadableReport,
   findSendFailure,
@@ -46,8 +48,9 @@ export const unsupported = falseCondition(
   `only volumes that Bramble has created can be copied: use the storage class local-copied, or remove ${copiesAnnotation}`,
 );
 
-export function unreadablePlanCondition(volume: string): CopyCondition {
-  return falseCondition("Unreadable", unreadablePlanText(volume));
+export function unreadablePlanCondition(volume: string, contradiction?: string): CopyCondition {
+  const detail = contradiction === undefined ? "" : `. It orders ${contradiction}`;
+  return falseCondition("Unreadable", `${unreadablePlanText(volume)}${detail}`);
 }
 
 export function unreadableReportCondition(facts: CopyFacts): CopyCondition | undefined {
@@ -59,8 +62,19 @@ export function computeCopiedCondition(facts: CopyFacts, plan: CopyPlan, claim: 
   return (
     unreadableReportCondition(facts) ??
     findSourceProblemCondition(facts, plan, claim) ??
+    findStandbyCondition(facts, plan, claim) ??
     adjustForGroup(facts, plan, computeKeepersCondition(facts, plan))
   );
+}
+
+/** Each replacement of a pod asks its standby, so a prompt answer shows nothing. */
+function findStandbyCondition(
+  facts: CopyFacts,
+  { source, standby }: CopyPlan,
+  claim: ClaimName,
+): CopyCondition | undefined {
+  if (standby?.isAsked !== true || (isReady(facts, standby.board) && facts.roundMs < answerMsMax)) return undefined;
+  return falseCondition("StandbyUnknown", describeWaitForStandby(source, standby.board, claim));
 }
 
 function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
@@ -70,8 +84,7 @@ function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: Cla
   const wayBack = describeWayBack(facts, plan, claim);
   if (isThere && problem !== undefined)
     return falseCondition("Failing", `${source}: ${problem}${wayBack === undefined ? "" : `; ${wayBack}`}`);
-  if (isThere && plan.takeover !== undefined)
-    return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
+  if (isThere && isTakingOver(plan)) return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
   if (isThere && facts.isBehind)
     return falseCondition(
       "SourceBehind",

@@ -6,6 +6,10 @@ import type { CopySettings } from "../../contract/copy-settings.ts";
 import type { DataInstance } from "../../contract/data-instances.ts";
 import type { AsideClaim } from "../../contract/lost-data.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
+import { isTakingOver } from "../../contract/volume-state.ts";
+
+/** Maximum wait for a keeper that is Ready but does not answer. */
+export const answerMsMax = 15_000;
 
 export interface CopyBoard {
   /** The time offline, by the leader's monotonic clock; undefined while the board is Ready. */
@@ -17,6 +21,8 @@ export interface CopyBoard {
   readonly report: CopyReport | undefined;
   /** True if the board's report on this volume is, or may be, unreadable. */
   readonly isUnreadable?: boolean;
+  /** The board has a release whose reports do not name the orders that they answer. */
+  readonly lacksNamedAnswers?: boolean;
 }
 
 export interface CopyFacts {
@@ -40,6 +46,8 @@ export interface CopyFacts {
   readonly hold: string | undefined;
   /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
+  /** The ID of the move that is under way, unless a command runs it. */
+  readonly moveId?: string | undefined;
   /** The claims that must move together with this one. */
   readonly moveWith?: readonly string[] | undefined;
   readonly promoteTo: string | undefined;
@@ -51,6 +59,8 @@ export interface CopyFacts {
   readonly suited: readonly string[];
   /** The boards with pods that may use the claim. */
   readonly usedOn: readonly string[];
+  /** The uids of the pods that may use the claim. */
+  readonly pods?: readonly string[];
   /** The roles for those of these pods that have a Standby. */
   readonly standbys?: readonly StandbyRoles[];
   /** The other volumes of the same pods, which must be on the same board. Their own `siblings` are empty. */
@@ -60,7 +70,7 @@ export interface CopyFacts {
    * board with this one. Each has its `siblings`, and no `companions`.
    */
   readonly companions?: readonly CopyFacts[];
-  /** The time since this leader first saw the plan's current stage, or the loss of the volume's directory. */
+  /** The time since this leader first saw the plan's current stage, the loss of the volume's directory, or an asked standby as Ready. */
   readonly roundMs: number;
 }
 
@@ -78,9 +88,10 @@ export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolea
 }
 
 /** Whether the source is Ready and has the newest data. */
-export function isSourceAvailable(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
+export function isSourceAvailable(facts: CopyFacts, plan: CopyPlan): boolean {
+  const { source } = plan;
   const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
-  return isKnown && takeover === undefined && facts.isBehind !== true && getReport(facts, source).isMissing !== true;
+  return isKnown && !isTakingOver(plan) && facts.isBehind !== true && getReport(facts, source).isMissing !== true;
 }
 
 export function findBoardWithUnreadableReport({ board, plan, boards }: CopyFacts): string | undefined {

@@ -1,11 +1,13 @@
 /** Reads the facts about a volume's copies from the fleet's objects. Pure. */
 
+import { lacksFeature } from "../../../../api/declared-features.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { isMoveUnderWay } from "../../../../api/kinds/volume-move.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import type { ClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
@@ -110,6 +112,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     runsPods: areReplaced && canRunPodsOn(pods, node),
     report: readCopyReports(node).get(name),
     isUnreadable: hasUnreadableReport(node, name),
+    lacksNamedAnswers: lacksFeature(node, "NamedAnswers"),
   });
   const { namespace = "", name: claimName = "" } = volume.spec.claimRef ?? {};
   const source = fleet.nodes.find(({ metadata }) => metadata.name === labels?.[boardLabel]);
@@ -128,6 +131,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     isBehind: reported?.behind !== undefined,
     hold: claim === undefined ? findHoldWithoutClaim(volume) : claim.metadata.annotations?.[holdAnnotation],
     moveTo: annotations?.[moveToAnnotation],
+    moveId: findMoveId(name, fleet.volumes),
     moveWith: annotations?.[moveWithAnnotation]?.split(","),
     promoteTo: annotations?.[promoteToAnnotation],
     promotesDamaged: annotations?.[promoteDamagedAnnotation],
@@ -136,9 +140,16 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
       .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
       .map(({ metadata }) => metadata.name),
     usedOn: pods.flatMap(({ spec }) => spec.nodeName ?? []),
+    pods: pods.map(({ metadata }) => metadata.uid ?? ""),
     standbys: pods.flatMap((pod) => fleet.standby(pod) ?? []),
     siblings: [],
   };
+}
+
+/** Only one volume of a group has the move's status. */
+function findMoveId(volume: string, volumes: readonly PersistentVolume[]): string | undefined {
+  const moves = volumes.flatMap(({ status: { move } }) => (move !== undefined && isMoveUnderWay(move) ? move : []));
+  return moves.find((move) => move.volumes.some(({ name }) => name === volume))?.id;
 }
 
 /** A volume without a claim has no pods to stop, so its move needs no annotation before the last pass. */
