@@ -90,12 +90,13 @@ export function buildPostgres({ endpoint }: Ledger, options: PostgresOptions): r
   ];
 }
 
-/** The server goes on for a while after SIGTERM. It prints "second writer" if another one has not ended yet. */
-const slowServer = `
+/** The server answers other pods, and goes on for a while after SIGTERM. It prints "second writer" if another one has not ended yet. */
+export const slowServer = `
 [ -d postgres ] || { busybox tar -xf /first.tar && busybox mv first postgres; } || exit
 [ -e running ] && echo second writer
 busybox touch running
-postgres -D postgres &
+echo host all all all trust >postgres/pg_hba.conf
+postgres -D postgres -c listen_addresses=0.0.0.0 &
 trap "busybox sleep 8; kill -INT $!; wait; busybox rm running; exit" TERM
 wait`;
 
