@@ -1,7 +1,8 @@
 /** The owner reads the fleet's problems, the worst first, and types the first command in each, and in its refusal. */
 import type { Attention } from "../../../src/protocol/telemetry/news.ts";
 import { Violation } from "./oracle.ts";
-import { hasMadeRequest, type User } from "./user.ts";
+import type { Answer } from "./stage.ts";
+import { hasMadeRequest, type Notes, type User } from "./user.ts";
 
 /** One piece of advice may lead to the next. */
 const roundsMax = 3;
@@ -67,21 +68,24 @@ async function type(user: User, advised: string, about: Attention, typed: Set<st
   user.sightings.sometimes("advice is typed");
   const line = advised.startsWith("volume promote") && !advised.includes("--yes") ? `${advised} --yes` : advised;
   const namespace = /-n (\S+)/.exec(line)?.[1] ?? namespaceOf(about);
-  const notes = user.notes.get(namespace ?? "");
+  const isForBoard = line.includes(" --board ");
+  const chosen = [...user.notes.values()].filter(({ app }) => isForBoard || app.name === namespace);
   const answer = await user.type("bramble", line);
   if (usageErrors.test(answer.text)) throw new Violation("advice", `The advice \`bramble ${line}\` cannot be typed.`);
-  if (!hasMadeRequest(answer)) return answer.text;
-  if (notes === undefined || !choices.test(line)) return undefined;
-  const advisedWithout = user.boardsOutOfReach();
-  const { name, claims } = notes.app;
-  const consent = { namespace: name, claims, sinceMs: -Infinity, board: notes.home, replaces: true };
+  // The command for a board may fail for one application, and go on with the others.
+  const hasActed = isForBoard || hasMadeRequest(answer);
+  if (hasActed && choices.test(line))
+    await user.watchAfterwards(chosen.map((notes) => () => agreeToAdvice(user, notes, about, answer)));
+  return hasMadeRequest(answer) ? undefined : answer.text;
+}
+
+function agreeToAdvice(user: User, { app, home }: Notes, about: Attention, answer: Answer): Promise<void> {
+  const { name: namespace, claims } = app;
+  const consent = { namespace, claims, sinceMs: -Infinity, board: home, replaces: true };
   if (earlierData.test(about.advice)) {
-    user.oracle.givenUp(name, claims, user.stage.nowMs());
-    await user.consent(answer, { ...consent, isOfOneMoment: true });
-  } else
-    await user.consent(
-      answer,
-      unknownOrder.test(about.advice + answer.text) ? consent : { ...consent, advisedWithout },
-    );
-  return undefined;
+    user.oracle.givenUp(namespace, claims, user.stage.nowMs());
+    return user.consent(answer, { ...consent, isOfOneMoment: true });
+  }
+  const isOrderKnown = !unknownOrder.test(about.advice + answer.text);
+  return user.consent(answer, isOrderKnown ? { ...consent, advisedWithout: user.boardsOutOfReach() } : consent);
 }

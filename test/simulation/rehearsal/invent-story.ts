@@ -201,6 +201,8 @@ const twoAtOnce = pairs(
   [save, save, restore, move],
   [save, save, restore, move, { type: "rename", deletesFirst: false }],
 );
+/** The second begins while the first reads. */
+const twoSaves: Act = [{ type: "atOnce", first: save, second: save, afterMs: 12_000 }];
 
 /** Their applications end slowly, and some have several services. */
 const themesOfApplications: readonly Theme[] = [
@@ -284,7 +286,7 @@ const themesOfApplications: readonly Theme[] = [
     storages: any,
     forms: [single, twoClaims, project],
     hasKills: true,
-    acts: [[save], write, twoAtOnce, write, twoAtOnce],
+    acts: [[save], write, twoAtOnce, write, twoSaves],
   },
   // A restore meets a fleet that still looks for the newest data.
   {

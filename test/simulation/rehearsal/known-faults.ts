@@ -191,6 +191,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
   },
   // Each command holds a claim by itself and without looking, and releases whatever hold it finds at its end.
   "hold-without-owner": {
+    firstSeed: 142,
     story: /Two people type at once.*was read while the application wrote/s,
     substitutions: [
       {
@@ -200,13 +201,13 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       },
       {
         file: "src/capabilities/volumes/contract/operations/claim-holds.ts",
-        from: "const refusal = describeHold(claim);",
-        to: "const refusal = undefined;",
+        from: "if (hold === undefined) return undefined;\n  const { name, namespace }",
+        to: "return undefined;\n  const { name, namespace }",
       },
       {
         file: "src/capabilities/volumes/contract/operations/operation-facts.ts",
         from: "return isHeldBy(readHold(claim), order.id, needsOwner ? [] : texts);",
-        to: 'return progress.state !== "Free" && (readHold(claim) !== undefined || operation.status?.phase === "Acting");',
+        to: 'return progress.state !== "Free" && (readHold(claim) !== undefined || operation.status.phase === "Acting");',
       },
       {
         file: "src/capabilities/volumes/contract/operations/plan-operation.ts",

@@ -7,7 +7,7 @@
  * from two moments, without a report. No claim has two writers, and no archive is torn. Advice works as it is typed, and leads
  * to older data only where the newest is destroyed, out of reach, or in another history.
  */
-import { type Archive, contentOf, type Observation } from "./stage.ts";
+import { type Archive, contentOf, type Observation, type Start } from "./stage.ts";
 
 export type Harm =
   | "lost"
@@ -93,8 +93,6 @@ export interface Write {
   /** Its claim has had two histories since, so that no data has all writes. */
   isForked: boolean;
 }
-
-type Start = Extract<Observation, { type: "start" }>;
 
 export interface Circumstances {
   /** The user has allowed promotions in advance, and the fleet has reported one since the last start. */

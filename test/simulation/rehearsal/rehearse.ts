@@ -73,7 +73,7 @@ function newNotes({ app }: Step): Notes {
     isDeployed: false,
     isStopped: false,
     archive: undefined,
-    runsOn: undefined,
+    boards: [],
     isRetained: false,
     volumes: new Map(),
     savedVolumes: new Map(),

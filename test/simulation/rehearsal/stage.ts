@@ -39,6 +39,8 @@ export type Observation =
       readonly atMs: number;
     };
 
+export type Start = Extract<Observation, { type: "start" }>;
+
 export interface Answer {
   readonly isOk: boolean;
   /** Standard output, then standard error. */

@@ -9,7 +9,7 @@ import {
 import { Sightings } from "../sometimes.ts";
 import { claimsPath } from "./manifests.ts";
 import { type Consent, Oracle, type Statement } from "./oracle.ts";
-import type { Answer, Observation, SavedFleet, Stage } from "./stage.ts";
+import type { Answer, SavedFleet, Start, Stage } from "./stage.ts";
 import type { Application, Operation, Role } from "./steps.ts";
 
 /** What the user remembers of an application. */
@@ -21,8 +21,8 @@ export interface Notes {
   isStopped: boolean;
   /** The last file that `bramble volume save` has written, with the contents of the files in it. */
   archive: { readonly file: string; readonly claim: string; readonly contents: readonly string[] } | undefined;
-  /** Where it has last started. Unlike `home`, this may be unknown to the fleet. */
-  runsOn: string | undefined;
+  /** The boards of its starts, in order. Unlike `home`, the last may be unknown to the fleet. */
+  readonly boards: string[];
   isRetained: boolean;
   /** The names of its PersistentVolumes, by claim. */
   readonly volumes: Map<string, string>;
@@ -215,15 +215,15 @@ export class User {
     return new Map(lasting.map(({ metadata, spec }) => [metadata.name, spec.volumeName]));
   }
 
-  async #judgeStart(start: Extract<Observation, { type: "start" }>, notes: Notes): Promise<void> {
-    const { app, runsOn } = notes;
+  async #judgeStart(start: Start, notes: Notes): Promise<void> {
+    const { app, boards } = notes;
     // The user has allowed that in advance. The fleet may hear of it much later, but from now on this data is the application's.
-    const isTakeover = app.hasStandby === true && runsOn !== undefined && start.reachable?.includes(runsOn) === false;
+    const isTakeover = app.hasStandby === true && isDecidedBySite(start, boards);
     const isCutOff = start.isCutOff && !isTakeover;
     this.remark(`${start.namespace} starts on ${start.board}.`);
     if (isTakeover && start.isCutOff) this.sightings.sometimes("a standby takes over without the leader");
     if (!isCutOff) {
-      notes.runsOn = start.board;
+      boards.push(start.board);
       notes.home = start.boards?.[app.claims[0] ?? ""] ?? start.board;
     }
     const wasPromoted = app.promotesItself && !isCutOff && ((await this.#wasPromoted(notes)) || isTakeover);
@@ -243,6 +243,12 @@ export class User {
     this.story.push(line);
     this.#onLine(line);
   }
+}
+
+/** Whether the former board is lost, or the application comes to a new one without the fleet. */
+function isDecidedBySite({ board, reachable, isCutOff }: Start, earlier: readonly string[]): boolean {
+  const former = earlier.at(-1);
+  return former !== undefined && (reachable?.includes(former) === false || (isCutOff && !earlier.includes(board)));
 }
 
 /** A command that gives up waiting, or is killed, may have made its request all the same. */
