@@ -9,7 +9,7 @@ import {
 import { Sightings } from "../sometimes.ts";
 import { claimsPath } from "./manifests.ts";
 import { type Consent, Oracle, type Statement } from "./oracle.ts";
-import type { Answer, SavedFleet, Start, Stage } from "./stage.ts";
+import type { Answer, SavedFleet, Stage, Start } from "./stage.ts";
 import type { Application, Operation, Role } from "./steps.ts";
 
 /** What the user remembers of an application. */
