@@ -57,7 +57,7 @@ upgrades:
   - test/{disk,lab,simulation/rollouts}/*{mixed,stored,upgrade}*
 volumes:
   - test/simulation/{copies,rehearsal}/**
-  - test/{disk,integration,lab}/**/*{application-data,claim,copied,copy,newest-data,positions,rehearsal,trash,volume}*
+  - test/{disk,integration,lab}/**/*{application-data,claim,copied,copy,data-verdicts,newest-data,positions,rehearsal,trash,volume}*
 
 # The rooms.
 agent:

@@ -8,7 +8,7 @@ import type { Step } from "./steps.ts";
 import type { Notes, User } from "./user.ts";
 
 /** Longer than the fleet waits for a command that has gone silent, and shorter than the time in the trash. */
-const patienceMs = 240_000;
+const timeoutMs = 240_000;
 
 /** After these, pods may rightly wait for a person's decision. */
 const losses: readonly Step["type"][] = [
@@ -42,7 +42,7 @@ export async function requireRunning(user: User, steps: readonly Step[]): Promis
   // A failure halfway may keep the pods off a mixture, until the user types the one command that goes on or back.
   const mayNeedAdvice = steps.some(({ type }) => type === "returnData" || type === "update");
   for (const notes of user.notes.values()) {
-    if (!notes.isDeployed || (await runsWithin(user, notes, patienceMs))) continue;
+    if (!notes.isDeployed || (await runsWithin(user, notes, timeoutMs))) continue;
     if (mayNeedAdvice) await followAdvice(user);
     if (await runsWithin(user, notes, user.stage.times.startMs)) continue;
     const { items } = podListSchema.parse(await user.stage.get(`/api/v1/namespaces/${notes.app.name}/pods`));
