@@ -148,7 +148,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       {
         file: "src/capabilities/volumes/board/predecessors.ts",
         from: "writesTo(user.pod, claim)",
-        to: "false",
+        to: "isReplica(user)",
       },
       {
         file: "src/capabilities/volumes/leader/volumes-leader.ts",
