@@ -29,7 +29,7 @@ export class Shop {
   }
 
   static async open(stage: SimulatedStage, services: Readonly<Record<string, Service>>): Promise<Shop> {
-    stage.upheavals.startRollouts();
+    stage.upheavals.startLeaderPart("rollouts");
     await stage.create(classesPath, storageClass(stage, "plain"));
     const shop = new Shop(stage);
     for (const [name, service] of Object.entries(services)) await shop.#add(name, service);
