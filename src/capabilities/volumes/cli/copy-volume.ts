@@ -9,14 +9,14 @@ import {
 import { annotate, askEveryMs, list, read, requireReady } from "../../../api/typed-requests.ts";
 import { selectedNodeAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
-import { readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
+import { isRefusal, readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "../contract/copy-plan.ts";
 import { describeHold, explainRefusedHold } from "../contract/operations/claim-holds.ts";
-import type { CommandWork } from "../contract/operations/follow-operation.ts";
+import { type CommandWork, UnknownOutcomeError } from "../contract/operations/follow-operation.ts";
 import { runOperation } from "../contract/operations/run-operation.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 
@@ -86,7 +86,16 @@ export async function restoreVolume(
     claims: [{ name: claimName, ...(to !== from && { board: to }) }],
     force: flags.force,
     async work(signal, confirm) {
-      await retryUntilReady(session, signal, () => transfer({ volume: name, to, file, confirm }, signal));
+      let isSent = false;
+      const confirmSending = async () => {
+        await confirm();
+        isSent = true;
+      };
+      const send = () => transfer({ volume: name, to, file, confirm: confirmSending }, signal);
+      await retryUntilReady(session, signal, send).catch((cause: unknown) => {
+        if (!isSent || to !== from || isRefusal(cause)) throw cause;
+        throw new UnknownOutcomeError(`${to} has not confirmed the restore (${messageOf(cause)})`, { cause });
+      });
     },
     removeOld: (old, board) => removeOldDirectory(session, old, board, transfer),
   });

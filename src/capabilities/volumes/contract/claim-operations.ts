@@ -14,6 +14,7 @@ import { FleetUnreachableError, Interruption, UsageError } from "../../../lib/er
 import { retry } from "../../../lib/poll.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "./copy-plan.ts";
 import { type ApplicationPlace, findApplicationOfPod } from "./pod-application.ts";
+import { beginWithAnnotation } from "./volume-names.ts";
 
 export interface VolumeFlags {
   /** Also stops pods that no controller starts again, and pods of offline boards. */
@@ -85,11 +86,13 @@ export async function assignVolume(
   const node = from === board ? undefined : await find(session, nodeResource, from);
   const needsPlan =
     node !== undefined && !isNodeReady(node) && metadata.annotations?.[copyPlanAnnotation] === undefined;
+  // An unanswered request names a directory of the old board, and would keep pods from the volume for good.
+  const outdated = from !== board && { [beginWithAnnotation]: null };
   await patch(session, persistentVolumeResource, metadata, {
     metadata: {
       uid: metadata.uid,
       labels: { [boardLabel]: board },
-      annotations: { ...annotations, ...(needsPlan && copyPlanOrder.entry(createInitialPlan(from))) },
+      annotations: { ...outdated, ...annotations, ...(needsPlan && copyPlanOrder.entry(createInitialPlan(from))) },
     },
     spec: { nodeAffinity: nodeAffinityForBoard(board) },
   });

@@ -91,7 +91,7 @@ class Follower {
       else await this.#report(state, signal.aborted ? "the command was interrupted" : messageOf(thrown));
       this.#state = undefined;
       const { phase, message } = await this.awaitEnd();
-      if (phase === "Halted" || signal.aborted) io.err(`Warning: ${message}\n`);
+      if (phase === "Halted" || state === "Unknown" || signal.aborted) io.err(`Warning: ${message}\n`);
     } catch (cause) {
       const names = this.#status?.claims.map(({ name }) => name) ?? [claim];
       const releases = names.map((name) => `\`${formatReleaseCommand(name, namespace)}\``).join(", ");

@@ -1,6 +1,6 @@
 /** The two ways in which a command follows an operation: it watches the leader, or takes the leader's steps itself. */
 
-import type { OperationOrder, OperationStatus } from "../../../../api/kinds/claim-operation.ts";
+import { hasOperationEnded, type OperationOrder, type OperationStatus } from "../../../../api/kinds/claim-operation.ts";
 import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
@@ -37,10 +37,9 @@ export function watchLeader(session: RequestSession, { metadata }: PersistentVol
       const { spec, status } = await retryUntilVoterAnswers(session, readClaim);
       const isOrdered = spec.operation?.id === id;
       const own = status.operation?.id === id ? status.operation : undefined;
-      const hasEnded = own?.phase === "Succeeded" || own?.phase === "Failed";
       // A halt from before the last request to go on is no answer to that request.
-      if (isOrdered) return hasEnded || own?.attempt === spec.operation?.attempt ? own : undefined;
-      if (hasEnded) return own;
+      if (isOrdered) return own?.phase === "Halted" && own.attempt !== spec.operation?.attempt ? undefined : own;
+      if (own !== undefined && hasOperationEnded(own)) return own;
       throw new UsageError(
         `another operation has replaced this one: see \`bramble describe pvc ${name} -n ${namespace}\``,
       );

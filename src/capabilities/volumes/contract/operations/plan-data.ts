@@ -26,7 +26,7 @@ interface MemberStep {
 
 export function planData(facts: OperationFacts): OperationStep {
   const { order, status, members } = facts;
-  const isUndoing = order.undo || members.some(({ progress }) => progress.former !== undefined);
+  const isUndoing = order.undo || hasBegunUndo(facts);
   const isRetry = order.attempt !== status.attempt;
   const steps = members.map((member) => {
     const step = isUndoing ? planReturn(facts, member, isRetry) : planFill(facts, member, isRetry);
@@ -195,26 +195,33 @@ export function cancel({ status }: OperationFacts, message: string): OperationSt
 }
 
 /** Keeps the holds of the whole group, so that no pod starts on a mixture. */
-export function halt(facts: OperationFacts, cause: string): OperationStep {
-  const message = `${cause}. The pods wait until all of their data is back. ${adviseOnHalt(facts)}`;
+export function halt(facts: OperationFacts, cause: string, hasLostClaim = false): OperationStep {
+  const message = `${cause}. The pods wait until all of their data is back. ${adviseOnHalt(facts, hasLostClaim)}`;
   const { actions, status } = mark(facts, message);
   return { actions, status: { ...status, phase: "Halted", message, attempt: facts.order.attempt } };
 }
 
-function adviseOnHalt({ order, namespace, isStored, members }: OperationFacts): string {
+function adviseOnHalt(facts: OperationFacts, hasLostClaim: boolean): string {
+  const { order, namespace, isStored, members } = facts;
   const { name = "", schedule, backup } = order.claims[0] ?? {};
   const operation = formatOperationCommand(name, namespace);
   const release = (claim: string) => `\`${formatReleaseCommand(claim, namespace)}\``;
   const again = `bramble backup restore claim ${name} -n ${namespace} --schedule ${schedule} --backup ${backup}`;
-  const isStuck = order.command !== undefined && order.command.state !== "Done";
-  if (isStored && !isStuck && !order.undo && members.length === order.claims.length)
-    return `To go on: \`${operation} --continue\`. To go back to the former data: \`${operation} --undo\``;
+  const goOn = `To go on: \`${operation} --continue\``;
+  const goBack = `To go back to the former data: \`${operation} --undo\``;
+  const isSteerable = isStored && !hasLostClaim && (order.command?.state ?? "Done") === "Done";
+  if (isSteerable && !order.undo && !hasBegunUndo(facts)) return `${goOn}. ${goBack}`;
   const releases = isStored
-    ? release(members[0]?.wanted.name ?? name)
+    ? release(members.find((member) => isOwnHold(facts, member))?.wanted.name ?? name)
     : order.claims.map((one) => release(one.name)).join(", ");
   const asItIs = `To start the pods on the data as it is: ${releases}`;
   if (order.action === "RestoreBackup") return `To go on: \`${again}\`. ${asItIs}`;
-  return isStored ? `To try again: \`${operation} --continue\`. ${asItIs}` : asItIs;
+  return isSteerable ? `${hasBegunUndo(facts) ? goBack : goOn}. ${asItIs}` : asItIs;
+}
+
+/** From then on, the operation only goes back. */
+function hasBegunUndo({ members }: OperationFacts): boolean {
+  return members.some(({ progress }) => progress.former !== undefined);
 }
 
 /** Each claim of the group shows the problem, or stops showing it. */

@@ -121,25 +121,40 @@ function noteEarlierHold({ claim, progress: { name } }: OperationMember): ClaimP
 
 /** A person who removes the annotation of one claim wants the pods back, whatever data they get. */
 function planLostHold(facts: OperationFacts): OperationStep | undefined {
-  const { order, members, isStored } = facts;
+  const { order, status, members, isStored } = facts;
   const gone = findDeletedClaim(facts);
   const lost = members.find((member) => {
     // The leader releases each restored claim itself unless it runs the operation.
     const isReleased = !isStored && member.claim.metadata.annotations?.[restoredAnnotation] !== undefined;
     const mayBeHandedOver =
-      member.progress.state === "HandedOver" || (member.volume === undefined && facts.status.phase !== "Stopping");
+      member.progress.state === "HandedOver" || (member.volume === undefined && status.phase !== "Stopping");
     return !isOwnHold(facts, member) && !(order.action === "RestoreBackup" && (isReleased || mayBeHandedOver));
   });
   if (gone === undefined && lost === undefined) return undefined;
   const cause = gone === undefined ? `the hold of ${lost?.wanted.name} was removed or taken` : `${gone} was deleted`;
   const changed = members.filter(isChanged).map(({ wanted }) => wanted);
   const mixture = changed.length === 0 ? "" : `, after ${joinNames(changed)} had got other data`;
-  // Only the removal of a hold is a person's choice to go on with a mixture.
-  const isChosen = members.some(({ claim }) => readHold(claim) === undefined);
-  const mayBeMixed = changed.length > 0 || facts.status.phase === "Halted";
-  if (mayBeMixed && !isChosen && members.some((member) => isOwnHold(facts, member)))
-    return halt(facts, cause + mixture);
-  return cancel(facts, `the operation was cancelled, because ${cause}${mixture}`);
+  // Only the removal of this operation's hold is a person's choice to go on with a mixture.
+  const isChosen = members.some(
+    ({ claim, progress: { state } }) => readHold(claim) === undefined && state !== "Free" && state !== "HandedOver",
+  );
+  const mayBeMixed =
+    changed.length > 0 || status.phase === "Halted" || status.claims.some(({ state }) => state === "Asked");
+  if (!mayBeMixed || isChosen || !members.some((member) => isOwnHold(facts, member)))
+    return cancel(facts, `the operation was cancelled, because ${cause}${mixture}`);
+  const claims = status.claims.map((progress) =>
+    members.some((member) => member.progress === progress && isOverwritten(facts, member))
+      ? ({ ...progress, state: "Free" } as const)
+      : progress,
+  );
+  return halt({ ...facts, status: { ...status, claims } }, cause + mixture, true);
+}
+
+/** A released command writes over any hold, and removes its own in the end. It never gives the earlier one back. */
+function isOverwritten(facts: OperationFacts, member: OperationMember): boolean {
+  const hold = readHold(member.claim);
+  const isForeign = hold !== undefined && hold.owner === undefined && !isOwnHold(facts, member);
+  return isForeign && member.progress.state !== "HandedOver";
 }
 
 function planStop(facts: OperationFacts): OperationStep {

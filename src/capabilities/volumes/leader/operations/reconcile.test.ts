@@ -128,6 +128,35 @@ describe("a restore of several claims", () => {
     expect([(await run(restoreBoth)).code, data["db"]]).toEqual([0, "old-db"]);
   });
 
+  it("keeps the other hold if a released command overwrites one before the board has answered", async () => {
+    await runAndKill(restoreBoth);
+    await fleet.pass(3_000);
+    await setHold("db", "restoring from a file");
+    await pass(2_000);
+    expect(await holds()).toEqual(["restoring from a file", expect.any(String)]);
+  });
+
+  it("leaves no request for a directory of a lost board on a volume that is restored elsewhere", async () => {
+    const operation = { id: "1", action: "UseDirectory", claims: [{ name: "db", directory: "old-db" }] };
+    await fleet.patch(`${claimsPath}/db`, { spec: { operation } });
+    await fleet.pass(190_000);
+    const { code } = await run("volume restore db db.tar --to b2", undefined, { meanwhile: async () => {} });
+    const { annotations } = (await fleet.read(`${volumesPath}/pv-db`)).metadata;
+    expect([code, await fleet.boardOf("db"), annotations?.[beginWith]]).toEqual([0, "b2", undefined]);
+  });
+
+  it("is not ordered again by a manifest that was saved meanwhile", async () => {
+    await runAndKill(restoreBoth);
+    const { spec } = await claimOf("db");
+    await pass(5_000);
+    await run("volume save db db.tar");
+    await pass(1_000);
+    data = { db: "later-db", files: "later-files" };
+    expect((await fleet.patch(`${claimsPath}/db`, { spec })).status).toBe(200);
+    await pass(5_000);
+    expect([data, await holds()]).toEqual([{ db: "later-db", files: "later-files" }, free]);
+  });
+
   it("says at Ctrl-C that it goes on, and how to watch it", async () => {
     const interruption = AbortSignal.abort(new Interruption("interrupted"));
     const { err } = await run(restoreBoth, undefined, { interruption });
@@ -170,9 +199,10 @@ describe("a restore that fails at its second claim", () => {
 
   it("stays held if the way back fails too, until that is tried again", async () => {
     failing = ["old-files", "new-db"];
-    expect([(await run(commandAfter("To go back"))).code, await holdOf("files")]).toEqual([1, expect.any(String)]);
+    said = await run(commandAfter("To go back"));
+    expect([said.code, await holdOf("files")]).toEqual([1, expect.any(String)]);
     failing = [];
-    await run(commandAfter("To go back"));
+    expect((await run(commandAfter("To go back"))).code).toBe(0);
     expect([data, await holds()]).toEqual([{ db: "new-db", files: "new-files" }, free]);
   });
 
@@ -185,6 +215,14 @@ describe("a restore that fails at its second claim", () => {
     await setHold("db", "restoring from a file");
     await pass(2_000);
     expect(await holds()).toEqual(["restoring from a file", expect.any(String)]);
+    await setHold("db", null);
+    await pass(2_000);
+    expect(await holds()).toEqual([undefined, expect.any(String)]);
+    const advice = findHaltedOperationTrouble(await claimOf("files"))?.advice;
+    expect(advice).not.toContain("--continue");
+    await run(/as it is: `bramble ([^`]*)`/.exec(advice ?? "")?.[1] ?? "");
+    await pass(2_000);
+    expect([await holds(), (await claimOf("db")).spec.operation]).toEqual([free, undefined]);
   });
 
   it("is cancelled by removing the annotation of either", async () => {
@@ -291,6 +329,24 @@ describe("a command that is one end of the bytes", () => {
       isKept = true;
     });
     expect([code, isKept]).toEqual([1, false]);
+  });
+
+  it("is not disturbed by --continue from another terminal", async () => {
+    const { code } = await run("volume save db db.tar", async ({ confirm }) => {
+      await fleet.patch(`${claimsPath}/db`, { spec: { operation: { attempt: 1 } } });
+      await confirm?.();
+    });
+    expect(code).toBe(0);
+  });
+
+  it("does not call the claim unchanged if the link breaks after the last byte", async () => {
+    const { err } = await run("volume restore db db.tar", async ({ confirm }) => {
+      await confirm?.();
+      throw new Error("broken pipe");
+    });
+    await pass(1_000);
+    const either = expect.stringContaining("has either its former data or all of the file's");
+    expect([err, (await run("volume operation db")).out, await holds()]).toEqual([either, either, free]);
   });
 
   it("gives the claim back at Ctrl-C", async () => {
