@@ -3,6 +3,7 @@
  * decision in that state may be outdated. Decisions that remove or replace data are not carried out again. Pure.
  */
 
+import type { HoldOwner } from "../../../api/kinds/claim-operation.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -11,6 +12,7 @@ import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, holdAnnotation } from "../../../api/volume-names.ts";
 import { type CopyPlan, copyPlanOrder, getCopyPlan } from "../../volumes/contract/copy-plan.ts";
+import { formatReleaseCommand, mixtureHold, readHold } from "../../volumes/contract/operations/released-holds.ts";
 import {
   beginWithAnnotation,
   createdAnnotation,
@@ -38,6 +40,8 @@ export function adjustKeptVolumesAndClaims(
   const adjustClaim = (claim: PersistentVolumeClaim) => {
     const volume = volumeOfClaim(claim, (name) => named.get(name));
     const unblocked = volume && unblockClaim(claim);
+    const mixture = findHoldOfMixture(claim, claims);
+    if (unblocked !== undefined && mixture !== undefined) return withHold(unblocked, mixture);
     // A claim without a volume may have got one since, which the new state would create again, empty.
     const isNew = claim.spec.volumeName === undefined && claim.metadata.annotations?.[holdAnnotation] === undefined;
     const mayHaveData = isNew || volume?.metadata.labels?.[boardLabel] !== undefined;
@@ -112,6 +116,29 @@ function unblockClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | und
     spec: { ...spec, hold: undefined, operation: undefined },
     status: { ...status, operation: undefined },
   };
+}
+
+/** An operation that has begun to replace a group's data is not carried out again, so a person must decide. */
+function findHoldOfMixture(
+  claim: PersistentVolumeClaim,
+  claims: readonly PersistentVolumeClaim[],
+): HoldOwner | undefined {
+  const { name, namespace } = claim.metadata;
+  const owner = readHold(claim)?.owner;
+  const group = owner?.claims;
+  if (owner === undefined || group === undefined) return undefined;
+  const first = claims.find(({ metadata }) => metadata.namespace === namespace && metadata.name === group[0]);
+  const { id, phase } = first?.status.operation ?? {};
+  const hasBegun = id === owner.id && group.length > 1 && (phase === "Acting" || phase === "Halted");
+  if (!hasBegun && owner.problem === undefined) return undefined;
+  const problem = `${group.join(", ")} may have data of different moments: restore them again. To start the pods on the data as it is, release each claim, as with \`${formatReleaseCommand(name, namespace)}\``;
+  return { ...owner, text: mixtureHold, problem };
+}
+
+function withHold(claim: PersistentVolumeClaim, hold: HoldOwner): PersistentVolumeClaim {
+  const { metadata, spec } = claim;
+  const annotations = { ...metadata.annotations, [holdAnnotation]: hold.text };
+  return { ...claim, metadata: { ...metadata, annotations }, spec: { ...spec, hold } };
 }
 
 /** Cancels planned removals and moves: the volume may have returned to a board that was to remove its data. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Loose } from "../../../../test/support/apiserver/test-api.ts";
-import { searchHold } from "../../volumes/contract/operations/released-holds.ts";
+import { readHold, searchHold } from "../../volumes/contract/operations/released-holds.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { type NewFleet, planLostBoardRemoval } from "./lost-boards.ts";
 import { namespaceManifests } from "./namespace-objects.ts";
@@ -50,6 +50,32 @@ const fleet: NewFleet = {
   keptBoards: ["kept"],
   isSecondFleet: false,
 };
+
+it.each([
+  ["Halted", true],
+  ["Acting", true],
+  ["Stopping", false],
+  ["Releasing", false],
+])("keeps a group held that a restore may have left mixed: %s", (phase, isKept) => {
+  const names = ["on-one", "on-two"];
+  const text = "restoring from backup nightly/0000000a";
+  const claims = ["one", "two"].map((volumeName, index) => {
+    const operation = index === 0 ? { id: "1", phase } : undefined;
+    const spec = { volumeName, hold: { id: "1", text, claims: names }, operation };
+    const annotations = { "bramble.io/copying": text };
+    return objectOf("PersistentVolumeClaim", `on-${volumeName}`, { spec, status: { operation } }, { annotations });
+  });
+  const volumes = ["one", "two"].map((name) => ({
+    ...volumeOn(name),
+    metadata: { ...volumeOn("kept").metadata, name },
+  }));
+  const { put } = planLostBoardRemoval({ ...objects, volumes, claims }, fleet);
+  const adjusted: Loose[] = put.filter(({ kind }) => kind === "PersistentVolumeClaim");
+  const problem = isKept ? expect.stringContaining("on-one, on-two may have data of different moments") : undefined;
+  expect(
+    adjusted.map((claim) => [readHold(claim)?.owner?.problem, claim.spec.operation, readRestoreRequest(claim)]),
+  ).toEqual(names.map(() => [problem, undefined, undefined]));
+});
 
 it("frees what lost boards had, and leaves kept boards alone", () => {
   const { put, remove, waiting, byHand } = planLostBoardRemoval(objects, fleet);

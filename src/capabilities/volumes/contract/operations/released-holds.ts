@@ -34,6 +34,8 @@ export interface HoldableClaim extends AnnotatedObject {
 
 export const searchHold = "looking for its newest data, because the fleet's state was restored";
 
+export const mixtureHold = "waiting for a person, because the fleet's state was restored during a restore of its data";
+
 export function formatMoveReason(board: string): string {
   return `moving to ${board}`;
 }
