@@ -329,6 +329,34 @@ describe("a group with a path", () => {
     expect([code, await copying("db")]).toEqual([1, "preparing a restore from backup nightly/0000000a"]);
   });
 
+  it("stays held if the path is restored, but a deleted claim cannot be created", async () => {
+    const { apiVersion, kind, spec } = (await api.get(`${claimsPath}/files`)).body;
+    await send("PATCH", `${claimsPath}/files`, { metadata: { finalizers: null } });
+    await api.send("DELETE", `${claimsPath}/files`);
+    const items = [{ apiVersion, kind, metadata: { name: "files", namespace: "default" }, spec }];
+    const transport = api.api.asTransport(administrator);
+    const refusing = Object.assign(Object.create(transport), {
+      request(request: Loose, signal: Loose) {
+        if (request.path === backupListPath) return { status: 200, body: list };
+        if (request.path === backupObjectsPath) return { status: 200, body: { items } };
+        const isCreation = request.method === "POST" && request.path === claimsPath;
+        return isCreation ? { status: 403, body: {} } : transport.request(request, signal);
+      },
+    });
+    const { code, out } = await brambleCommand("backup restore claim db --force", {
+      actions: { connect: async () => connectionTo(refusing) },
+      async meanwhile() {
+        const report = { id: (await readOrder())?.id ?? "", message: "done" };
+        await send("PATCH", schedulePath, { metadata: { annotations: pathRestoreReport.entry(report) } });
+      },
+    });
+    expect([code, out, await copying("db")]).toEqual([
+      1,
+      expect.stringContaining("The path is restored"),
+      "preparing a restore from backup nightly/0000000a",
+    ]);
+  });
+
   it("gets the leader's result although the request had no answer, and is released if the path has failed", async () => {
     const { code, err } = await restoreWithLostAnswers(async ({ method, path }) => {
       if (method !== "PATCH" || path !== schedulePath) return false;

@@ -22,9 +22,10 @@ import {
   type RequestSession,
   retryUntilVoterAnswers,
 } from "../../../../api/typed-requests.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import type { ClaimName } from "../../../volumes/contract/claim-groups.ts";
 import { findManualVolumePaths } from "../../../volumes/contract/host-paths.ts";
+import { UnknownOutcomeError } from "../../../volumes/contract/operations/follow-operation.ts";
 import { backupObjectsPath } from "../backup-catalogue.ts";
 import { parsePathKey } from "../path-key.ts";
 import type { RestoreRequest } from "../restoring.ts";
@@ -107,10 +108,15 @@ export async function prepareRestore(
 
   async function restoreOthers(signal: AbortSignal): Promise<void> {
     await paths?.run(signal);
-    for (const manifest of deleted) {
+    for (const [index, manifest] of deleted.entries()) {
+      const { name } = manifest.metadata;
       const create = () => createUnlessExists(session, persistentVolumeClaimResource, manifest);
-      if (await retryUntilVoterAnswers(session, create))
-        session.io.out(`persistentvolumeclaim/${manifest.metadata.name} created\n`);
+      const isCreated = await retryUntilVoterAnswers(session, create).catch((cause: unknown) => {
+        if (paths === undefined && index === 0) throw cause;
+        const text = `the claim ${name} cannot be created, but other data is restored already: ${messageOf(cause)}`;
+        throw new UnknownOutcomeError(text, { cause });
+      });
+      if (isCreated) session.io.out(`persistentvolumeclaim/${name} created\n`);
     }
   }
 
