@@ -355,6 +355,21 @@ it("names the claim with the data of a volume's fixed name when the project is r
   expect(await run(`compose -f ${home} up`)).not.toContain("begins empty");
 });
 
+it("starts no second database on the volume of a project that is renamed within its namespace", async () => {
+  const fixed = text.replace("volumes: {db: }", "volumes: {db: {name: orders}}").replace('ports: ["8080:80"], ', "");
+  changeFiles(home, { "compose.yaml": fixed });
+  await run(`compose -f ${home} up`);
+  const deployments = await listNames("deployments -n shop");
+  changeFiles(home, { "compose.yaml": fixed.replace("name: shop", "name: store") });
+  const { code, err } = await bramble(`apply -f ${home}/compose.yaml -n shop`);
+  expect([code, err]).toEqual([
+    1,
+    expect.stringMatching(/the project shop runs db on the claim db.*--force-conflicts/),
+  ]);
+  await run(`apply -f ${home}/compose.yaml -n shop --force-conflicts`);
+  expect(await listNames("deployments -n shop")).toEqual(deployments);
+});
+
 it("restores a project with a Job, a port and a folder so that its file finds nothing to change", async () => {
   const services = {
     migrate: { image: "migrate:1", restart: "no" },

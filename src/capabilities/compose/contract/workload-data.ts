@@ -24,7 +24,11 @@ const mountSchema = z.looseObject({
   subPath: z.string().optional(),
   readOnly: z.boolean().optional(),
 });
-const containerSchema = z.looseObject({ name: z.string(), volumeMounts: z.array(mountSchema).optional() });
+const containerSchema = z.looseObject({
+  name: z.string(),
+  image: z.string().optional(),
+  volumeMounts: z.array(mountSchema).optional(),
+});
 const podSchema = z.looseObject({ containers: z.array(containerSchema), volumes: z.array(volumeSchema).optional() });
 const workloadSchema = z.looseObject({ spec: z.looseObject({ template: z.looseObject({ spec: podSchema }) }) });
 

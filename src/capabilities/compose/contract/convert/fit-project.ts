@@ -7,6 +7,7 @@ import { chooseServiceNames } from "../name-services.ts";
 import { ComposeError, type Note } from "../notes.ts";
 import { describeNamesake } from "../same-name.ts";
 import { findProjectConflict, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
+import { findTwinService } from "../twin-service.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import type { ServiceNames } from "./conversion.ts";
 import type { Converted } from "./convert-project.ts";
@@ -66,6 +67,13 @@ export function adaptProjectToNamespace(converted: Converted, options: FitOption
       throw new ComposeError(at, force === undefined ? why : `${why}, or accept the new place with ${force}`);
   }
   const separated = separateProject(project, neighbours);
+  const external = [...shared].flatMap(([name, { isExternal }]) => (isExternal ? name : []));
+  const twin = isForced ? undefined : findTwinService([...separated.objects.values()], live, external);
+  if (twin !== undefined) {
+    const given = project.objects.find((object) => separated.objects.get(object) === twin.object);
+    const takeOver = force === undefined ? "" : `. If this is that project under a new name, use ${force}`;
+    throw new ComposeError(sourceLocation(given), twin.text + takeOver);
+  }
   const workloads = parseWorkloads(project.objects);
   const changes = listNewChanges(converted.changes, listOutdatedWorkloads(project.objects, live));
   const notes: Note[] = [
