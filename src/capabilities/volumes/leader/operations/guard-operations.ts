@@ -60,14 +60,14 @@ async function admitOrder(
 ): Promise<OperationOrder | undefined> {
   const present = before.spec.operation;
   const status = before.status.operation;
-  const isNew = order?.id !== present?.id;
   // Only admission writes the time, so this order comes from a saved manifest, and has been carried out.
-  const isSaved = isNew && order?.since !== undefined && order.since !== present?.since;
+  const isSaved = order?.since !== undefined && order.id !== present?.id && order.since !== present?.since;
   // The leader needs the order until the operation has ended. `undo` calls it off.
   if (order === undefined || isSaved)
     return status?.id === present?.id && status && hasOperationEnded(status) ? undefined : present;
   if (sameJson(order, present)) return order;
   const refuse = (why: string) => ApiError.forbidden(request.resource, request.name, why);
+  const isNew = order.id !== present?.id;
   const problem = isNew ? (findOrderProblem(order, before) ?? explainRefusedOrder(before, order)) : undefined;
   if (problem !== undefined) throw refuse(problem);
   const { command, attempt, undo } = order;
