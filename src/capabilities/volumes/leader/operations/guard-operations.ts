@@ -60,8 +60,10 @@ async function admitOrder(
 ): Promise<OperationOrder | undefined> {
   const present = before.spec.operation;
   const status = before.status.operation;
+  // Only admission writes the time, so this order comes from a saved manifest, and has been carried out.
+  const isSaved = order?.since !== undefined && order.id !== present?.id && order.since !== present?.since;
   // The leader needs the order until the operation has ended. `undo` calls it off.
-  if (order === undefined)
+  if (order === undefined || isSaved)
     return status?.id === present?.id && status && hasOperationEnded(status) ? undefined : present;
   if (sameJson(order, present)) return order;
   const refuse = (why: string) => ApiError.forbidden(request.resource, request.name, why);
