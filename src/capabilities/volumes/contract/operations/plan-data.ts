@@ -110,11 +110,10 @@ function judgeFill(facts: OperationFacts): OperationStep {
   const pending = status.claims.filter(({ state }) => state === "Waiting" || state === "Asked");
   if (pending.length > 0) return awaitAnswers(facts, pending);
   const failure = status.claims.find(({ state }) => state === "Failed")?.message;
-  if (failure === undefined)
-    return {
-      actions: [],
-      status: { ...status, phase: "Releasing", message: `${joinNames(order.claims)} has its data` },
-    };
+  if (failure === undefined) {
+    const message = `${joinNames(order.claims)} ${order.claims.length === 1 ? "has its" : "have their"} data`;
+    return { actions: [], status: { ...status, phase: "Releasing", message } };
+  }
   const changed = members.filter(isChanged).map(({ wanted }) => wanted);
   if (changed.length > 0) return halt(facts, `${failure}; but ${joinNames(changed)} has got its data already`);
   if (order.command !== undefined)

@@ -73,13 +73,14 @@ async function requirePossible(session: RequestSession, namespace: string, order
 }
 
 /** Returns false if the order is forbidden, or a voter of an earlier release has dropped it. */
-function giveOrder(session: RequestSession, { metadata }: PersistentVolumeClaim, order: OperationOrder) {
+async function giveOrder(session: RequestSession, { metadata }: PersistentVolumeClaim, order: OperationOrder) {
   let mayHaveArrived = false;
-  return retryAfterConflict(session, async () => {
+  const outcome = await retryAfterConflict(session, async () => {
     const claim = await read(session, persistentVolumeClaimResource, metadata.name, metadata.namespace);
     if (mayHaveArrived && [claim.spec.operation?.id, claim.status.operation?.id].includes(order.id)) return true;
     const refusal = explainRefusedOrder(claim, order);
-    if (refusal !== undefined) throw new UsageError(refusal);
+    // A thrown refusal would be tried again, until the first operation has ended and this one overwrites its result.
+    if (refusal !== undefined) return refusal;
     const { resourceVersion } = claim.metadata;
     const body = { metadata: { resourceVersion }, spec: { operation: { command: null, ...order } } };
     const written = await patchClaim(session, claim, body).catch((thrown: unknown) => {
@@ -88,4 +89,6 @@ function giveOrder(session: RequestSession, { metadata }: PersistentVolumeClaim,
     });
     return written?.spec.operation?.id === order.id;
   });
+  if (typeof outcome === "string") throw new UsageError(outcome);
+  return outcome;
 }

@@ -134,6 +134,7 @@ describe("a restore of several claims", () => {
     expect(err).toContain("`bramble volume operation db -n default`, or call it off with --undo");
     expect(await run("volume operation files")).toMatchObject({ code: 0 });
     await pass(5_000);
+    expect((await run("volume operation db")).out).toContain("db, files have their data");
     expect([data["files"], await holds()]).toEqual(["old-files", free]);
   });
 });
@@ -251,6 +252,15 @@ describe("a second operation", () => {
     ]);
     const [db, files] = phases[0] === "Succeeded" ? ["onedb", "new-files"] : ["new-db", "twofiles"];
     expect(data).toMatchObject({ db, files });
+  });
+
+  it("is refused, and does not wait for its turn, if it starts at the same moment", async () => {
+    const line = "volume restore db db.tar";
+    const results = await Promise.all([1, 2].map((seed) => run(line, undefined, { seed })));
+    expect(results.toSorted((one, other) => one.code - other.code)).toMatchObject([
+      { code: 0 },
+      { code: 1, err: expect.stringMatching(/db is held by \S+ since/) },
+    ]);
   });
 
   it("is told who moves the claim", async () => {
