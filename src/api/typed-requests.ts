@@ -1,11 +1,13 @@
 /** Requests for objects of a known kind, which the command line and the dashboard both make. */
 import { z } from "zod";
 import { UsageError } from "../lib/errors.ts";
+import { toOneLine } from "../lib/one-line.ts";
 import { retry, type Timer } from "../lib/poll.ts";
 import type { Random } from "../lib/random.ts";
 import { ApiError } from "./api-error.ts";
-import { isNodeReady, nodeResource } from "./kinds/node.ts";
+import { isNodeReady, type Node, nodeResource } from "./kinds/node.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "./kinds/persistent-volume-claim.ts";
+import { findCondition } from "./meta/condition.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
 import { apiVersionOfResource, type Resource } from "./resource.ts";
 import { collectionPath, objectPath } from "./resource-path.ts";
@@ -107,7 +109,17 @@ export async function retryUntilVoterAnswers<T>(session: RequestSession, request
 /** Throws `UsageError` unless the board is connected. */
 export async function requireReady(session: RequestSession, board: string): Promise<void> {
   const node = await read(session, nodeResource, board);
-  if (!isNodeReady(node)) throw new UsageError(`board ${board} is not connected: start it, then run this again`);
+  if (isNodeReady(node)) return;
+  const fault = describeBoardFault(node);
+  const cause = fault === undefined ? `${board} is not connected: start it` : `${fault}: repair that`;
+  throw new UsageError(`board ${cause}, then run this again`);
+}
+
+/** Says why a board is not ready, if it has reported that itself. */
+export function describeBoardFault({ metadata, status }: Node): string | undefined {
+  const ready = findCondition(status.conditions, "Ready");
+  if (ready?.status !== "False" || !ready.message) return undefined;
+  return `${metadata.name} is not ready (${toOneLine(ready.message)})`;
 }
 
 export async function annotate(

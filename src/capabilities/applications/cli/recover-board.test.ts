@@ -1,7 +1,7 @@
 /** `bramble volume promote --board` with a real API server. The test answers for the leader. */
 import { beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { brambleCommand, connectionTo, type Trial } from "../../../../test/support/cli/bramble-command.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
 import { type Backup, backupListPath } from "../../backups/contract/backup-catalogue.ts";
 import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
@@ -57,7 +57,7 @@ beforeEach(async () => {
   await addPod("stateless", []);
 });
 
-function promote(words: string, refused: readonly string[] = []) {
+function promote(words: string, refused: readonly string[] = [], trial: Trial = {}) {
   const copies = [{ node: "b1", state: "Complete", ageMs: 90_000, isOnline: true }];
   const claims = copied.map((name) => ({ namespace: "default", name, node: "b2", offlineMs: 60_000, copies }));
   const transport = api.api.asTransport(administrator);
@@ -67,6 +67,7 @@ function promote(words: string, refused: readonly string[] = []) {
       request.path in bodies ? { status: 200, body: bodies[request.path] } : transport.request(request, signal),
   };
   return brambleCommand(`volume promote ${words}`, {
+    ...trial,
     actions: { connect: async () => connectionTo(withOverview) },
     async meanwhile() {
       for (const { metadata } of (await api.get(volumes)).body.items) {
@@ -145,6 +146,36 @@ it("says how an application goes on without a folder that no backup has", async 
   await addPod("writer", ["first"], "/srv/first");
   const { out } = await promote("--board b2");
   expect(out).toMatch(/`bramble volume promote first -n default`.*no backup has first and \/srv\/first/);
+});
+
+it("leaves an application alone that another command has recovered while this one asked", async () => {
+  backups = [await buildBackup("0000000a", 1_000, ["default/alone"])];
+  async function ask(): Promise<boolean> {
+    await patch(`${volumes}/alone`, { metadata: { labels: { "bramble.io/board": "b1" }, annotations: planOn("b1") } });
+    return true;
+  }
+  const { code, out } = await promote("--board b2 --to b1", [], { ask });
+  expect([code, (await api.get(`${core}/persistentvolumeclaims/alone`)).body.spec.operation]).toEqual([0, undefined]);
+  expect(out).toContain("default/alone no longer waits for b2");
+});
+
+it("says that a board which only has a fault can be repaired without loss", async () => {
+  const conditions = [{ type: "Ready", status: "False", message: "the container engine does not answer" }];
+  await patch("/api/v1/nodes/b2/status", { status: { conditions } });
+  expect((await promote("--board b2")).err).toMatch(/b2 is not ready \(the container engine .*nothing is lost/);
+  expect((await promote("--board b2 --to b2")).err).toContain("b2 is not ready (the container engine does not answer)");
+});
+
+it("takes no board for lost that lacks only one claim, and names the restore of all from one moment", async () => {
+  await addPod("writer", ["alone", "first"]);
+  await patch("/api/v1/nodes/b2/status", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  const conditions = [{ type: "bramble.io/DataMissing", status: "True" }];
+  await patch(`${core}/persistentvolumeclaims/alone/status`, { status: { conditions } });
+  backups = [await buildBackup("0000000a", 1_000, ["default/alone", "default/first"])];
+  const { out, err } = await promote("--board b2");
+  expect(out).toContain("from the backup 0000000a");
+  expect(out + err).not.toMatch(/without b2|If b2 returns|another board/);
+  expect(err).toContain("`bramble backup restore claim alone -n default`");
 });
 
 it.each([

@@ -10,13 +10,14 @@ export async function recoverBoard(
   flags: { readonly to?: string; readonly yes: boolean },
 ): Promise<void> {
   const { io } = session;
-  const { steps, left, warnings, nextSteps, run } = await prepareBoardRecovery(session, board, flags.to);
+  const { isOnline, steps, left, warnings, nextSteps, run } = await prepareBoardRecovery(session, board, flags.to);
   const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
-  if (steps.length > 0) io.out(`These go on without ${board}:\n${indent(steps)}`);
+  const heading = isOnline ? `These get the data that ${board} lacks` : `These go on without ${board}`;
+  if (steps.length > 0) io.out(`${heading}:\n${indent(steps)}`);
   if (left.length > 0) io.out(`These are left as they are:\n${indent(left)}`);
   printWarnings(session, warnings);
   if (steps.length > 0) {
-    io.out(`If ${board} returns with its data, it puts that aside. Nothing is merged or deleted.\n`);
+    if (!isOnline) io.out(`If ${board} returns with its data, it puts that aside. Nothing is merged or deleted.\n`);
     if (!flags.yes && (await io.ask?.("Go on?")) !== true)
       throw new UsageError("nothing was changed: confirm with --yes");
     const failures = await run();

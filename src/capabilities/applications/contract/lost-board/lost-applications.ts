@@ -40,12 +40,15 @@ export async function findLostApplications(
 ): Promise<LostApplication[]> {
   const volumes = await list(session, persistentVolumeResource);
   const namespaces = volumes.flatMap((volume) => (boardOf(volume) === board && volume.spec.claimRef?.namespace) || []);
-  const isLost = (placed: PlacedClaim) =>
-    placed.board === board && (!isOnline || isConditionTrue(placed.claim.status.conditions, dataMissingCondition));
+  const isLost = (placed: PlacedClaim) => isLostOn(board, isOnline, placed);
   const found: LostApplication[] = [];
   for (const namespace of new Set(namespaces.sort()))
     found.push(...(await findInNamespace(session, namespace, volumes, isLost)));
   return found;
+}
+
+export function isLostOn(board: string, isOnline: boolean, placed: PlacedClaim): boolean {
+  return placed.board === board && (!isOnline || isConditionTrue(placed.claim.status.conditions, dataMissingCondition));
 }
 
 function boardOf({ metadata }: PersistentVolume): string | undefined {

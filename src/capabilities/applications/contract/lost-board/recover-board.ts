@@ -1,11 +1,20 @@
 /** Lets all applications of a lost board go on elsewhere, for `bramble volume promote --board` and for the dashboard. */
 import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import { askEveryMs, find, list, type RequestSession, requireReady } from "../../../../api/typed-requests.ts";
+import {
+  askEveryMs,
+  describeBoardFault,
+  find,
+  list,
+  type RequestSession,
+  read,
+  requireReady,
+} from "../../../../api/typed-requests.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { Lazy } from "../../../../lib/lazy.ts";
@@ -14,15 +23,18 @@ import { poll } from "../../../../lib/poll.ts";
 import { toShellWord } from "../../../../lib/quote-for-shell.ts";
 import type { Overview } from "../../../../protocol/telemetry/overview.ts";
 import { standbyResource } from "../../../sites/contract/standby.ts";
+import { readVolumeAndBoard } from "../../../volumes/contract/claim-operations.ts";
 import { deletePod } from "../../../volumes/contract/claim-pods.ts";
 import { joinClaimNames } from "../../../volumes/contract/claim-siblings.ts";
 import { writableHostPaths } from "../../../volumes/contract/host-paths.ts";
 import { readOverview } from "../../../volumes/contract/volume-requests.ts";
 import { type FleetBackups, readFleetBackups } from "../fleet-backups.ts";
 import { type DataSource, prepareFromBackup, prepareFromCopies, type RecoveryContext } from "./choose-source.ts";
-import { findLostApplications, type LostApplication } from "./lost-applications.ts";
+import { findLostApplications, isLostOn, type LostApplication } from "./lost-applications.ts";
 
 export interface BoardRecovery {
+  /** True if the board works, and only lacks some data. */
+  readonly isOnline: boolean;
   /** One line for each application that goes on, and one for the pods that are freed. Empty if nothing can be done. */
   readonly steps: readonly string[];
   /** One line for each piece of data that stays as it is, with the reason. */
@@ -68,13 +80,16 @@ export async function prepareBoardRecovery(
   steps.sort((one, other) => Number(one.isSlow) - Number(other.isSlow));
   const stuck = await listStuckPods(session, board);
   const freeing = `${stuck.length === 1 ? "a pod" : `${stuck.length} pods`} without data on ${board}: started elsewhere`;
+  const fault = node && steps.length > 0 ? describeBoardFault(node) : undefined;
+  const repair = fault === undefined ? [] : [`${fault}. If you can repair that instead, nothing is lost`];
   return {
+    isOnline,
     steps: [
       ...steps.map(({ application, text }) => `${nameWithClaims(application)}: ${text}`),
       ...(stuck.length > 0 ? [freeing] : []),
     ],
     left,
-    warnings: [...new Set(steps.flatMap(listWarnings))],
+    warnings: [...repair, ...new Set(steps.flatMap((step) => listWarnings(step, isOnline)))],
     nextSteps: isOnline ? [] : listNextSteps(board, node !== undefined),
     run: () => session.io.interruptible((signal) => runSteps(session, board, steps, signal)),
   };
@@ -111,8 +126,13 @@ function nameWithClaims({ title, claims }: LostApplication): string {
   return `${title} (${joinClaimNames(claims)})`;
 }
 
-function listWarnings({ application: { title, others }, warnings }: Step): string[] {
-  const mixture = `${joinClaimNames(others)} is on another board and keeps its newer data, so check that the data fits together`;
+function listWarnings(
+  { application: { title, namespace, claims, others }, warnings }: Step,
+  isOnline: boolean,
+): string[] {
+  const restore = `bramble backup restore claim ${claims[0].claim.metadata.name} -n ${namespace}`;
+  const remedy = isOnline ? `, or take all of it from one backup instead: \`${restore}\`` : "";
+  const mixture = `the newer data of ${joinClaimNames(others)} stays, so check that the data fits together${remedy}`;
   return [...warnings, ...(others.length > 0 ? [mixture] : [])].map((warning) => `${title}: ${warning}`);
 }
 
@@ -151,12 +171,28 @@ async function runSteps(session: RequestSession, board: string, steps: readonly 
   await freePods();
   for (const { application, run } of steps) {
     await attempt(application.title, async () => {
+      if (!(await isStillLost(session, board, application)))
+        return session.io.out(`${application.title} no longer waits for ${board}, and is left as it is.\n`);
       await run();
       session.io.out(`${application.title} has its data again.\n`);
     });
   }
   await freePods();
   return [...new Set(failures)];
+}
+
+/** The board may have returned, or another command may have run, while a person thought about the plan. */
+async function isStillLost(session: RequestSession, board: string, { namespace, claims }: LostApplication) {
+  const node = await find(session, nodeResource, board);
+  const isOnline = node !== undefined && isNodeReady(node);
+  let lostCount = 0;
+  for (const planned of claims) {
+    const claim = await read(session, persistentVolumeClaimResource, planned.claim.metadata.name, namespace);
+    if (isLostOn(board, isOnline, { claim, ...(await readVolumeAndBoard(session, claim)) })) lostCount += 1;
+  }
+  if (lostCount > 0 && lostCount < claims.length)
+    throw new UsageError("some of its claims have got other data meanwhile, so the plan is out of date");
+  return lostCount > 0;
 }
 
 /** Lists the pods of an offline board that their controllers replace once they are gone, and that leave no data there. */
