@@ -103,7 +103,10 @@ it("stops, starts and restarts a project, and deletes it with its namespace", as
   const kinds = "deployments,pods,services,secrets,networkpolicies";
   expect(await listNames(`${kinds} -n shop`)).toEqual([]);
   expect(await listNames("claims -n shop")).toContain("persistentvolumeclaim/db");
-  await run("delete app shop --yes --data trash");
+  expect(await bramble("delete app shop --yes --data trash")).toMatchObject({
+    code: 0,
+    err: expect.not.stringContaining("deprecated"),
+  });
   await fleet.pass(10_000);
   expect(await listNames("namespaces")).not.toContain("namespace/shop");
 });

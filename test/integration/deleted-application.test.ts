@@ -19,6 +19,7 @@ const timeout = 240_000;
 const directory = mkdtempSync(join(tmpdir(), "bramble-deleted-"));
 let isDiskFull = false;
 let transport: HttpsTransport;
+let voter: { readonly server: string; readonly caPem: string };
 const fleet = new DemoFleet({
   directory,
   port: 0,
@@ -57,7 +58,8 @@ const get = async (words: string): Promise<Loose> => JSON.parse(await run(`get $
 beforeAll(async () => {
   const { port, kubeconfigPath } = await fleet.start();
   const { caPem, certificatePem, keyPem }: Loose = readKubeconfig(readFileSync(kubeconfigPath, "utf8"), kubeconfigPath);
-  transport = new HttpsTransport({ server: `127.0.0.1:${port}`, caPem, certificatePem, keyPem });
+  voter = { server: `127.0.0.1:${port}`, caPem };
+  transport = new HttpsTransport({ ...voter, certificatePem, keyPem });
   await waitUntil("the boards take pods", timeout, async () => {
     const { items = [] } = await get("nodes").catch(() => ({}));
     return items.filter(({ spec }: Loose) => spec.podCIDR && !spec.taints?.length).length === 3;
@@ -238,6 +240,25 @@ describe.concurrent("a deleted application", { timeout }, () => {
     );
     await run("volume trash restore app/wiki");
     await run("rollout status deployment/wiki");
+  });
+});
+
+describe("a refused restore", { timeout }, () => {
+  it("gives a user of one namespace the command for an administrator", async () => {
+    await run("create serviceaccount anna");
+    const path = "/api/v1/namespaces/default/serviceaccounts/anna/token";
+    const { body }: Loose = await transport.request({ method: "POST", path, body: { spec: {} } });
+    const own = new HttpsTransport({ ...voter, token: body.status.token });
+    const line = "volume trash restore app/shop -n default";
+    const { code, err } = await bramble(line, { actions: { connect: async () => connectionTo(own) } });
+    expect([code, err]).toEqual([1, expect.stringContaining(`ask one to run \`bramble ${line}\``)]);
+  });
+
+  it("sends nobody to a backup for an application that is there", async () => {
+    await run("create deployment present --image=web:1 --replicas=0");
+    const { err } = await bramble("volume trash restore app/present");
+    expect(err).toContain("present exists in the namespace default");
+    expect(err).not.toContain("backup");
   });
 });
 

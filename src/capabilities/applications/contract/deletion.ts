@@ -7,7 +7,7 @@ import { workloadResourceNames } from "../../../api/rules/applications/applicati
 import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
-import { askEveryMs, find, type RequestSession } from "../../../api/typed-requests.ts";
+import { askEveryMs, find, type RequestSession, withoutServerWarnings } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { projectLabel } from "../../compose/contract/annotations.ts";
@@ -156,7 +156,8 @@ export async function deleteApplication(
   for (const object of last) await deleteObject(send, object);
   const { namespace } = plan;
   if (namespace === undefined || (data === "keep" && plan.data.length > 0)) return;
-  if (await isNamespaceEmpty(send, namespace.metadata.name ?? "", going)) await deleteObject(send, namespace);
+  const quiet = withoutServerWarnings(session).request;
+  if (await isNamespaceEmpty(quiet, namespace.metadata.name ?? "", going)) await deleteObject(send, namespace);
 }
 
 async function waitForPods(session: RequestSession, pods: readonly PlainObject[]): Promise<void> {

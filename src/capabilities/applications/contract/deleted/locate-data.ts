@@ -8,8 +8,10 @@ import {
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
+import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
+import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
 import { askEveryMs, find, list, type RequestSession } from "../../../../api/typed-requests.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { poll } from "../../../../lib/poll.ts";
@@ -48,14 +50,19 @@ export async function findDeletedApplication(
   name: string,
   namespace: string | undefined,
 ): Promise<StoredRecord> {
-  const named = (await listRecords(session.request)).filter(
+  const records = await listRecords(session.request).catch(ignoreStatus(httpStatus.forbidden));
+  if (records === undefined) {
+    const command = `bramble volume trash restore app/${name}${namespace === undefined ? "" : ` -n ${namespace}`}`;
+    throw new UsageError(`only an administrator may restore from the trash: ask one to run \`${command}\``);
+  }
+  const named = records.filter(
     ({ id, deleted }) =>
       [id, deleted.name, `${deleted.type}:${deleted.name}`].includes(name) &&
       (namespace ?? deleted.namespace) === deleted.namespace,
   );
   const trash = listTrash(await list(session, nodeResource));
   const [newest] = named;
-  if (newest === undefined) throw new UsageError(explainMissingRecord(trash, name, namespace));
+  if (newest === undefined) throw new UsageError(await explainMissingRecord(session, trash, name, namespace));
   // Data that is on its way to the trash counts too: the newest record may be that of an empty successor.
   const volumes = await list(session, persistentVolumeResource);
   const hasData = ({ deleted }: StoredRecord) =>
@@ -71,7 +78,12 @@ export async function findDeletedApplication(
   throw new UsageError(`${name} was deleted more than once: run this again with one of ${lines.join(", ")}`);
 }
 
-function explainMissingRecord(trash: readonly Trashed[], name: string, namespace: string | undefined): string {
+async function explainMissingRecord(
+  session: RequestSession,
+  trash: readonly Trashed[],
+  name: string,
+  namespace: string | undefined,
+): Promise<string> {
   const ids = trash
     .filter(
       ({ origin }) =>
@@ -79,9 +91,12 @@ function explainMissingRecord(trash: readonly Trashed[], name: string, namespace
     )
     .filter(({ isCopy, reason }) => isCopy !== true && reason === "deleted")
     .map(({ id }) => id);
-  if (ids.length === 0)
-    return `the trash has no application ${name}: see \`bramble volume trash list\`, or look for a backup with \`bramble backup list\``;
-  return `the trash has only the data of ${name}: run \`bramble volume trash restore ID\` for ${ids.join(", ")}, then apply its files`;
+  if (ids.length > 0)
+    return `the trash has only the data of ${name}: run \`bramble volume trash restore ID\` for ${ids.join(", ")}, then apply its files`;
+  const present = (await listApplications(session.request, namespace)).find((each) => each.name === name);
+  if (present !== undefined)
+    return `${name} exists in the namespace ${present.namespace}, and the trash has no deleted one: see \`bramble status\``;
+  return `the trash has no application ${name}: see \`bramble volume trash list\`, or look for a backup with \`bramble backup list\``;
 }
 
 /** Where a claim's data is. `back`: the claim exists, and has it. `none`: the claim never had any. */
