@@ -136,6 +136,16 @@ describe("a restore of several claims", () => {
     expect(await holds()).toEqual(["restoring from a file", expect.any(String)]);
   });
 
+  it("keeps the other hold if the claim with the order is deleted before the board has answered", async () => {
+    await runAndKill(restoreBoth);
+    await fleet.pass(3_000);
+    await fleet.patch(`${claimsPath}/db`, { metadata: { finalizers: null } });
+    await fleet.api.send("DELETE", `${claimsPath}/db`);
+    await pass(2_000);
+    expect([data["files"], await holdOf("files")]).toEqual(["old-files", expect.any(String)]);
+    expect(findHaltedOperationTrouble(await claimOf("files"))?.advice).toContain("bramble annotate pvc files");
+  });
+
   it("leaves no request for a directory of a lost board on a volume that is restored elsewhere", async () => {
     const operation = { id: "1", action: "UseDirectory", claims: [{ name: "db", directory: "old-db" }] };
     await fleet.patch(`${claimsPath}/db`, { spec: { operation } });

@@ -25,7 +25,7 @@ import { removeOldDirectory } from "../../contract/archive-transfer.ts";
 import { retryUntilReady } from "../../contract/claim-operations.ts";
 import { patchClaim, writeHold } from "../../contract/operations/claim-holds.ts";
 import { beginStatus } from "../../contract/operations/plan-operation.ts";
-import { readHold } from "../../contract/operations/released-holds.ts";
+import { formatReleaseCommand, readHold } from "../../contract/operations/released-holds.ts";
 import { type OperationPorts, stepOperation } from "../../contract/operations/step-operation.ts";
 import { haltedCondition } from "../../contract/volume-names.ts";
 import { openLeaderPorts } from "../moves/leader-ports.ts";
@@ -52,7 +52,7 @@ export function claimOperationsController(context: ControllerContext, boards: Bo
     try {
       const shown = await showProblem(claim, signal);
       if (shown !== undefined) return shown;
-      if (isOrphaned(claim)) await writeHold(openPorts(key, signal).session, claim, undefined);
+      await settleOrphanedHold(claim, signal);
       return order === undefined ? done : await step(claim, order, signal);
     } catch (thrown) {
       if (!isConflict(thrown)) throw thrown;
@@ -105,11 +105,19 @@ export function claimOperationsController(context: ControllerContext, boards: Bo
     };
   }
 
-  /** The claim with the order was deleted. The holds of a halted operation stay, until a person decides. */
-  function isOrphaned(claim: PersistentVolumeClaim): boolean {
-    const { id, claims: group, problem } = readHold(claim)?.owner ?? {};
-    if (group === undefined || problem !== undefined) return false;
-    return claims.cache.get(`${claim.metadata.namespace}/${group[0]}`)?.spec.operation?.id !== id;
+  /**
+   * Releases a hold that has outlasted its operation. If the claim with the order was deleted, nothing tells how far the
+   * operation had come, so the hold stays like that of a halted one, until a person decides.
+   */
+  async function settleOrphanedHold(claim: PersistentVolumeClaim, signal: AbortSignal): Promise<void> {
+    const { name, namespace } = claim.metadata;
+    const owner = readHold(claim)?.owner;
+    if (owner?.claims === undefined || owner.problem !== undefined) return;
+    const first = claims.cache.get(`${namespace}/${owner.claims[0]}`);
+    if (first?.spec.operation?.id === owner.id) return;
+    const problem = `${owner.claims[0]} was deleted during an operation, so ${owner.claims.join(", ")} may have data of different moments. To start the pods on the data as it is, release each claim, as with \`${formatReleaseCommand(name, namespace)}\``;
+    const kept = first?.status.operation === undefined ? { ...owner, problem } : undefined;
+    await writeHold(openPorts(objectKey(claim), signal).session, claim, kept);
   }
 
   /** Returns undefined if the claim's condition is up to date. */
