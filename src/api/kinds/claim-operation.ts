@@ -16,11 +16,13 @@ export const holdOwnerSchema = define(
     since: text,
     claims: z.array(z.string()).optional(),
     problem: text,
+    aside: z.int().optional(),
   },
   {
     id: "The attempt that has taken the hold. No other releases it.",
     claims: "All claims of the leader's operation. The first one has the order.",
     problem: "Why the operation has halted, and how to go on.",
+    aside: "The board may put a backup in place, and has not answered. The name of the former data gets this number.",
   },
 );
 export type HoldOwner = z.infer<typeof holdOwnerSchema>;

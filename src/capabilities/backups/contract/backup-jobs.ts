@@ -102,6 +102,11 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     position: z.string().optional(),
     /** The current data stays in place, unless it is known to be older than the saved data. */
     keepsNewer: z.boolean().optional(),
+    /**
+     * Before it replaces the data, the board writes a byte on channel 2, and waits for one. It does not repeat a job that
+     * has put data aside under this number. Release 0.8.0 ignores this.
+     */
+    asksFirst: z.boolean().optional(),
   }),
   z.object({ type: z.literal("saveState"), repository, labels, keys: z.string().optional() }),
   z.object({ type: z.literal("readState"), repository, snapshot }),

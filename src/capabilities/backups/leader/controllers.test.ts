@@ -507,6 +507,52 @@ describe("an operation that restores claims on two boards, of which one is away"
   });
 });
 
+describe("an operation whose board b2 has not answered yet", () => {
+  const change = (operation: object) => send("PATCH", `${claimsPath}/a`, { spec: { operation } });
+  const progress = async (): Promise<Loose> => (await api.get(`${claimsPath}/a`)).body.status.operation;
+  const data = () => [boards.files.get("a"), boards.files.get("b")];
+  const undone = { phase: "Failed", message: expect.stringContaining("has its former data") };
+  async function settle(): Promise<void> {
+    for (let count = 0; count < 10; count += 1) await pass();
+  }
+  async function restoreUntil(due: string, event: () => Promise<void>): Promise<void> {
+    await createSchedule();
+    const backup = (await status()).lastBackup;
+    for (const name of ["a", "b"]) boards.files.set(name, 7);
+    boards.away.add("b3");
+    boards.duringRestore = async (_, stage) => (stage === due ? event() : undefined);
+    const claims = ["a", "b"].map((name) => ({ name, schedule: "nightly", backup }));
+    await change({ id: "1", action: "RestoreBackup", claims });
+    await settle();
+  }
+  async function cutOff(): Promise<void> {
+    boards.away.add("b2");
+    boards.duringRestore = async () => {};
+    throw new Error("the link is cut");
+  }
+
+  it.each(["fetched", "replaced"])("is undone when the board has just %s the data", async (stage) => {
+    const goOn = Promise.withResolvers<void>();
+    await restoreUntil(stage, () => goOn.promise);
+    await change({ undo: true, attempt: 1 });
+    await settle();
+    expect((await progress()).phase).toBe(stage === "fetched" ? "Failed" : "Acting");
+    goOn.resolve();
+    await settle();
+    expect([await progress(), data()]).toMatchObject([undone, [7, 7]]);
+  });
+
+  it("halts if the answer is lost, and is undone with the data from before its first attempt", async () => {
+    await restoreUntil("replaced", cutOff);
+    expect([(await progress()).phase, data()]).toEqual(["Halted", [1, 7]]);
+    boards.away.delete("b2");
+    await settle();
+    await change({ undo: true, attempt: 1 });
+    await settle();
+    expect([await progress(), data()]).toMatchObject([undone, [7, 7]]);
+  });
+});
+
 it("gives a namespace no backup that is older than itself, until an administrator allows it", async () => {
   await createSchedule();
   const since = (timeMs: number) =>

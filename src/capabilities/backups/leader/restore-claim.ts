@@ -9,7 +9,7 @@ import type { ApiClient } from "../../../client/api-client.ts";
 import { parseObjectKey } from "../../../client/object-cache.ts";
 import { createClaimForAsideData } from "../../volumes/contract/keep-aside.ts";
 import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
-import { BackupError } from "../contract/backup-jobs.ts";
+import { BackupError, type Meet } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { isOlderThanNamespace, mayUseForeignBackup } from "../contract/backups-since.ts";
 import { describeNewerData } from "../contract/newer-data.ts";
@@ -21,7 +21,10 @@ export interface ClaimRestore extends RestoreRequest {
   /** `<namespace>/<name>`. A claim only gets data that was saved in its own namespace. */
   readonly claim: string;
   readonly volume: PersistentVolume;
-  readonly nowMs: number;
+  /** The number in the name of the former data. */
+  readonly aside: number;
+  /** The board replaces the data only after this has resolved. */
+  readonly allow: Meet | undefined;
 }
 
 export type RestoreOutcome = { readonly message: string; readonly failure?: string };
@@ -88,8 +91,8 @@ async function runClaimRestore(
   if (found.backup.authority !== ports.authority && !mayUseForeignBackup(owner, found.backup))
     throw closedError("belongs to another fleet");
   const { snapshot, bytes, position } = found.saved;
-  const aside = timestampNumber(order.nowMs);
-  const { hadData, isKept } = await session.runJob(board, {
+  const { aside, allow } = order;
+  const job = {
     type: "restoreClaim",
     volume: metadata.name,
     path,
@@ -99,7 +102,9 @@ async function runClaimRestore(
     // Another claim's data begins a history of its own.
     position: order.source === undefined ? position : undefined,
     keepsNewer: order.unlessNewer !== undefined,
-  });
+    asksFirst: allow !== undefined,
+  } as const;
+  const { hadData, isKept } = await session.runJob(board, job, allow);
   if (isKept === true)
     return `its volume on ${board} keeps its own data, which is not known to be older than the backup`;
   const text = `its volume on ${board} has the data of ${formatTime(found.backup.timeMs)}, from the backup ${found.backup.id}`;

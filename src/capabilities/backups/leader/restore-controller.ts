@@ -45,14 +45,13 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
     }
     // Waits: the claim gets its volume when its first pod is scheduled, and a board may have newer data.
     if (volume === undefined || findDueRequest(claim) === undefined) return done;
-    const outcome = await restores.run(key, signal, async (ended) =>
-      (await import("./restore-claim.ts")).restoreClaim(
-        client,
-        ports,
-        { ...request, claim: key, volume, nowMs: epochMs(context.clock.now()) },
-        ended,
-      ),
-    );
+    const outcome = await restores.run(key, signal, async (ended) => {
+      const { restoreClaim, timestampNumber } = await import("./restore-claim.ts");
+      const owner = readHold(claim)?.owner;
+      const aside = owner?.aside ?? timestampNumber(epochMs(context.clock.now()));
+      const allow = owner?.claims === undefined ? undefined : () => noteAllowed(claim, aside, ended);
+      return restoreClaim(client, ports, { ...request, claim: key, volume, aside, allow }, ended);
+    });
     if (outcome === undefined) return done;
     const { message, failure } = outcome;
     if (failure === undefined) {
@@ -63,6 +62,22 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
     await annotateClaim(claim, { [restoreFailureAnnotation]: message }, signal);
     recorder.record(claim, { type: "Warning", reason: "RestoreFailed", message });
     return { kind: "after", delayMs: failure === "BackupMissing" ? missingRetryMs : retryMs };
+  }
+
+  /** From this write on, the operation waits for the board's answer, and any leader repeats the job with this number. */
+  async function noteAllowed(before: PersistentVolumeClaim, aside: number, signal: AbortSignal) {
+    for (;;) {
+      const claim = await client.get(persistentVolumeClaimResource, before.metadata, signal);
+      if (restoreKey(claim) !== restoreKey(before) || (claim.spec.hold?.aside ?? aside) !== aside)
+        throw new Error("the request for the backup has changed");
+      const patch = { metadata: { resourceVersion: claim.metadata.resourceVersion }, spec: { hold: { aside } } };
+      try {
+        await client.mergePatch(persistentVolumeClaimResource, claim.metadata, patch, signal);
+        return;
+      } catch (thrown) {
+        if (!isConflict(thrown)) throw thrown;
+      }
+    }
   }
 
   /** An operation releases its claims together, so its hold stays, and only stops asking for the backup. */
@@ -79,7 +94,8 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
       const isAsked = restoreKey(claim) === restoreKey(before);
       // An operation that was undone too late must learn that the data has changed.
       if (!isAsked && (owner === undefined || owner.id !== before.spec.hold?.id)) return;
-      const kept = owner?.claims === undefined ? undefined : { ...owner, text: formatPreparingReason(request) };
+      const kept =
+        owner?.claims === undefined ? undefined : { ...owner, text: formatPreparingReason(request), aside: undefined };
       const patch = buildHoldPatch(claim, kept, { ...noRequest, [restoredAnnotation]: message });
       try {
         const written = await client.mergePatch(persistentVolumeClaimResource, claim.metadata, patch, signal);

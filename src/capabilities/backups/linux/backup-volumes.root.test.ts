@@ -94,6 +94,18 @@ it("the restore of a fleet replaces only a directory that is known to be older, 
   expect(comparePositions(await readPosition(), own)).toBe("newer");
 });
 
+it("a restore that asks first changes nothing without an answer, and is done once", async () => {
+  const { snapshot, bytes } = saved;
+  const job = { type: "restoreClaim" as const, repository, ...place, snapshot, bytes, aside: 9, asksFirst: true };
+  const restore = (meet: () => Promise<void>) => restoreClaim(restic, job, { node: "b1", volumes }, signal, meet);
+  await writeFile(join(bench.directoryOf(1), "note"), "former");
+  await expect(restore(() => Promise.reject(new Error("called off")))).rejects.toThrow("called off");
+  expect(await bench.noteOf(1)).toBe("former");
+  for (let attempt = 0; attempt < 2; attempt += 1) expect(await restore(async () => {})).toEqual({ hadData: true });
+  const aside = oldDataName(bench.directoryOf(1), { board: "b1", epoch: 9 });
+  expect([await bench.noteOf(1), await readFile(join(aside, "note"), "utf8")]).toEqual(["saved", "former"]);
+});
+
 it.each([
   ["is refused before it takes another namespace's data", "blog", "the only data of another namespace"],
   ["that cannot read its backup takes nothing", "shop", ""],

@@ -9,7 +9,7 @@ import { oldDataName } from "../../volumes/contract/copy-plan.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
 import { formatPosition, isAhead, parsePosition } from "../../volumes/contract/position.ts";
 import { NoSpaceError, type VolumeAccess, type VolumePlace } from "../../volumes/contract/volume-access.ts";
-import { BackupError, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
+import { BackupError, type JobOf, type JobResult, type Meet } from "../contract/backup-jobs.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
 import type { Restic } from "./restic/restic.ts";
 import { saveVolume } from "./restic/save-volume.ts";
@@ -62,13 +62,18 @@ export async function restoreClaim(
   job: JobOf<"restoreClaim">,
   { node, volumes }: { readonly node: string; readonly volumes: VolumeAccess },
   signal: AbortSignal,
+  askLeader?: Meet,
 ): Promise<JobResult<"restoreClaim">> {
   const directory = await resolveVolumeDirectory(job, volumes);
   const { directories } = volumes;
   const place = siblingPath(directory, incomingPrefix);
   const position = parsePosition(job.position ?? "");
   const hasData = async () => (await listDirectory(directory)).length > 0;
+  const aside = oldDataName(directory, { board: node, epoch: job.aside });
   return restores.run(directory, async () => {
+    const isRepeated = job.asksFirst === true && (await pathExists(aside));
+    // A power cut between the two renames leaves no directory.
+    if (isRepeated && (await hasData())) return { hadData: true };
     if (job.keepsNewer === true && (await hasData()) && !isAhead(position, await directories.positionOf(directory)))
       return { hadData: false, isKept: true };
     await directories.removeIncoming(place);
@@ -84,10 +89,10 @@ export async function restoreClaim(
       // Waits for pods to end only if the directory exists. Otherwise no pod can have mounted it.
       if (await pathExists(directory)) await waitUntilUnused(job.volume, volumes, signal);
       signal.throwIfAborted();
+      await askLeader?.();
       const hadData = await hasData();
-      const aside = oldDataName(directory, { board: node, epoch: job.aside });
       await directories.replaceAside(directory, fetched, hadData ? aside : undefined, position);
-      return { hadData };
+      return { hadData: hadData || isRepeated };
     } finally {
       await directories.removeIncoming(place);
     }

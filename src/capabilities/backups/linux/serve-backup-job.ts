@@ -125,7 +125,7 @@ async function executeJob(
     case "restorePaths":
       return await restorePaths(restic, job, board.volumes, signal);
     case "restoreClaim":
-      return await restoreClaim(restic, job, board, signal);
+      return await restoreClaim(restic, job, board, signal, job.asksFirst ? meetThrough(stream) : undefined);
     case "saveState": {
       const state = withFreedBuffers(stream.read(2));
       return { snapshot: await saveState(restic, job.labels, { state, keys: job.keys }) };

@@ -32,10 +32,10 @@ export function buildHoldPatch(
   annotations: Annotations = {},
 ) {
   const { uid, resourceVersion } = claim.metadata;
-  const { by = null, since = null, claims = null, problem = null } = owner ?? {};
+  const { by = null, since = null, claims = null, problem = null, aside = null } = owner ?? {};
   return {
     metadata: { uid, resourceVersion, annotations: { [holdAnnotation]: owner?.text ?? null, ...annotations } },
-    spec: { hold: owner === undefined ? null : { id: owner.id, text: owner.text, by, since, claims, problem } },
+    spec: { hold: owner === undefined ? null : { id: owner.id, text: owner.text, by, since, claims, problem, aside } },
   };
 }
 

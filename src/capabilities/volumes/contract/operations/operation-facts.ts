@@ -90,6 +90,12 @@ export function isOwnHold(operation: Operation, { claim, wanted, progress }: Ope
   return isHeldBy(readHold(claim), order.id, needsOwner ? [] : texts);
 }
 
+/** Whether the board was allowed to put a backup in place, and has not answered. */
+export function isUnanswered(operation: Operation, { claim }: OperationMember): boolean {
+  const owner = readHold(claim)?.owner;
+  return owner?.id === operation.order.id && owner.aside !== undefined;
+}
+
 export function joinNames(members: readonly { readonly name: string }[]): string {
   return members.map(({ name }) => name).join(", ");
 }

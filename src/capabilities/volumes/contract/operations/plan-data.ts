@@ -8,6 +8,7 @@ import { formatOperationCommand } from "./claim-holds.ts";
 import { findFormerData } from "./former-data.ts";
 import {
   isOwnHold,
+  isUnanswered,
   joinNames,
   type OperationAction,
   type OperationFacts,
@@ -116,9 +117,19 @@ function judgeFill(facts: OperationFacts): OperationStep {
   }
   const changed = members.filter(isChanged).map(({ wanted }) => wanted);
   if (changed.length > 0) return halt(facts, `${failure}; but ${joinNames(changed)} has got its data already`);
+  const unanswered = members.filter((member) => isUnanswered(facts, member)).map(({ wanted }) => wanted);
+  if (unanswered.length > 0)
+    return halt(facts, `${failure}; but ${joinNames(unanswered)} may have got its data already`);
   if (order.command !== undefined)
     return halt(facts, `${failure}; but other data of the same pods is restored already`);
-  return isOfLostBoard(facts) ? halt(facts, failure) : cancel(facts, failure);
+  if (isOfLostBoard(facts)) return halt(facts, failure);
+  // The leader keeps trying a backup. If a board is allowed to put it in place just now, the withdrawal is a conflict.
+  const actions = members.filter(asksForBackup).map((member) => ({ type: "withdraw", member }) as const);
+  return { ...cancel(facts, failure), actions };
+}
+
+function asksForBackup({ claim }: OperationMember): boolean {
+  return readHold(claim)?.purpose.type === "restoreBackup";
 }
 
 /** Such a claim has no data to go on with. */
@@ -161,14 +172,17 @@ function planReturn(facts: OperationFacts, member: OperationMember, isRetry: boo
   if (!isBackup) return state === "Waiting" ? { progress } : planFill(facts, member, false);
   const answer = readBackupAnswer(member);
   if (answer?.state === "Done") return { progress: { ...progress, ...answer } };
-  return readHold(member.claim)?.purpose.type === "restoreBackup" ? { progress, action: "withdraw" } : { progress };
+  // Only the board's answer tells whether there is something to undo.
+  if (isUnanswered(facts, member)) return asksForBackup(member) ? { progress } : { progress, action: "askForData" };
+  return asksForBackup(member) ? { progress, action: "withdraw" } : { progress };
 }
 
 function judgeReturn(facts: OperationFacts): OperationStep {
-  const { order, status } = facts;
+  const { order, status, members } = facts;
   const isAwaited = ({ state }: ClaimProgress) =>
     state === "Returning" || (state === "Asked" && order.action === "UseDirectory");
-  const pending = status.claims.filter(isAwaited);
+  const unanswered = members.filter((member) => isUnanswered(facts, member)).map(({ progress }) => progress);
+  const pending = [...status.claims.filter(isAwaited), ...unanswered];
   if (pending.length > 0) return awaitAnswers(facts, pending);
   const left = status.claims.find(({ state }) => state === "Done" || state === "HandedOver");
   if (left === undefined && order.command === undefined) {

@@ -13,6 +13,7 @@ import { explainRefusedHold } from "./claim-holds.ts";
 import { listEarlierData } from "./former-data.ts";
 import {
   isOwnHold,
+  isUnanswered,
   joinNames,
   type MemberActionType,
   type OperationAction,
@@ -138,8 +139,9 @@ function planLostHold(facts: OperationFacts): OperationStep | undefined {
   const isChosen = members.some(
     ({ claim, progress: { state } }) => readHold(claim) === undefined && state !== "Free" && state !== "HandedOver",
   );
-  const mayBeMixed =
-    changed.length > 0 || status.phase === "Halted" || status.claims.some(({ state }) => state === "Asked");
+  const isAsked =
+    status.claims.some(({ state }) => state === "Asked") || members.some((member) => isUnanswered(facts, member));
+  const mayBeMixed = changed.length > 0 || status.phase === "Halted" || isAsked;
   if (!mayBeMixed || isChosen || !members.some((member) => isOwnHold(facts, member)))
     return cancel(facts, `the operation was cancelled, because ${cause}${mixture}`);
   const claims = status.claims.map((progress) =>

@@ -22,6 +22,7 @@ import {
 import { writeHold } from "./claim-holds.ts";
 import {
   formatOwnReason,
+  isUnanswered,
   type Operation,
   type OperationAction,
   type OperationFacts,
@@ -147,10 +148,11 @@ async function carryOut(ports: OperationPorts, facts: OperationFacts, action: Op
   }
 }
 
-function buildOwner(facts: OperationFacts, { wanted }: OperationMember): HoldOwner {
+function buildOwner(facts: OperationFacts, member: OperationMember): HoldOwner {
   const { id, by, since, claims } = facts.order;
   const group = facts.isStored ? claims.map(({ name }) => name) : undefined;
-  return { id, by, since, text: formatOwnReason(facts, wanted), claims: group };
+  const aside = isUnanswered(facts, member) ? member.claim.spec.hold?.aside : undefined;
+  return { id, by, since, text: formatOwnReason(facts, member.wanted), claims: group, aside };
 }
 
 async function stopPods(session: RequestSession, pods: readonly Pod[], { force }: { readonly force: boolean }) {

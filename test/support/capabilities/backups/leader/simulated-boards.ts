@@ -29,20 +29,42 @@ export class SimulatedBoards implements BoardStreams {
   readonly jobs: { readonly node: string; readonly job: BackupJob }[] = [];
   /** The keys that were saved with each state, by its snapshot. */
   readonly keysOfStates = new Map<string, string | undefined>();
+  /** Runs when a board has fetched a claim's data, and when it has put that in place. A rejection cuts its link. */
+  duringRestore: (node: string, stage: "fetched" | "replaced") => Promise<void> = async () => {};
   readonly #filesOfSnapshots = new Map<string, number>();
 
-  async open(node: string, request: Parameters<BoardStreams["open"]>[1]): Promise<BoardStream> {
+  async open(node: string, request: Parameters<BoardStreams["open"]>[1], signal?: AbortSignal): Promise<BoardStream> {
     if (this.away.has(node)) throw new BoardStreamError("Unavailable", "away");
     if ("volume" in request) return this.#openArchive(String(request.volume), request.type === "volumeRead");
-    const outcome = Promise.withResolvers<JobOutcome>();
+    const outcome = Promise.withResolvers<JobOutcome | undefined>();
     const closed = Promise.withResolvers<{ type: "closed" }>();
+    const asked = Promise.withResolvers<boolean>();
+    const allowed = Promise.withResolvers<boolean>();
+    void closed.promise.then(() => allowed.resolve(false));
+    signal?.addEventListener("abort", () => outcome.resolve(undefined));
+    void outcome.promise.then(() => asked.resolve(false));
+    const serve = async (job: BackupJob) => {
+      if (job.type !== "restoreClaim" || this.failures.has(job.type)) return this.#runJob(node, job);
+      await this.duringRestore(node, "fetched");
+      asked.resolve(job.asksFirst === true);
+      if (job.asksFirst === true && !(await allowed.promise)) return undefined;
+      const result = this.#runJob(node, job);
+      await this.duringRestore(node, "replaced");
+      return result;
+    };
     return {
       write: async (channel, bytes) => {
-        if (channel === 0)
-          outcome.resolve(this.#runJob(node, backupJobSchema.parse(JSON.parse(new TextDecoder().decode(bytes)))));
+        if (channel === 2) allowed.resolve(true);
+        if (channel !== 0) return;
+        const job = backupJobSchema.parse(JSON.parse(new TextDecoder().decode(bytes)));
+        outcome.resolve(serve(job).catch(() => undefined));
       },
       async *read(channel) {
-        if (channel === 1) yield encodeJobLine(await outcome.promise);
+        if (channel === 2 && (await asked.promise)) yield Uint8Array.of(1);
+        if (channel !== 1) return;
+        const result = await outcome.promise;
+        if (result === undefined) throw new BoardStreamError("Unavailable", "cut off");
+        yield encodeJobLine(result);
       },
       finish() {},
       resize() {},
@@ -115,6 +137,7 @@ export class SimulatedBoards implements BoardStreams {
       case "readState":
         return { keys: this.keysOfStates.get(job.snapshot) };
       case "restoreClaim":
+        if (job.asksFirst && this.files.has(`${job.volume}-aside-${node}-${job.aside}`)) return { hadData: true };
         this.files.set(`${job.volume}-aside-${node}-${job.aside}`, this.files.get(job.volume) ?? 0);
         this.files.set(job.volume, this.#filesOfSnapshots.get(job.snapshot) ?? -1);
         return { hadData: true };
