@@ -37,6 +37,8 @@ export const persistentVolumeSchema = define(
       lastPhaseTransitionTime: time,
       /** The furthest position of the volume's data that the fleet has seen. */
       position: positionSchema.optional(),
+      /** The board keeps the volume's replaced data in its trash, because a halted operation may be undone. */
+      keepsReplacedData: z.boolean().optional(),
     }).default({}),
   },
   { spec: "Desired state.", status: "Current state; written by the fleet." },

@@ -60,6 +60,20 @@ async function pass(durationMs: number): Promise<void> {
   }
 }
 
+it("replaced data stays beyond its time, and on a full disk, while a halted operation may need it", async () => {
+  await bench.create(1, "former");
+  await mkdir(join(bench.disk, "other"));
+  await bench.directories.replace(bench.directoryOf(1), join(bench.disk, "other"));
+  bench.volumes = [{ ...volumeOnBoard(1), status: { keepsReplacedData: true } }];
+  await pass(8 * dayMs);
+  otherBytes = 850;
+  await pass(dayMs);
+  await bench.directories.makeSpace(bench.disk, 100);
+  expect(claimsInTrash()).toEqual(["data-1"]);
+  bench.volumes = [volumeOnBoard(1)];
+  await bench.until("it has expired", ({ trash }) => trash.length === 0);
+});
+
 describe("a volume is created once", () => {
   it("and is missing afterwards, by its marker alone, by a damaged marker, and by its object alone", async () => {
     await bench.create(1, "kept");

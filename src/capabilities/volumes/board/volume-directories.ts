@@ -93,6 +93,8 @@ export class VolumeDirectories implements DirectoryAccess {
       calls,
       clock,
       isWanted: (id) => volumes().some(({ metadata }) => metadata.annotations?.[beginWithAnnotation] === id),
+      isHeld: ({ disk, note }) =>
+        note.reason === "replaced" && this.#findVolume(join(disk, note.name))?.status.keepsReplacedData === true,
       isOnTrial: async (update) => (await openKeptData?.())?.needsData(update) === true,
       onPut: (entry) => this.changes.send({ type: "trashed", entry }),
       onRemoved: (entry, cause) => this.changes.send({ type: "removed", entry, cause }),

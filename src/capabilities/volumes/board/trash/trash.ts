@@ -49,6 +49,8 @@ export interface TrashOptions {
   readonly clock: Clock;
   /** Whether this entry is about to be restored into a volume, and so must not be removed. */
   readonly isWanted: (id: string) => boolean;
+  /** Whether a halted operation may need this data. Only a person removes it then. */
+  readonly isHeld: (entry: TrashEntry) => boolean;
   /** Whether the data from before this update must stay, even on a full disk. */
   readonly isOnTrial: (update: string) => Promise<boolean>;
   readonly onPut: (entry: TrashEntry) => void;
@@ -246,11 +248,11 @@ export class Trash implements SpareSpace {
   }
 
   async #listRemovableOn(disks: readonly string[]): Promise<readonly TrashEntry[]> {
-    const { isWanted, isOnTrial } = this.#options;
+    const { isWanted, isHeld, isOnTrial } = this.#options;
     const removable: TrashEntry[] = [];
     for (const entry of this.entriesAndFiles.filter(({ disk, id }) => disks.includes(disk) && !isWanted(id)))
       if (entry.note.update === undefined || !(await isOnTrial(entry.note.update))) removable.push(entry);
-    return removable;
+    return removable.filter((entry) => !isHeld(entry));
   }
 
   /** Measures an entry of unknown size, which may be too small to help. Returns whether its size is new. */
@@ -279,10 +281,11 @@ export class Trash implements SpareSpace {
 
   /** Deletes an entry. Renames it first, so that a half-deleted directory cannot be restored after a power cut. */
   async #removeEntry(id: string, cause: RemovalCause): Promise<void> {
-    const { calls, isWanted, onRemoved } = this.#options;
+    const { calls, isWanted, isHeld, onRemoved } = this.#options;
     const doomed = await this.#renames.run(async () => {
       const entry = this.#entries.get(id);
       if (entry === undefined || isWanted(id) || this.#pinned.has(id)) return undefined;
+      if (cause !== "emptied" && isHeld(entry)) return undefined;
       // The entry may be a link, whose target does not matter.
       if ((await lstat(entry.path).catch(ignoreMissingPath)) === undefined) return undefined;
       const path = join(dirname(entry.path), removingPrefix + id);

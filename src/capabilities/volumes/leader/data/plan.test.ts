@@ -10,7 +10,7 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
 import { type VolumeReport, volumeReportOf } from "../../contract/volume-report.ts";
 import { computeDataCondition } from "./advice.ts";
-import { planAnnotations, type VolumeFacts } from "./plan.ts";
+import { needsReplacedData, planAnnotations, type VolumeFacts } from "./plan.ts";
 
 const claim = makeClaim("data");
 const created = { "bramble.io/created": "true" };
@@ -130,4 +130,18 @@ it("a claim with data that was put aside is not referred to a backup, because it
   const message = describeMissingData(factsWith({ reports: reportsOf({}) }), aside);
   expect(message).toMatch(/b1, which had the volume, was removed.*bramble delete pvc data-aside -n default/);
   expect(message).not.toContain("backup restore");
+});
+
+it("a volume keeps its replaced data from the halt of an operation until its hold is gone", () => {
+  const heldWith = (more: object) => ({
+    metadata: { ...claim.metadata, annotations: { "bramble.io/copying": "held" } },
+    spec: { ...claim.spec, hold: { id: "1", text: "held", claims: ["data"], ...more } },
+  });
+  const [acting, halted] = [
+    { ...claim, ...heldWith({}) },
+    { ...claim, ...heldWith({ problem: "failed" }) },
+  ];
+  const volume = { ...volumeWith({}), status: { keepsReplacedData: true } };
+  const steps = [{ claim: acting }, { claim: halted }, { claim: acting, volume }, { claim, volume }];
+  expect(steps.map((step) => needsReplacedData(factsWith(step)))).toEqual([false, true, true, false]);
 });

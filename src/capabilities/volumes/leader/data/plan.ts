@@ -8,6 +8,7 @@ import type { StorageClass } from "../../../../api/kinds/storage/storage-class.t
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import type { DataInstance } from "../../contract/data-instances.ts";
+import { readHold } from "../../contract/operations/released-holds.ts";
 import { byProgress, comparePositions, isAhead, mayReplace } from "../../contract/position.ts";
 import { readTrashTimeAnnotation, trashTimeAnnotation } from "../../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation } from "../../contract/volume-names.ts";
@@ -65,6 +66,12 @@ function chooseTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): st
   // Checks the pod's volumes, because `whenScaled: Delete` also makes a StatefulSet's pod own its claim.
   const isEphemeral = pods.flatMap(claimsOfPod).some((each) => each.isEphemeral && each.name === claim.metadata.name);
   return isEphemeral ? "0s" : present;
+}
+
+/** True from the halt of an operation to its end, because an undo first removes the problem from the hold. */
+export function needsReplacedData({ volume, claim }: VolumeFacts): boolean {
+  const owner = claim && readHold(claim)?.owner;
+  return owner?.claims !== undefined && (owner.problem !== undefined || volume.status.keepsReplacedData === true);
 }
 
 /**

@@ -28,7 +28,7 @@ import type { BackupReader } from "../../contract/volume-additions.ts";
 import { copyReportsAnnotation, dataMissingCondition, volumeReportAnnotation } from "../../contract/volume-names.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
 import { computeDataCondition, type DataCondition } from "./advice.ts";
-import { choosePosition, planAnnotations, type VolumeFacts } from "./plan.ts";
+import { choosePosition, needsReplacedData, planAnnotations, type VolumeFacts } from "./plan.ts";
 
 export function volumeDataController<T extends ApiObject>(
   context: ControllerContext,
@@ -89,7 +89,9 @@ export function volumeDataController<T extends ApiObject>(
       await volumes.whenCaughtUp(written.metadata.resourceVersion, signal);
       return { kind: "after", delayMs: 0 };
     }
-    await volumeStatus.write(volume, { ...volume.status, position: choosePosition(facts) }, undefined, signal);
+    const keepsReplacedData = needsReplacedData(facts) || undefined;
+    const status = { ...volume.status, position: choosePosition(facts), keepsReplacedData };
+    await volumeStatus.write(volume, status, undefined, signal);
     return claim?.status.phase === "Bound"
       ? writeDataMissingCondition(claim, computeDataCondition(facts, claim), signal)
       : done;
