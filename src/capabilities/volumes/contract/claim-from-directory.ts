@@ -10,7 +10,7 @@ import {
 import { collectionPath } from "../../../api/resource-path.ts";
 import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { annotate, find, list, type RequestSession, read, requireReady } from "../../../api/typed-requests.ts";
-import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
+import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { Random } from "../../../lib/random.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -20,7 +20,7 @@ import { requireReadablePlan } from "./copy-plan.ts";
 import { provisionedName } from "./directory-names.ts";
 import { type DirectoryChoice, waitForVolumeData } from "./give-directories.ts";
 import { releaseHold } from "./operations/claim-holds.ts";
-import { readHold } from "./operations/released-holds.ts";
+import { isReturning, readHold } from "./operations/released-holds.ts";
 import { isTooOldForTrash } from "./trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 import type { VolumeOrigin } from "./volume-origin.ts";
@@ -92,11 +92,12 @@ export function createFromDirectory(
 }
 
 /** Creates a claim with `volumeName` already set, so that a waiting pod does not get a new, empty volume. */
-async function createClaim(
+export async function createClaim(
   session: RequestSession,
   namespace: string,
   name: string,
   { id, origin }: PlacedDirectory,
+  hold?: string,
 ): Promise<PersistentVolumeClaim> {
   if ((await find(session, namespaceResource, namespace)) === undefined) {
     const body = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
@@ -106,10 +107,11 @@ async function createClaim(
   // Restores labels and annotations only under the old name, as Helm or a manifest does not own a renamed claim.
   const { labels, annotations, dataSource, dataSourceRef } =
     origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
+  const requests = { [beginWithAnnotation]: id, ...(hold !== undefined && { [holdAnnotation]: hold }) };
   const body = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: { name, namespace, labels, annotations: { ...annotations, [beginWithAnnotation]: id } },
+    metadata: { name, namespace, labels, annotations: { ...annotations, ...requests } },
     spec: {
       accessModes: origin?.accessModes ?? ["ReadWriteOnce"],
       storageClassName: origin?.storageClass,
@@ -166,7 +168,8 @@ async function createVolumeFromDirectory(
     throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
   // A claim without a volume may wait for a backup, which would replace the chosen data.
   const seen = readHold(claim);
-  if (seen !== undefined) await releaseHold(session, claim, (now) => sameJson(readHold(now), seen));
+  if (seen !== undefined && !isReturning(claim))
+    await releaseHold(session, claim, (now) => sameJson(readHold(now), seen));
   await waitForVolumeData(session, volumeName, { board, id }, signal).finally(() => {
     const watch = `bramble describe pvc ${name} -n ${namespace}`;
     if (signal.aborted)

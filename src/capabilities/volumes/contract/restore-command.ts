@@ -1,4 +1,13 @@
 /** Tells whoever deletes an application how to bring it back. */
-export function describeWayBack({ name, namespace }: { readonly name: string; readonly namespace: string }): string {
-  return `To bring ${name} back: bramble volume trash restore app/${name} -n ${namespace}`;
+export function describeWayBack(application: ApplicationName): string {
+  return `To bring ${application.name} back: ${formatRestoreCommand(application)}`;
+}
+
+export function formatRestoreCommand({ name, namespace }: ApplicationName): string {
+  return `bramble volume trash restore app/${name} -n ${namespace}`;
+}
+
+export interface ApplicationName {
+  readonly name: string;
+  readonly namespace: string;
 }

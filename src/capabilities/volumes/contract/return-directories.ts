@@ -1,8 +1,13 @@
 /** Gives several claims of one namespace their directories from the trash, so that no pod starts on a mixture. */
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
+import { ApiError } from "../../../api/api-error.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { list, type RequestSession } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import {
+  createClaim,
   createFromDirectory,
   type PlacedDirectory,
   prepareReplacement,
@@ -10,7 +15,9 @@ import {
   requireUsableBoard,
 } from "./claim-from-directory.ts";
 import { giveClaimsDirectories } from "./give-directories.ts";
-import { explainRefusedHold } from "./operations/claim-holds.ts";
+import { explainRefusedHold, releaseHold } from "./operations/claim-holds.ts";
+import { formatReturnReason, isReturning } from "./operations/released-holds.ts";
+import { type ApplicationName, formatRestoreCommand } from "./restore-command.ts";
 import { listDataOfVolume, listFullTrashWarnings } from "./trash-space.ts";
 import { beginWithAnnotation } from "./volume-names.ts";
 
@@ -20,6 +27,11 @@ export interface WantedReturn {
   readonly directory: PlacedDirectory;
   /** The claim, if it exists. */
   readonly present: PersistentVolumeClaim | undefined;
+}
+
+export interface ReturningApplication extends ApplicationName {
+  /** All its claims, also those to which an interrupted run has given their data. */
+  readonly claims: readonly string[];
 }
 
 export interface PreparedReturn {
@@ -32,6 +44,7 @@ export interface PreparedReturn {
 /** Changes nothing. Throws `UsageError`. */
 export async function prepareReturn(
   session: RequestSession,
+  application: ReturningApplication,
   wanted: readonly WantedReturn[],
   { force }: { readonly force: boolean },
 ): Promise<PreparedReturn> {
@@ -42,12 +55,32 @@ export async function prepareReturn(
     await requireUsableBoard(session, directory.board);
     const refusal =
       present && explainRefusedHold(present, { action: "UseDirectory", claims: wanted.map(({ name }) => ({ name })) });
-    if (refusal !== undefined) throw new UsageError(refusal);
     // True if an interrupted run has created the claim.
     const isOwn = present?.metadata.annotations?.[beginWithAnnotation] === directory.id;
+    if (refusal !== undefined && !(isOwn && isReturning(present))) throw new UsageError(refusal);
     if (isOwn) await requireNewVolumeName(session, present);
     if (present?.spec.volumeName === undefined || isOwn) additions.push(each);
     else replacements.push(await prepareReplacement(session, present, directory));
+  }
+  const command = formatRestoreCommand(application);
+  async function run(): Promise<void> {
+    // All claims exist, and are held, before the first has its data. No later apply then creates one of them empty.
+    const claims: PersistentVolumeClaim[] = [];
+    for (const { namespace, name, present, directory } of additions)
+      claims.push(present ?? (await createClaim(session, namespace, name, directory, formatReturnReason(command))));
+    // The empty data goes first: a pod that waits for a further claim would otherwise start with it.
+    if (replacements.length > 0) await giveClaimsDirectories(session, replacements, { force });
+    for (const [index, each] of additions.entries())
+      await createFromDirectory(session, each, claims[index], each.directory);
+    for (const claim of await list(session, persistentVolumeClaimResource, {}, application.namespace))
+      if (application.claims.includes(claim.metadata.name)) await releaseHold(session, claim, isReturning);
+  }
+  function explainRace(cause: unknown): never {
+    if (!(cause instanceof ApiError && cause.reason === "AlreadyExists")) throw cause;
+    throw new UsageError(
+      `another restore of ${application.name} is under way, or its files were applied just now: wait, and if it lacks its data then, run \`${command}\``,
+      { cause },
+    );
   }
   return {
     replaced: replacements.map(({ claim }) => claim.metadata.name),
@@ -55,10 +88,6 @@ export async function prepareReturn(
       session,
       replacements.flatMap(({ volume }) => listDataOfVolume(volume)),
     ),
-    async run() {
-      // The empty data goes first: a pod that waits for a further claim would otherwise start with it.
-      if (replacements.length > 0) await giveClaimsDirectories(session, replacements, { force });
-      for (const each of additions) await createFromDirectory(session, each, each.present, each.directory);
-    },
+    run: () => run().catch(explainRace),
   };
 }

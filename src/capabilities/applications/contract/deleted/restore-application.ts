@@ -45,7 +45,8 @@ export async function prepareApplicationRestore(
   const trashed = claims.flatMap(({ name, place }) =>
     place.type === "trash" ? { namespace, name, directory: place.entry, present: place.present } : [],
   );
-  const returning = await prepareReturn(session, trashed, options);
+  const application = { name, namespace, claims: claims.map((claim) => claim.name) };
+  const returning = await prepareReturn(session, application, trashed, options);
   const replaced = returning.replaced.filter((claim) => !isBoardClaim(claim));
   const presentHome = await findObject(session.request, pathOfObject(home));
   const questions: string[] = [];

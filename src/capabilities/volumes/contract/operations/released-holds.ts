@@ -48,6 +48,17 @@ export function formatPreparingReason({ schedule, backup }: BackupName): string 
   return `preparing a restore from backup ${schedule}/${backup}`;
 }
 
+const returnReason = "returning from the trash with its application";
+
+/** The command that brings an application back leaves this hold if it is killed, so the text has the remedy. */
+export function formatReturnReason(command: string): string {
+  return `${returnReason}; if that command no longer runs, go on with \`${command}\``;
+}
+
+export function isReturning(claim: HoldableClaim): boolean {
+  return readHold(claim)?.text.startsWith(returnReason) === true;
+}
+
 /** The text with which an operation takes a claim. */
 export function formatOperationReason({ action }: OperationOrder, claim: OrderedClaim): string {
   const { directory, schedule = "", backup = "" } = claim;
