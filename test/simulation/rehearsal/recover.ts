@@ -13,6 +13,7 @@ const remedies: readonly Remedy[] = [
   // Data that was put aside has its claims already.
   async () => {},
   nameDisks,
+  finishReturn,
   (user, notes, newName) =>
     fromTable(user, notes, "volume trash list", (id) => `volume trash restore ${id} --as ${newName()}`),
   (user, notes, newName) => fromTable(user, notes, "volume strays", (id) => `volume adopt ${id} --as ${newName()}`),
@@ -39,7 +40,7 @@ export async function recover(user: User): Promise<void> {
       await remedy(user, notes, () => `found-${++count}`);
       // These give other data to the claims that exist.
       const isPromotion = remedy === promoteCopies || remedy === promoteDamagedCopies;
-      if (isPromotion || (remedy === restoreBackups && stage.hasBackups)) tried.clear();
+      if (isPromotion || remedy === finishReturn || (remedy === restoreBackups && stage.hasBackups)) tried.clear();
       for (const claimName of (await user.claimsIn(name)).keys()) {
         if (!tried.has(claimName) && owed().length > 0) await look(user, name, claimName);
         tried.add(claimName);
@@ -95,6 +96,13 @@ async function claimReleased(user: User, { app }: Notes, newName: () => string):
     const { isOk } = await user.type("bramble", `volume promote ${name} -n ${app.name} --yes`);
     if (!isOk) await followAdvice(user);
   }
+}
+
+/** As the hold says that an interrupted restore of a deleted application has left on its claims. */
+async function finishReturn(user: User, { app }: Notes): Promise<void> {
+  const claims = JSON.stringify(await user.stage.get(claimsPath(app.name)));
+  const line = /go on with `bramble (volume trash restore [^`]+)`/.exec(claims)?.[1];
+  if (line !== undefined) await user.type("bramble", line);
 }
 
 /** As the guide says for a new card in a board whose SSD has stayed. */

@@ -5,7 +5,7 @@ import {
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { Interruption, UsageError } from "../../../lib/errors.ts";
 import {
   createClaim,
   createFromDirectory,
@@ -14,6 +14,7 @@ import {
   requireNewVolumeName,
   requireUsableBoard,
 } from "./claim-from-directory.ts";
+import { OptionNeededError } from "./claim-operations.ts";
 import { giveClaimsDirectories } from "./give-directories.ts";
 import { explainRefusedHold, releaseHold } from "./operations/claim-holds.ts";
 import { formatReturnReason, isReturning } from "./operations/released-holds.ts";
@@ -75,7 +76,10 @@ export async function prepareReturn(
     for (const claim of await list(session, persistentVolumeClaimResource, {}, application.namespace))
       if (application.claims.includes(claim.metadata.name)) await releaseHold(session, claim, isReturning);
   }
-  function explainRace(cause: unknown): never {
+  function explainFailure(cause: unknown): never {
+    const isForCaller = cause instanceof Interruption || cause instanceof OptionNeededError;
+    if (cause instanceof UsageError && !isForCaller && additions.length > 0)
+      throw new UsageError(`${cause.message}. No pod uses its claims until you go on with \`${command}\``, { cause });
     if (!(cause instanceof ApiError && cause.reason === "AlreadyExists")) throw cause;
     throw new UsageError(
       `another restore of ${application.name} is under way, or its files were applied just now: wait, and if it lacks its data then, run \`${command}\``,
@@ -88,6 +92,6 @@ export async function prepareReturn(
       session,
       replacements.flatMap(({ volume }) => listDataOfVolume(volume)),
     ),
-    run: () => run().catch(explainRace),
+    run: () => run().catch(explainFailure),
   };
 }
