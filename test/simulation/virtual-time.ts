@@ -15,7 +15,10 @@ export class VirtualTime {
 
   after(delayMs: number, action: () => void): () => void {
     this.#count += 1;
-    const event: Event = { atMs: this.nowMs + Math.max(0, delayMs), number: this.#count, action, isCancelled: false };
+    // Rounding can swallow what is left of a deadline. Its timer would then fire without end, at the same time.
+    const isSwallowed = delayMs > 0 && this.nowMs + delayMs === this.nowMs;
+    const atMs = this.nowMs + (isSwallowed ? 1 : Math.max(0, delayMs));
+    const event: Event = { atMs, number: this.#count, action, isCancelled: false };
     this.#push(event);
     return () => {
       event.isCancelled = true;
