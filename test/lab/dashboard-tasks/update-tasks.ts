@@ -81,7 +81,7 @@ export function describeUpdateTasks(getOwner: () => Owner): void {
         await click(page, "Look for updates");
         await click(page, "Save");
         await click(page, "Update to 1.0.1");
-        await page.getByRole("list", { name: "Planned changes" }).getByText("meter:1.0.1@sha256:").last().waitFor();
+        await page.getByRole("list", { name: "Planned changes" }).getByText("1.0.1").last().waitFor();
         await click(page, "Update");
       });
       await expect.poll(readVersion, patiently).toBe("1.0.1");
