@@ -43,6 +43,8 @@ interface Program {
   /** Descriptors, because a container keeps its directory when that is renamed. */
   readonly claims: ReadonlyMap<string, number>;
   instance: Instance | undefined;
+  /** It was told to stop, and so connects to no other database. */
+  isEnding: boolean;
 }
 
 /** A program together with its database, for as long as both run. */
@@ -82,6 +84,7 @@ export class ApplicationEngine extends SimulatedRuntime {
     const program = this.#programs.get(id);
     const clock = Boot.current?.clock;
     if (program?.endsSlowly === true && graceSeconds > 0 && clock !== undefined) {
+      program.isEnding = true;
       await new Promise<void>((resolve) => clock.after(Math.min(endingMs, graceSeconds * 1_000), resolve));
       for (const instance of this.#listInstancesWith(program)) this.#write(instance);
     }
@@ -133,6 +136,7 @@ export class ApplicationEngine extends SimulatedRuntime {
       endsSlowly: env.includes("ENDS_SLOWLY=yes"),
       claims: new Map(claims),
       instance: undefined,
+      isEnding: false,
     };
   }
 
@@ -148,7 +152,7 @@ export class ApplicationEngine extends SimulatedRuntime {
   /** Lets each program of the application begin that has all that it needs, and has not begun with that. */
   #connect(namespace: string): void {
     for (const program of this.#listPrograms("APPLICATION", namespace)) {
-      if (program.instance?.programs.every((one) => this.#reaches(one)) === true) continue;
+      if (program.isEnding || program.instance?.programs.every((one) => this.#reaches(one)) === true) continue;
       const databases = this.#options.listReachable().flatMap((engine) => engine.#listPrograms("DATABASE", namespace));
       const programs = program.needsDatabase ? [...databases.slice(0, 1), program] : [program];
       const isSame = program.instance?.programs[0] === programs[0];
