@@ -142,7 +142,8 @@ async function restore(user: User, notes: Notes, to: Role | undefined): Promise<
     replaces: true,
     keeps: contents,
   };
-  await user.order(`volume restore ${claim} ${file} -n ${namespace}${target}`, consent);
+  const { text } = await user.order(`volume restore ${claim} ${file} -n ${namespace}${target}`, consent);
+  notes.reunion = /its pods wait.*`bramble (volume move [^`]+)`/.exec(text)?.[1] ?? notes.reunion;
 }
 
 /** Throws `Violation` if the former version is left with the data that a broken one has migrated. */
@@ -198,7 +199,7 @@ async function returnData(user: User, notes: Notes, sinceMs: number): Promise<"n
   const consent = { namespace, claims, sinceMs, board: notes.home, replaces: true, isOfOneMoment: true };
   let isDone = false;
   const hasStarted = await user.awaitStart(namespace, async () => {
-    isDone = await user.order(offer.replace(/^bramble /, ""), consent);
+    isDone = (await user.order(offer.replace(/^bramble /, ""), consent)).isOk;
   });
   return isDone && hasStarted ? "done" : "failed";
 }

@@ -72,6 +72,12 @@ it("promotes the copy of a retained volume that was created again without its fi
   expect(text, "the seed still tells that story").toMatch(/again as they were.*The volumes of db, files are on/s);
 });
 
+it("warns when a restore parts the claims of a pod, and names a command that joins them", async () => {
+  const { isOk, text } = await rehearse("--seeds 1 --from 562 --tell");
+  expect(isOk, text).toBe(true);
+  expect(text).toMatch(/its pods wait, because they also need files.*bramble volume move db/s);
+});
+
 it.for(Object.entries(knownFaults))(
   "finds the fault %s when it is put back",
   { tags: ["long"], timeout: manySeeds * seedMsMax },

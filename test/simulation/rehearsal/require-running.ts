@@ -43,6 +43,7 @@ export async function requireRunning(user: User, steps: readonly Step[]): Promis
   const mayNeedAdvice = steps.some(({ type }) => type === "returnData" || type === "update");
   for (const notes of user.notes.values()) {
     if (!notes.isDeployed || (await runsWithin(user, notes, timeoutMs))) continue;
+    if (notes.reunion !== undefined) await user.type("bramble", notes.reunion);
     if (mayNeedAdvice) await followAdvice(user);
     if (await runsWithin(user, notes, user.stage.times.startMs)) continue;
     const { items } = podListSchema.parse(await user.stage.get(`/api/v1/namespaces/${notes.app.name}/pods`));

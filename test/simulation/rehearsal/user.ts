@@ -21,6 +21,8 @@ export interface Notes {
   isStopped: boolean;
   /** The last file that `bramble volume save` has written, with the contents of the files in it. */
   archive: { readonly file: string; readonly claim: string; readonly contents: readonly string[] } | undefined;
+  /** The command that a warning has named for claims which a restore has parted. */
+  reunion?: string | undefined;
   /** The boards of its starts, in order. Unlike `home`, the last may be unknown to the fleet. */
   readonly boards: string[];
   isRetained: boolean;
@@ -124,11 +126,11 @@ export class User {
   }
 
   /** Like `agree`, for a command that may have replaced the data although it fails. */
-  async order(line: string, consent: Omit<Consent, "acceptsDamage">): Promise<boolean> {
+  async order(line: string, consent: Omit<Consent, "acceptsDamage">): Promise<Answer> {
     const answer = await this.type("bramble", line);
     this.oracle.givenUp(consent.namespace, consent.claims, this.stage.nowMs());
     await this.consent(answer, consent);
-    return answer.isOk;
+    return answer;
   }
 
   /** Tells the oracle of a command that was just answered. */

@@ -14,6 +14,7 @@ import { poll } from "../../../lib/poll.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { isRefusal, readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
+import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "../contract/copy-plan.ts";
 import { describeHold, explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { type CommandWork, UnknownOutcomeError } from "../contract/operations/follow-operation.ts";
@@ -100,6 +101,8 @@ export async function restoreVolume(
     removeOld: (old, board) => removeOldDirectory(session, old, board, transfer),
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
+  const apart = await describeSplitClaimGroup(session, claim, to);
+  if (apart !== undefined) session.io.err(apart);
   if (to === from) return;
   const nodes = await list(session, nodeResource, { fieldSelector: `metadata.name=${from}` });
   if (!nodes.some(isNodeReady))
