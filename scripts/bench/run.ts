@@ -40,6 +40,7 @@ import { working } from "./working.ts";
 const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   record: (run) => record("main", run),
   "record-working": (run) => record("working", run),
+  "record-fleet": (run) => record("fleet", run),
   speed,
   network,
   memory,

@@ -11,7 +11,8 @@ it("the pages show what was recorded", () => {
 });
 
 it("the page has at most 1,500 words", () => {
-  const words = benchmarksDocument(readRecord("main"), readRecord("working")).match(/\S*\w\S*/g) ?? [];
+  const records = { main: readRecord("main"), working: readRecord("working"), fleet: readRecord("fleet") };
+  const words = benchmarksDocument(records).match(/\S*\w\S*/g) ?? [];
   expect(words.length).toBeLessThanOrEqual(1_500);
 });
 
@@ -28,7 +29,7 @@ it("a record with a failed measurement shows its other figures, and says that th
       failover: { ...taken, figures: {}, failure: "etcd is missing" },
     },
   };
-  const page = benchmarksDocument(record, undefined);
+  const page = benchmarksDocument({ main: record, working: undefined, fleet: undefined });
   expect(page).toContain("its API answers | 900 ms | `abcdef12`: 1,000 ms | 0.70 (0.50–0.90) | 0.7 × |");
   expect(page).toContain("| leader paused | not measured | not measured | – |");
   expect(page).toContain("Other programs kept the machine busy");

@@ -1,9 +1,10 @@
 /** The text of docs/benchmarks.md. A figure that a record lacks is shown as not measured. */
 import { type Figure, type Figures, medianText, notMeasured, ratioText, table } from "../figures.ts";
 import { aimsCommit, speedTable } from "../speed/speed-table.ts";
-import { type BenchRecord, figuresOf } from "./record-file.ts";
+import { fleetTables } from "./fleet-section.ts";
+import { type BenchRecord, figuresOf, type Records } from "./record-file.ts";
 
-export function benchmarksDocument(main: BenchRecord | undefined, working: BenchRecord | undefined): string {
+export function benchmarksDocument({ main, working, fleet }: Records): string {
   const figures = figuresOf(main);
   return `# Benchmarks
 
@@ -74,6 +75,17 @@ ${workingTable(figuresOf(working))}
 
 Most of a run's bytes are the journal's, because the engine and Bramble flush when a pod starts and ends. So a CronJob that runs
 each minute wears a card, and a loop in one pod does not.
+
+## A large fleet
+
+These figures are from a run of their own: \`npm run bench -- record-fleet\`.
+${provenance(fleet)}
+
+The largest fleet that has run had 48 complete boards, three of them voters. Bytes are IP bytes in both directions, and a month
+is computed from five minutes. The rollout changes one variable of a DaemonSet behind a Service, on a quarter of the boards at a
+time. Each site's uplink has a delay of 50 ms each way, and the first connection follows seven minutes or more of silence.
+
+${fleetTables(figuresOf(fleet))}
 
 ## Other benchmarks
 

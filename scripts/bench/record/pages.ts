@@ -9,12 +9,11 @@ const root = join(import.meta.dirname, "../../..");
 
 /** The text that each file should have, by its path. */
 export function pages(): ReadonlyMap<string, string> {
-  const main = readRecord("main");
-  const working = readRecord("working");
+  const records = { main: readRecord("main"), working: readRecord("working"), fleet: readRecord("fleet") };
   const readme = join(root, "README.md");
   return new Map([
-    [join(root, "docs/benchmarks.md"), benchmarksDocument(main, working)],
-    [readme, withReadmeFigures(readFileSync(readme, "utf8"), main, working)],
+    [join(root, "docs/benchmarks.md"), benchmarksDocument(records)],
+    [readme, withReadmeFigures(readFileSync(readme, "utf8"), records)],
   ]);
 }
 

@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { z } from "zod";
 import { type Figures, figuresSchema } from "../figures.ts";
 
-/** `working` takes too long to be a part of `main`. */
-export type RecordName = "main" | "working";
+/** `working` and `fleet` take too long to be parts of `main`. */
+export type RecordName = "main" | "working" | "fleet";
+export type Records = Readonly<Record<RecordName, BenchRecord | undefined>>;
 
 const measurementSchema = z.object({
   /** What follows `npm run bench --`. */
