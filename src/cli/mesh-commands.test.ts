@@ -29,6 +29,16 @@ describe("bramble mesh status", () => {
     );
   });
 
+  it("tells a direct path that nobody uses from one whose handshakes get no answer", async () => {
+    const meshPeers = async () => [
+      { node: "attic", receivedBytes: 0, sentBytes: 0 },
+      { node: "barn", receivedBytes: 0, sentBytes: 1480 },
+    ];
+    const { out } = await brambleCommand("mesh status", { actions: { meshPeers } });
+    expect(out).toMatch(/^attic +direct +idle /m);
+    expect(out).toMatch(/^barn +direct +no answer /m);
+  });
+
   it("gives programs the same as JSON", async () => {
     expect(JSON.parse((await run("mesh status -o json")).out)).toEqual({ peers });
   });

@@ -35,15 +35,21 @@ export function addMeshCommands(program: Command, actions: CliActions, io: CliCo
 }
 
 function peerTable(peers: readonly MeshPeerStatus[], nowMs: number): string {
-  const rows = peers.map(({ node, via, endpoint = "", lastHandshake, receivedBytes, sentBytes }) => [
-    node,
-    via === undefined ? "direct" : `through ${via}`,
-    endpoint,
-    lastHandshake === undefined ? "idle" : `${formatAge(lastHandshake, nowMs)} ago`,
-    String(receivedBytes),
-    String(sentBytes),
+  const rows = peers.map((peer) => [
+    peer.node,
+    peer.via === undefined ? "direct" : `through ${peer.via}`,
+    peer.endpoint ?? "",
+    describeHandshake(peer, nowMs),
+    String(peer.receivedBytes),
+    String(peer.sentBytes),
   ]);
   return textTable([["NODE", "PATH", "ENDPOINT", "HANDSHAKE", "RECEIVED", "SENT"], ...rows]);
+}
+
+function describeHandshake({ via, lastHandshake, sentBytes }: MeshPeerStatus, nowMs: number): string {
+  if (lastHandshake !== undefined) return `${formatAge(lastHandshake, nowMs)} ago`;
+  // Beside a relay, handshakes only try the direct path, and are expected to fail.
+  return via === undefined && sentBytes > 0 ? "no answer" : "idle";
 }
 
 const nodeSchema = z.object({ metadata: z.object({ annotations: z.record(z.string(), z.string()).default({}) }) });
