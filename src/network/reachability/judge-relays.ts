@@ -1,9 +1,14 @@
 /** Decides whether a board lacks a relay that it needs. */
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { MeshPeer } from "../render/mesh.ts";
+import { withRetryAdvice } from "./judge-tunnel.ts";
 
 /** Call it only while the board is connected to the fleet. The message names no plain board, so it stays as those come and go. */
-export function judgeRelays(peers: readonly MeshPeer[], silentVoters: readonly string[]): Fault | undefined {
+export function judgeRelays(
+  peers: readonly MeshPeer[],
+  silentVoters: readonly string[],
+  isMetered: boolean,
+): Fault | undefined {
   const voters = peers.filter(({ quiet }) => quiet?.isVoter);
   const areAllSilent = silentVoters.length === voters.length;
   const isStranded = ({ quiet }: MeshPeer) => quiet?.isDirect === false && (areAllSilent || !quiet.hasRelay);
@@ -13,7 +18,10 @@ export function judgeRelays(peers: readonly MeshPeer[], silentVoters: readonly s
   return {
     reason: "RelayUnreachable",
     message: `pods cannot reach boards in other networks: their packets need a voter as a relay, and the WireGuard tunnel gets no answer from ${names}`,
-    remedy: `let this board send to UDP port ${Array.from(ports).join(", ")} of ${names}: open it in the site's firewall, and forward it at the voter's router`,
+    remedy: withRetryAdvice(
+      `let this board send to UDP port ${Array.from(ports).join(", ")} of ${names}: open it in the site's firewall, and forward it at the voter's router`,
+      isMetered,
+    ),
     condition: "Degraded",
   };
 }

@@ -13,12 +13,18 @@ it.each<[string, string, boolean, string | undefined]>([
     "Degraded: pods cannot reach other boards",
   ],
 ])("a board that does not reach %s", (_, unreachable, isPathExpected, expected) => {
-  const sight = { voters: ["b1", "b2"], others: ["b4", "b5"], isPathExpected, port: 51_820 };
+  const sight = { voters: ["b1", "b2"], others: ["b4", "b5"], isPathExpected, isMetered: false, port: 51_820 };
   const fault = judgeTunnel({ ...sight, unreachable: new Set(unreachable.split(" ")) });
   expect(fault && `${fault.condition}: ${fault.message.split(":")[0]}`).toBe(expected);
 });
 
 it("a fleet's only voter cannot tell, because all other boards may be off", () => {
   const sight = { voters: [], others: ["b2"], unreachable: new Set(["b2"]), isPathExpected: true, port: 51_820 };
-  expect(judgeTunnel(sight)).toBeUndefined();
+  expect(judgeTunnel({ ...sight, isMetered: false })).toBeUndefined();
+});
+
+it("only a metered board, which rarely tries again, asks for a restart after the repair", () => {
+  const sight = { voters: ["b1"], others: [], unreachable: new Set(["b1"]), isPathExpected: true, port: 51_820 };
+  expect(judgeTunnel({ ...sight, isMetered: true })?.remedy).toContain("systemctl restart bramble");
+  expect(judgeTunnel({ ...sight, isMetered: false })?.remedy).not.toContain("restart");
 });

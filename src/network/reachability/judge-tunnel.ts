@@ -12,8 +12,16 @@ export interface TunnelObservation {
   readonly unreachable: ReadonlySet<string>;
   /** Whether the tunnel to a voter has worked before, or is required. Boards behind different NATs may never need it. */
   readonly isPathExpected: boolean;
+  readonly isMetered: boolean;
   /** The tunnel's UDP port. */
   readonly port: number;
+}
+
+/** Completes the remedy for a blocked tunnel. A metered board may not notice the repair for hours. */
+export function withRetryAdvice(remedy: string, isMetered: boolean): string {
+  return isMetered
+    ? `${remedy}. Then run systemctl restart bramble on this board, because a metered board rarely tries again`
+    : remedy;
 }
 
 /** Returns a fault if the tunnel is blocked. Call it only while a voter on another board is known to run. */
@@ -22,6 +30,7 @@ export function judgeTunnel({
   others,
   unreachable,
   isPathExpected,
+  isMetered,
   port,
 }: TunnelObservation): Fault | undefined {
   if (voters.length === 0 || !voters.every((node) => unreachable.has(node))) return undefined;
@@ -30,7 +39,10 @@ export function judgeTunnel({
   return {
     reason: "TunnelBlocked",
     message: `pods cannot reach ${whom}: no packets pass through the WireGuard tunnel, although the connection to the fleet works`,
-    remedy: `open UDP port ${port} in the firewalls and routers between this board and ${voters.join(", ")}; bramble doctor checks each board's own firewall`,
+    remedy: withRetryAdvice(
+      `open UDP port ${port} in the firewalls and routers between this board and ${voters.join(", ")}; bramble doctor checks each board's own firewall`,
+      isMetered,
+    ),
     condition: isAlone && isPathExpected ? "NetworkUnavailable" : "Degraded",
   };
 }

@@ -53,8 +53,8 @@ export class PathKeeper {
   async finish({ peers }: Mesh): Promise<{ readonly faults: readonly Fault[]; readonly againMs: number }> {
     if (this.#findings === undefined) return { faults: [], againMs: Number.POSITIVE_INFINITY };
     const { silentVoters, isRelayUsed, againMs } = this.#findings;
-    const { clock, listTalkers } = this.#options;
-    const fault = this.paths.isConnected ? judgeRelays(peers, silentVoters) : undefined;
+    const { clock, listTalkers, isMetered } = this.#options;
+    const fault = this.paths.isConnected ? judgeRelays(peers, silentVoters, isMetered) : undefined;
     const faults = fault === undefined ? [] : [fault];
     if (!isRelayUsed || clock.monotonicMs() - this.#listedMs < listPauseMs) return { faults, againMs };
     this.#listedMs = clock.monotonicMs();

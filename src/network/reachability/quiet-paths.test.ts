@@ -217,8 +217,26 @@ it("a board that reaches no relay says so, and the others do not", () => {
   for (const voter of ["b000", "b001", "b002"]) fleet.blocked.add(`b003 ${voter}`);
   fleet.pass(10 * minuteMs);
   const faults = fleet.boards.flatMap((board) => {
-    const fault = judgeRelays(fleet.meshOf(board).peers, board.findings?.silentVoters ?? []);
+    const fault = judgeRelays(fleet.meshOf(board).peers, board.findings?.silentVoters ?? [], false);
     return fault === undefined ? [] : `${board.name} ${fault.reason}: ${fault.remedy}`;
   });
   expect(faults).toEqual([expect.stringMatching(/^b003 RelayUnreachable: .*UDP port 51820 of b000, b001, b002/)]);
+});
+
+it("a metered board that reaches no relay asks for a restart after the repair, which ends the fault", () => {
+  const fleet = startFleet(8, 3);
+  const board = fleet.board(4);
+  const judge = () => judgeRelays(fleet.meshOf(board).peers, board.findings?.silentVoters ?? [], true);
+  for (const voter of ["b000", "b001", "b002"]) fleet.blocked.add(`b004 ${voter}`);
+  fleet.setPower(board, true);
+  fleet.pass(10 * minuteMs);
+  fleet.blocked.clear();
+  fleet.pass(hourMs);
+  expect(judge()?.remedy).toContain("systemctl restart bramble");
+  // Only the process starts again: the tunnel keeps its peers.
+  board.paths = new QuietPaths({ isMetered: true, isReturning: true });
+  fleet.setUplink([board], true);
+  fleet.pass(minuteMs);
+  expect(judge()).toBeUndefined();
+  expect(listFailedPairs(fleet)).toEqual([]);
 });

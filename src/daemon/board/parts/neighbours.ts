@@ -116,7 +116,8 @@ function tunnelPart(context: Context, counters: Counters): Part {
   };
 }
 
-function observeTunnel({ board: { identity }, desired, services }: Context, counters: Counters): TunnelObservation {
+function observeTunnel({ board, desired, services }: Context, counters: Counters): TunnelObservation {
+  const { identity, telemetry } = board;
   const voters = votersOfSlice(desired.slice.value.objects).filter(({ node }) => counters.has(node));
   const names = voters.map(({ node }) => node);
   const others = [...counters.keys()].filter((node) => !names.includes(node));
@@ -128,6 +129,7 @@ function observeTunnel({ board: { identity }, desired, services }: Context, coun
     others: others.sort().slice(0, sampleSize),
     unreachable: services.unreachable.value,
     isPathExpected: voters.some(isExpected),
+    isMetered: telemetry.metered,
     port: identity.ports.wireguard,
   };
 }
