@@ -18,10 +18,12 @@ const placeSchema = z.object({
   reachedLans: names,
   /** The boards to which it should have a direct path, but has none. */
   relayed: names,
+  /** Whether the board is a voter with a metered link, so that other relays come first. */
+  isMetered: z.boolean().optional(),
 });
 export type Place = z.infer<typeof placeSchema>;
 export type Lan = Pick<Place, "lan" | "router">;
-export type PlaceList = Exclude<keyof Place, keyof Lan>;
+export type PlaceList = Exclude<keyof Place, keyof Lan | "isMetered">;
 
 export const placeReport = defineBoardReport(placeAnnotation, placeSchema);
 

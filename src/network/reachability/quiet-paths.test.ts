@@ -93,6 +93,13 @@ describe("the first packet", () => {
     expect(fleet.writes).toBe(0);
   });
 
+  it("takes a metered relay only while no other one lives", () => {
+    const fleet = new SimulatedMesh([{ isMetered: true }, {}, { router: 1 }, { router: 2 }], 2);
+    expect(fleet.relayOf(fleet.board(2), fleet.board(3))).toBe("b001");
+    fleet.setPower(fleet.board(1), false);
+    expect(fleet.relayOf(fleet.board(2), fleet.board(3))).toBe("b000");
+  });
+
   it("takes the voter that both boards reach", () => {
     const fleet = startFleet(8, 3);
     fleet.blocked.add("b003 b000").add("b005 b001");

@@ -125,7 +125,9 @@ export class QuietPaths {
   check(check: QuietCheck): QuietFindings {
     const { tunnelPeers, published, lan, nowMs } = check;
     // What seemed missing just before the link was lost is not published.
-    this.#place = movePlace(this.#isConnected && this.#contacts.size > 0 ? this.#place : published, lan);
+    const latest = this.#isConnected && this.#contacts.size > 0 ? this.#place : published;
+    const { isMetered: _, ...place } = movePlace(latest, lan);
+    this.#place = check.isVoter && this.#isMetered ? { ...place, isMetered: true } : place;
     const turns = this.#beginTurns(check);
     this.#forgetFormerBoards(check.peers);
     const linkWasDownMs = this.#linkWasDownMs;

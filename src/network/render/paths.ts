@@ -50,7 +50,8 @@ export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[
   const relays = voters.filter(
     (voter) => voter !== self && voter !== peer && reachesVoter(self, voter) && reachesVoter(peer, voter),
   );
-  const relay = relays.find(({ isOffline }) => !isOffline) ?? relays[0];
+  const online = relays.filter(({ isOffline }) => !isOffline);
+  const relay = online.find(({ place }) => !place?.isMetered) ?? online[0] ?? relays[0];
   const [canCall, canBeCalled] = [canSendFirst(self, peer, voters), canSendFirst(peer, self, voters)];
   const isDirect =
     self.isVoter || peer.isVoter
