@@ -321,7 +321,8 @@ export class BoardMesh {
     const nodes = this.#nodes;
     if (nodes === undefined) return {};
     const { node: self, podCidrFleet: fleetCidr } = this.#options;
-    const mesh = planMesh({ self, ownPublicKey: this.#publicKey, fleetCidr, nodes, voters: this.#voters });
+    const lostRelays = this.#keeper?.paths.lostRelays;
+    const mesh = planMesh({ self, ownPublicKey: this.#publicKey, fleetCidr, nodes, voters: this.#voters, lostRelays });
     this.#logRejections(mesh);
     const podCidr = mesh.ownCidr;
     if (podCidr === undefined) return {};

@@ -93,6 +93,27 @@ describe("the first packet", () => {
     expect(fleet.writes).toBe(0);
   });
 
+  it.each(["the fleet has no leader", "one board has no link"])("takes another relay also if %s", (trouble) => {
+    const fleet = startFleet(8, 3);
+    const [one, other] = [fleet.board(3), fleet.board(5)];
+    if (trouble === "one board has no link") one.paths.setConnected(false, 0);
+    else fleet.hasLeader = false;
+    for (const isOn of [false, true]) {
+      fleet.setPower(fleet.board(0), isOn);
+      fleet.pass(8 * minuteMs);
+      expect([fleet.deliver(one, other), fleet.deliver(other, one)]).toEqual([true, true]);
+    }
+  });
+
+  it("keeps its relay while the uplink is cut, so that the boards behind it stay unreachable", () => {
+    const fleet = startFleet(8, 3);
+    const board = fleet.board(3);
+    fleet.setUplink([board], false);
+    board.paths.setUnreachable(new Set(["b000"]));
+    fleet.pass(20_000);
+    expect(fleet.relayOf(board, fleet.board(5))).toBe("b000");
+  });
+
   it("takes a metered relay only while no other one lives", () => {
     const fleet = new SimulatedMesh([{ isMetered: true }, {}, { router: 1 }, { router: 2 }], 2);
     expect(fleet.relayOf(fleet.board(2), fleet.board(3))).toBe("b001");

@@ -81,6 +81,7 @@ export class QuietPaths {
   #cutOffAtMs = Number.POSITIVE_INFINITY;
   /** The keys of the peers whose sessions need a keep-alive as soon as they begin. */
   #sleeping: ReadonlySet<string> = new Set();
+  #lostRelays: readonly string[] = [];
 
   constructor({ isMetered, isReturning }: QuietPathsOptions) {
     this.#isMetered = isMetered;
@@ -103,6 +104,11 @@ export class QuietPaths {
   /** Takes the boards with which this one has connections through a relay. */
   setRelayedUse(nodes: Iterable<string>): void {
     for (const node of nodes) this.#record(node, "relayedUse");
+  }
+
+  /** The voters that were silent when another one was last heard. A cut uplink therefore changes no relay. */
+  get lostRelays(): readonly string[] {
+    return this.#lostRelays;
   }
 
   get isConnected(): boolean {
@@ -159,13 +165,17 @@ export class QuietPaths {
     const relays = new Set(turns.map(({ peer }) => peer.via));
     const sent = turns.flatMap(({ peer, notes }) => Array.from(notes, (note) => ({ note, node: peer.node })));
     const byNote = Map.groupBy(sent, ({ note }) => note);
+    const silentVoters = voters.flatMap(({ peer, contact }) => (contact.isSilent ? peer.node : []));
+    const changesRelays = heardVoters.size > 0 && silentVoters.join() !== this.#lostRelays.join();
+    if (changesRelays) this.#lostRelays = silentVoters;
+    const nextMs = Math.min(...turns.map((turn) => dueMs(turn)), ...[this.#cutOffAtMs].filter((ms) => ms > nowMs));
     return {
       orders,
       notes: new Map(Array.from(byNote, ([note, all]) => [note, all.map(({ node }) => node)])),
       place: this.#place,
-      silentVoters: voters.flatMap(({ peer, contact }) => (contact.isSilent ? peer.node : [])),
+      silentVoters,
       isRelayUsed: turns.some(({ peer, seen }) => seen.isUsed && relays.has(peer.node)),
-      againMs: Math.min(...turns.map((turn) => dueMs(turn)), ...[this.#cutOffAtMs].filter((ms) => ms > nowMs)) - nowMs,
+      againMs: changesRelays ? 0 : nextMs - nowMs,
     };
   }
 

@@ -77,13 +77,16 @@ export interface MeshRequest {
   readonly fleetCidr: string;
   readonly nodes: readonly MeshNode[];
   readonly voters?: readonly MeshVoter[];
+  /** The voters that leave this board's packets unanswered, while another one answers. */
+  readonly lostRelays?: readonly string[] | undefined;
 }
 
 /**
  * Peers sorted by node name. A Node without a prefix or a key is omitted. A Node whose prefix lies outside the fleet's
  * range or overlaps another one is rejected: the board's own prefix wins, then that of the older Node.
  */
-export function planMesh({ self, ownPublicKey, fleetCidr, nodes, voters = [] }: MeshRequest): Mesh {
+export function planMesh(request: MeshRequest): Mesh {
+  const { self, ownPublicKey, fleetCidr, nodes } = request;
   const own = nodes.find((node) => node.metadata.name === self);
   const ownPrefix = podPrefix(own, fleetCidr);
   const rejected: { node: string; reason: string }[] = [];
@@ -114,7 +117,7 @@ export function planMesh({ self, ownPublicKey, fleetCidr, nodes, voters = [] }: 
   };
   return {
     ownCidr: typeof ownPrefix === "object" ? own?.spec?.podCIDR : undefined,
-    ...withPaths(self, peers.map(withFreeNextKey).sort(compareByName), nodes, voters),
+    ...withPaths(peers.map(withFreeNextKey).sort(compareByName), request),
     rejected,
   };
 }
@@ -132,10 +135,8 @@ export function findFirstPlace(lan: Lan, own: ReportingBoard, voters: readonly M
 }
 
 function withPaths(
-  self: string,
   peers: readonly MeshPeer[],
-  nodes: readonly MeshNode[],
-  voters: readonly MeshVoter[],
+  { self, nodes, voters = [], lostRelays = [] }: MeshRequest,
 ): Pick<Mesh, "own" | "peers"> {
   const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
   const isQuiet = voters.length > 0 && voters.every(({ passesNotes }) => passesNotes);
@@ -150,6 +151,7 @@ function withPaths(
       site: metadata?.labels?.[siteLabel] || undefined,
       isVoter: voter !== undefined,
       isOffline: voter?.isOffline === true,
+      isSilent: lostRelays.includes(node),
     };
   };
   const own = readEnd(self);

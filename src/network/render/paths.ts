@@ -14,6 +14,8 @@ export interface PathEnd extends ReportingBoard {
   readonly isVoter: boolean;
   /** Whether it is a voter that the fleet has lost. */
   readonly isOffline: boolean;
+  /** Whether it is a voter that does not answer the board that plans, while another one does. */
+  readonly isSilent: boolean;
 }
 
 /** A path that is silent while it is not used, as one of its two boards sees it. */
@@ -50,8 +52,7 @@ export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[
   const relays = voters.filter(
     (voter) => voter !== self && voter !== peer && reachesVoter(self, voter) && reachesVoter(peer, voter),
   );
-  const online = relays.filter(({ isOffline }) => !isOffline);
-  const relay = online.find(({ place }) => !place?.isMetered) ?? online[0] ?? relays[0];
+  const [relay] = relays.sort((one, other) => rankRelay(one) - rankRelay(other));
   const [canCall, canBeCalled] = [canSendFirst(self, peer, voters), canSendFirst(peer, self, voters)];
   const isDirect =
     self.isVoter || peer.isVoter
@@ -71,6 +72,14 @@ export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[
     isSeen: lists(peer.place, "seenBy", self.node),
   };
   return isDirect || relay === undefined ? { quiet } : { via: relay.node, quiet };
+}
+
+/**
+ * Lower is better. Silence is the one fact that the two boards may not share. But a relay that is silent for one of them is of
+ * no use to either, and both find a dead one silent, also while no Node can change.
+ */
+function rankRelay({ isSilent, isOffline, place }: PathEnd): number {
+  return (isSilent ? 4 : 0) + (isOffline ? 2 : 0) + (place?.isMetered ? 1 : 0);
 }
 
 /** Every board tries its paths to the voters, so these are known. */

@@ -1,13 +1,19 @@
 /**
  * Boards that run the real decisions about their paths, on a model of WireGuard and of routers that forget. Time passes in
- * steps, and all boards see a changed Node at once.
+ * steps, and all boards with a link see a changed Node at once.
  */
 import { siteLabel } from "../../../src/api/board-labels.ts";
 import { type Lan, placeReport } from "../../../src/api/board-place.ts";
 import { endpointAnnotation, publicKeyAnnotation } from "../../../src/api/mesh-annotations.ts";
 import { doorbellAddress, type PeerNote, type TunnelPeer } from "../../../src/network/ports.ts";
 import { type QuietFindings, QuietPaths } from "../../../src/network/reachability/quiet-paths.ts";
-import { type Mesh, type MeshNode, type MeshVoter, planMesh } from "../../../src/network/render/mesh.ts";
+import {
+  type Mesh,
+  type MeshNode,
+  type MeshRequest,
+  type MeshVoter,
+  planMesh,
+} from "../../../src/network/render/mesh.ts";
 import { isDoorbell, renderPeerChanges } from "../../../src/network/render/peer-changes.ts";
 
 export interface BoardPlan {
@@ -41,6 +47,8 @@ export class SimulatedBoard {
   /** The packets and notes that it has sent and received. */
   packets = 0;
   dueMs = 0;
+  /** What it has last received over its link. */
+  slice: Pick<MeshRequest, "nodes" | "voters"> = { nodes: [] };
 
   constructor(index: number, plan: BoardPlan) {
     const { router, lan = 0, isMetered = false } = plan;
@@ -59,6 +67,8 @@ export class SimulatedMesh {
   /** Pairs of names between which no packet passes. */
   readonly blocked = new Set<string>();
   writes = 0;
+  /** Without a leader, no Node changes and no voter counts as lost. */
+  hasLeader = true;
   readonly #nodes = new Map<string, MeshNode>();
   readonly #byKey: ReadonlyMap<string, SimulatedBoard>;
   readonly #meshes = new Map<string, Mesh>();
@@ -93,9 +103,13 @@ export class SimulatedMesh {
     return this.#nodes.get(name)?.metadata.annotations ?? {};
   }
 
-  meshOf({ name, key }: SimulatedBoard): Mesh {
-    const request = { self: name, ownPublicKey: key, fleetCidr: "10.42.0.0/16", voters: this.#voters };
-    const mesh = this.#meshes.get(name) ?? planMesh({ ...request, nodes: [...this.#nodes.values()] });
+  meshOf(board: SimulatedBoard): Mesh {
+    const { name, key, paths } = board;
+    const known = this.#meshes.get(name);
+    if (known !== undefined) return known;
+    if (paths.isConnected) board.slice = { nodes: [...this.#nodes.values()], voters: this.#voters };
+    const { lostRelays } = paths;
+    const mesh = planMesh({ self: name, ownPublicKey: key, fleetCidr: "10.42.0.0/16", lostRelays, ...board.slice });
     this.#meshes.set(name, mesh);
     return mesh;
   }
@@ -108,10 +122,11 @@ export class SimulatedMesh {
   setPower(board: SimulatedBoard, isOn: boolean): void {
     board.isOn = isOn;
     board.peers.clear();
+    this.#meshes.delete(board.name);
     board.paths = new QuietPaths({ isMetered: board.plan.isMetered === true, isReturning: true });
     board.paths.setConnected(true, this.#nowMs);
     board.dueMs = 0;
-    if (!this.#voters.some(({ node }) => node === board.name)) return;
+    if (!this.hasLeader || !this.#voters.some(({ node }) => node === board.name)) return;
     this.#voters = this.#voters.map((voter) => (voter.node === board.name ? { ...voter, isOffline: !isOn } : voter));
     this.#changeFleet();
   }
@@ -122,8 +137,8 @@ export class SimulatedMesh {
       const pairs = this.boards.filter((other) => !site.includes(other)).map(({ name }) => `${board.name} ${name}`);
       for (const pair of pairs) this.blocked[works ? "delete" : "add"](pair);
       board.paths.setConnected(works, this.#nowMs);
-      board.dueMs = 0;
     }
+    this.#changeFleet();
   }
 
   pass(ms: number): void {
@@ -177,6 +192,7 @@ export class SimulatedMesh {
     const { peers, own } = this.meshOf(board);
     const tunnelPeers = Array.from(board.peers.values(), (peer) => ({ ...peer }));
     const published = own.place ?? board.lan;
+    const lostBefore = board.paths.lostRelays.join();
     const findings = board.paths.check({
       peers,
       tunnelPeers,
@@ -186,11 +202,13 @@ export class SimulatedMesh {
       nowMs: this.#nowMs,
     });
     board.findings = findings;
+    if (lostBefore !== board.paths.lostRelays.join()) this.#meshes.delete(board.name);
     board.dueMs = this.#nowMs + Math.max(1, Math.min(findings.againMs, 60_000));
     const orders = { byNode: findings.orders, doorbell: `${doorbellAddress}:1` };
     this.#apply(board, renderPeerChanges(tunnelPeers, peers, { declared: new Map(), isLost: () => false, orders }));
     for (const [note, to] of findings.notes) this.#passNote(board, note, to);
-    if (!board.paths.isConnected || placeReport.text(findings.place) === placeReport.text(published)) return;
+    if (!this.hasLeader || !board.paths.isConnected) return;
+    if (placeReport.text(findings.place) === placeReport.text(published)) return;
     const { metadata, spec } = this.#nodes.get(board.name) ?? { metadata: { name: "" } };
     const annotations = { ...metadata.annotations, ...placeReport.entry(findings.place) };
     this.#nodes.set(board.name, { metadata: { ...metadata, annotations }, spec });
