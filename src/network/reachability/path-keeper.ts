@@ -6,7 +6,7 @@ import type { Fault } from "../../lib/parts/fault.ts";
 import type { PartContext } from "../../lib/parts/part-loop.ts";
 import type { QuietPathPorts, TunnelPeer } from "../ports.ts";
 import type { Mesh, MeshPeer } from "../render/mesh.ts";
-import { type PeerOrders, withBypasses } from "../render/peer-changes.ts";
+import { type PeerOrders, withOrders } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";
 import { type QuietFindings, QuietPaths, type QuietPathsOptions } from "./quiet-paths.ts";
 
@@ -75,7 +75,7 @@ export class PathKeeper {
   }
 
   routedPeers({ peers }: Mesh): readonly MeshPeer[] {
-    return withBypasses(peers, this.#findings?.orders);
+    return withOrders(peers, this.#findings?.orders);
   }
 
   /** The present keep-alive of a quiet peer. */

@@ -114,6 +114,7 @@ export function bypassRelay(turn: Turn, isRelayHeard: boolean): void {
 export function orderFor(turn: Turn, isMissed: boolean): PeerOrder {
   const { peer, contact, resets, greets } = turn;
   return {
+    publicKey: peer.publicKey,
     resets,
     greets,
     keepaliveSeconds: keepaliveSeconds(turn, isMissed),

@@ -2,6 +2,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "../../../test/support/network/simulated-mesh.ts";
+import type { TunnelPeer } from "../ports.ts";
+import { renderPeerChanges } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";
 import { QuietPaths } from "./quiet-paths.ts";
 
@@ -228,6 +230,32 @@ it("a voter behind NAT reaches a public board, whose own handshakes do not arriv
   fleet.deliver(voter, board);
   fleet.pass(10_000);
   expect([fleet.deliver(voter, board), fleet.deliver(board, voter)]).toEqual([true, true]);
+});
+
+it.each([
+  ["a voter", 0],
+  ["a plain board", 5],
+])("%s keeps its next key, although its Node still has the former one", (_, index) => {
+  const fleet = startFleet(8, 0);
+  const [board, other] = [fleet.board(3), fleet.board(index)];
+  fleet.deliver(board, other);
+  const [former, { lan }] = [board.peers.get(other.key), board];
+  if (former === undefined) throw new Error("the tunnel lacks the peer");
+  const nextKey = `${"B".repeat(42)}A=`;
+  const peers = fleet.meshOf(board).peers.flatMap((peer) => (peer.node === other.name ? { ...peer, nextKey } : []));
+  const paths = new QuietPaths({ isMetered: false, isReturning: false });
+  const check = (seconds: number, next: Partial<TunnelPeer>) => {
+    const tunnelPeers = [former, { ...former, publicKey: nextKey, allowedIps: [], ...next }];
+    const { orders } = paths.check({ peers, tunnelPeers, published: lan, lan, isVoter: false, nowMs: seconds * 1_000 });
+    const memory = { declared: new Map(), isLost: () => false, orders: { byNode: orders, doorbell: undefined } };
+    return renderPeerChanges(tunnelPeers, peers, memory).join(" ");
+  };
+  check(0, { handshakeSeconds: undefined });
+  check(10, { handshakeSeconds: 5_000 });
+  for (const seconds of [130, 250])
+    expect(check(seconds, { handshakeSeconds: 5_000 + seconds })).not.toContain("remove");
+  // The end of a session leaves the former key with the newer handshake.
+  expect(check(260, { handshakeSeconds: undefined })).toContain(`peer ${nextKey} allowed-ips 10.42.`);
 });
 
 it("a board's place forgets a board that has left the fleet", () => {

@@ -6,7 +6,7 @@
 import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "../../api/board-place.ts";
 import type { PeerNote, TunnelPeer, TunnelTraffic } from "../ports.ts";
 import type { MeshPeer } from "../render/mesh.ts";
-import type { PeerOrder } from "../render/peer-changes.ts";
+import { type PeerOrder, withCurrentKey } from "../render/peer-changes.ts";
 import { PeerContact } from "./peer-contact.ts";
 import {
   answerMsMax,
@@ -67,7 +67,12 @@ export class QuietPaths {
   #isKnownToPeers: boolean;
   #contacts = new Map<
     string,
-    { readonly contact: PeerContact; readonly identity: string; readonly isOffline: boolean }
+    {
+      readonly contact: PeerContact;
+      readonly publicKey: string;
+      readonly identity: string;
+      readonly isOffline: boolean;
+    }
   >();
   #events = new Map<string, Set<PeerEvent>>();
   #unreachable: ReadonlySet<string> = new Set();
@@ -199,13 +204,15 @@ export class QuietPaths {
     const byKey = new Map(tunnelPeers.map((peer) => [peer.publicKey, peer]));
     const [known, allEvents] = [this.#contacts, this.#events];
     [this.#contacts, this.#events] = [new Map(), new Map()];
-    return peers.flatMap((peer) => {
+    return peers.flatMap((declared) => {
+      const before = known.get(declared.node);
+      const peer = withCurrentKey(declared, byKey, before?.publicKey);
       const { node, publicKey, endpoint, quiet: path } = peer;
       if (path === undefined) return [];
-      const [held, before] = [byKey.get(publicKey), known.get(node)];
+      const held = byKey.get(publicKey);
       const contact = before?.contact ?? new PeerContact(held, nowMs);
       const identity = `${publicKey} ${endpoint} ${path.isVoter}`;
-      this.#contacts.set(node, { contact, identity, isOffline: path.isOffline });
+      this.#contacts.set(node, { contact, publicKey, identity, isOffline: path.isOffline });
       const hasChanged = before?.identity !== identity || (before.isOffline && !path.isOffline);
       // A session from before this process goes on.
       const isNew = before === undefined ? !contact.hasSession : hasChanged;

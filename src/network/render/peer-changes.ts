@@ -9,6 +9,8 @@ const relayedKeepaliveSeconds = 3600;
 
 /** What to do with a peer whose path is silent while it is not used. */
 export interface PeerOrder {
+  /** The key that the peer uses, which may be its next one. */
+  readonly publicKey: string;
   /** Zero for none. */
   readonly keepaliveSeconds: number;
   /** Whether to remove the peer and add it again, which ends its session. */
@@ -29,14 +31,17 @@ export interface PeerOrders {
   readonly doorbell: string | undefined;
 }
 
-/** The peers with the paths that their packets really take. */
-export function withBypasses(
+/** The peers with the keys and paths that their packets really use. */
+export function withOrders(
   peers: readonly MeshPeer[],
   orders: PeerOrders["byNode"] | undefined,
+  held: ReadonlyMap<string, TunnelPeer> = new Map(),
 ): readonly MeshPeer[] {
   return peers.map((peer) => {
-    const { via: _, ...direct } = peer;
-    return orders?.get(peer.node)?.bypassesRelay ? direct : peer;
+    const order = orders?.get(peer.node);
+    const keyed = withCurrentKey(peer, held, order?.publicKey);
+    const { via: _, ...direct } = keyed;
+    return order?.bypassesRelay ? direct : keyed;
   });
 }
 
@@ -66,7 +71,7 @@ export function renderPeerChanges(
   memory: PeerMemory,
 ): string[] {
   const held = new Map(actual.map((peer) => [peer.publicKey, peer]));
-  const desired = withBypasses(nodes, memory.orders?.byNode).map((peer) => withCurrentKey(peer, held));
+  const desired = withOrders(nodes, memory.orders?.byNode, held);
   const wanted = new Set(desired.flatMap(({ publicKey, nextKey = "" }) => [publicKey, nextKey]));
   // A relayed peer may have no prefix. It stays a peer, so that its handshakes show when the direct path works.
   const routed = Map.groupBy(desired, ({ node, via }) => via ?? node);
@@ -106,11 +111,19 @@ function renderPeer(
   return [...removal, ...(change.length === 0 ? [] : ["peer", publicKey, ...change]), ...greeting];
 }
 
-function keptAliveOrder({ node, via }: MeshPeer, memory: PeerMemory): PeerOrder {
+function keptAliveOrder({ node, publicKey, via }: MeshPeer, memory: PeerMemory): PeerOrder {
   const { keepaliveSeconds: usual = defaultKeepaliveSeconds } = memory;
   const isLost = memory.isLost(node);
   const keepaliveSeconds = via !== undefined && isLost ? Math.max(usual, relayedKeepaliveSeconds) : usual;
-  return { keepaliveSeconds, resets: false, greets: false, ringsDoorbell: false, bypassesRelay: false, isLost };
+  return {
+    publicKey,
+    keepaliveSeconds,
+    resets: false,
+    greets: false,
+    ringsDoorbell: false,
+    bypassesRelay: false,
+    isLost,
+  };
 }
 
 function chooseEndpoint(
@@ -124,12 +137,19 @@ function chooseEndpoint(
   return isStale ? (endpoint ?? current) : current;
 }
 
-/** Switches to a peer's next key if that has the newer handshake. This works even without a link to a voter. */
-function withCurrentKey(peer: MeshPeer, held: ReadonlyMap<string, TunnelPeer>): MeshPeer {
+/**
+ * Switches to a peer's next key if that has the newer handshake. This works even without a link to a voter. The end of a
+ * session clears that handshake, so the switch also stays if the next key is `usedKey`.
+ */
+export function withCurrentKey(
+  peer: MeshPeer,
+  held: ReadonlyMap<string, TunnelPeer>,
+  usedKey: string | undefined,
+): MeshPeer {
   const { publicKey, nextKey } = peer;
   if (nextKey === undefined) return peer;
   const [former = 0, latest = 0] = [publicKey, nextKey].map((key) => held.get(key)?.handshakeSeconds);
-  return latest > former ? { ...peer, publicKey: nextKey, nextKey: publicKey } : peer;
+  return latest > former || nextKey === usedKey ? { ...peer, publicKey: nextKey, nextKey: publicKey } : peer;
 }
 
 /**
