@@ -25,7 +25,19 @@ export type Place = z.infer<typeof placeSchema>;
 export type Lan = Pick<Place, "lan" | "router">;
 export type PlaceList = Exclude<keyof Place, keyof Lan | "isMetered">;
 
-export const placeReport = defineBoardReport(placeAnnotation, placeSchema);
+/** Every board gets every place, so a longer one counts as damaged. */
+export const placeLengthMax = 8_192;
+/** Only `relayed` can get so long. The rest is space for the other lists. */
+const listLengthMax = 6_000;
+
+const report = defineBoardReport(placeAnnotation, placeSchema);
+export const placeReport: typeof report = {
+  ...report,
+  read(node) {
+    const isTooLong = (node.metadata.annotations?.[placeAnnotation]?.length ?? 0) > placeLengthMax;
+    return isTooLong ? { state: "unreadable" } : report.read(node);
+  },
+};
 
 export function nameLan({ lan, router }: Lan, site: string | undefined): string {
   return [lan, router, site].filter((part) => part !== undefined).join(" ");
@@ -40,11 +52,12 @@ export function lists(place: Place | undefined, list: PlaceList, name: string): 
   return place?.[list]?.includes(name) === true;
 }
 
-/** Adds a name to one of the lists, or removes it. An empty list is left out. */
+/** Adds a name to one of the lists, or removes it. An empty list is left out, and a full one stays as it is. */
 export function withListed(place: Place, list: PlaceList, name: string, isListed: boolean): Place {
   if (lists(place, list, name) === isListed) return place;
   const { [list]: before = [], ...rest } = place;
   const after = isListed ? [...before, name].sort() : before.filter((each) => each !== name);
+  if (isListed && JSON.stringify(after).length > listLengthMax) return place;
   return after.length === 0 ? rest : { ...rest, [list]: after };
 }
 

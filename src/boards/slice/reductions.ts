@@ -1,6 +1,7 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
 
 import { lanAnnotation, siteLabel } from "../../api/board-labels.ts";
+import { placeLengthMax } from "../../api/board-place.ts";
 import { lacksFeature } from "../../api/declared-features.ts";
 import type { Namespace } from "../../api/kinds/namespace.ts";
 import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
@@ -83,7 +84,7 @@ export function peerNode(node: Node): SliceObject {
     }
     // A board that has gone back to an earlier release cannot remove its place.
     const place = node.metadata.annotations?.[placeAnnotation];
-    if (place !== undefined && !lacksFeature(node, "QuietTunnels")) annotations[placeAnnotation] = place;
+    if (place !== undefined && place.length <= placeLengthMax && !lacksFeature(node, "QuietTunnels")) annotations[placeAnnotation] = place;
     const addresses = node.status.addresses?.filter(({ type }) => type === "InternalIP") ?? [];
     const { podCIDR } = node.spec;
     const site = node.metadata.labels?.[siteLabel];

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { makeNode } from "../../../test/support/client/objects.ts";
+import { placeReport } from "../../api/board-place.ts";
 import { ownFeatures } from "../../api/declared-features.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import { placeAnnotation } from "../../api/mesh-annotations.ts";
@@ -43,4 +44,12 @@ it("boards hear of notes and of lost relays only once every voter can pass notes
 it("the place of a board that has gone back to an earlier release is not passed on", () => {
   expect(peerNode(nodeWith(ownFeatures)).metadata["annotations"]).toEqual({ [placeAnnotation]: "{}" });
   expect(peerNode(nodeWith(earlierFeatures)).metadata["annotations"]).toEqual({});
+});
+
+it("a place that is too long is not passed on, and its own board cannot read it either", () => {
+  const node = nodeWith(ownFeatures);
+  const annotations = placeReport.entry({ lan: "x".repeat(9_000) });
+  const inflated = { ...node, metadata: { ...node.metadata, annotations } };
+  expect(Object.keys(peerNode(inflated).metadata["annotations"] ?? {})).toEqual([]);
+  expect(placeReport.read(inflated).state).toBe("unreadable");
 });

@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "../../../test/support/network/simulated-mesh.ts";
+import { type Place, placeReport, withListed } from "../../api/board-place.ts";
 import type { TunnelPeer } from "../ports.ts";
 import { renderPeerChanges } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";
@@ -266,6 +267,13 @@ it("a board's place forgets a board that has left the fleet", () => {
   const { peers } = fleet.meshOf(fleet.board(3));
   const { place } = paths.check({ peers, tunnelPeers: [], published, lan, isVoter: false, nowMs: 0 });
   expect(place).toEqual({ ...lan, relayed: ["b004"] });
+});
+
+it("a board's place stays readable however many boards it cannot reach, and has space for its voters", () => {
+  let place: Place = { lan: "10.0.0.0/16" };
+  for (let index = 0; index < 300; index++) place = withListed(place, "relayed", `${index}`.padEnd(63, "b"), true);
+  const annotations = placeReport.entry(withListed(place, "missedVoters", "b000", true));
+  expect(placeReport.read({ metadata: { annotations } }).value?.missedVoters).toEqual(["b000"]);
 });
 
 it("a board that reaches no relay says so, and the others do not", () => {
