@@ -84,7 +84,8 @@ export function peerNode(node: Node): SliceObject {
     }
     // A board that has gone back to an earlier release cannot remove its place.
     const place = node.metadata.annotations?.[placeAnnotation];
-    if (place !== undefined && place.length <= placeLengthMax && !lacksFeature(node, "QuietTunnels")) annotations[placeAnnotation] = place;
+    if (place !== undefined && place.length <= placeLengthMax && !lacksFeature(node, "QuietTunnels"))
+      annotations[placeAnnotation] = place;
     const addresses = node.status.addresses?.filter(({ type }) => type === "InternalIP") ?? [];
     const { podCIDR } = node.spec;
     const site = node.metadata.labels?.[siteLabel];

@@ -1,10 +1,22 @@
 /** Decides whether a board lacks a relay that it needs. */
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { MeshPeer } from "../render/mesh.ts";
+import type { QuietFindings } from "./quiet-paths.ts";
+
+const noRelay: Fault = {
+  reason: "RelayUnreachable",
+  message: "pods cannot reach some boards: their packets need a voter as a relay, and voter-only machines do not relay",
+  remedy: "give a vote to a board that all sites reach: bramble voters add NAME",
+  condition: "Degraded",
+};
 
 /** Call it only while the board is connected to the fleet. The message names no plain board, so it stays as those come and go. */
-export function judgeRelays(peers: readonly MeshPeer[], silentVoters: readonly string[]): Fault | undefined {
+export function judgeRelays(
+  peers: readonly MeshPeer[],
+  { silentVoters, hasSilentCaller }: QuietFindings,
+): Fault | undefined {
   const voters = peers.filter(({ quiet }) => quiet?.isVoter);
+  if (voters.length === 0) return hasSilentCaller ? noRelay : undefined;
   const areAllSilent = silentVoters.length === voters.length;
   const isStranded = ({ quiet }: MeshPeer) => quiet?.isDirect === false && (areAllSilent || !quiet.hasRelay);
   if (silentVoters.length === 0 || !peers.some(isStranded)) return undefined;

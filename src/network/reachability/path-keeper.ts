@@ -52,9 +52,9 @@ export class PathKeeper {
   /** Ends a check. Returns its faults, and when the next one is due. */
   async finish({ peers }: Mesh): Promise<{ readonly faults: readonly Fault[]; readonly againMs: number }> {
     if (this.#findings === undefined) return { faults: [], againMs: Number.POSITIVE_INFINITY };
-    const { silentVoters, isRelayUsed, againMs } = this.#findings;
+    const { isRelayUsed, againMs } = this.#findings;
     const { clock, listTalkers } = this.#options;
-    const fault = this.paths.isConnected ? judgeRelays(peers, silentVoters) : undefined;
+    const fault = this.paths.isConnected ? judgeRelays(peers, this.#findings) : undefined;
     const faults = fault === undefined ? [] : [fault];
     if (!isRelayUsed || clock.monotonicMs() - this.#listedMs < listPauseMs) return { faults, againMs };
     this.#listedMs = clock.monotonicMs();

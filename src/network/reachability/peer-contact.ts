@@ -75,6 +75,11 @@ export class PeerContact {
     return this.hasSession && nowMs - this.#heardMs >= sessionMsMax;
   }
 
+  /** Whether the peer is silent although it has called. A peer that still needs the path calls again within the longest pause. */
+  isSilentCaller(nowMs: number): boolean {
+    return this.isSilent && this.calledMs >= this.#heardMs && nowMs - this.calledMs < 2 * pauseMsMax;
+  }
+
   unusedForMs(nowMs: number): number {
     return nowMs - this.#usedMs;
   }

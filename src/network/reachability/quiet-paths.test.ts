@@ -34,6 +34,13 @@ function listFailedPairs(fleet: SimulatedMesh): string[] {
   );
 }
 
+function listFaults(fleet: SimulatedMesh): string[] {
+  return fleet.boards.flatMap((board) => {
+    const fault = board.findings && judgeRelays(fleet.meshOf(board).peers, board.findings);
+    return fault === undefined ? [] : `${board.name} ${fault.reason}: ${fault.remedy}`;
+  });
+}
+
 describe.each([
   ["on one LAN", 0],
   ["at six sites", 6],
@@ -280,9 +287,22 @@ it("a board that reaches no relay says so, and the others do not", () => {
   const fleet = startFleet(8, 3);
   for (const voter of ["b000", "b001", "b002"]) fleet.blocked.add(`b003 ${voter}`);
   fleet.pass(10 * minuteMs);
-  const faults = fleet.boards.flatMap((board) => {
-    const fault = judgeRelays(fleet.meshOf(board).peers, board.findings?.silentVoters ?? []);
-    return fault === undefined ? [] : `${board.name} ${fault.reason}: ${fault.remedy}`;
-  });
-  expect(faults).toEqual([expect.stringMatching(/^b003 RelayUnreachable: .*UDP port 51820 of b000, b001, b002/)]);
+  expect(listFaults(fleet)).toEqual([
+    expect.stringMatching(/^b003 RelayUnreachable: .*UDP port 51820 of b000, b001, b002/),
+  ]);
+});
+
+it("without a voter that could relay, a board says so once it cannot answer a call, but not because a board is off", () => {
+  const fleet = new SimulatedMesh([{ router: 1 }, { router: 2 }, { router: 3 }], 0);
+  const caller = fleet.board(0);
+  fleet.setPower(fleet.board(2), false);
+  caller.paths.setUnreachable(new Set(["b002"]));
+  fleet.pass(10 * minuteMs);
+  expect(listFaults(fleet)).toEqual([]);
+  caller.paths.setUnreachable(new Set(["b001", "b002"]));
+  fleet.pass(5 * hourMs);
+  expect(listFaults(fleet)).toEqual([expect.stringMatching(/^b001 RelayUnreachable: .*bramble voters add/)]);
+  fleet.setPower(caller, false);
+  fleet.pass(3 * hourMs);
+  expect(listFaults(fleet)).toEqual([]);
 });

@@ -57,6 +57,8 @@ export interface QuietFindings {
   readonly place: Place;
   /** The voters that leave this board's packets unanswered. */
   readonly silentVoters: readonly string[];
+  /** Whether this is a plain board, and a peer that is known to run leaves them unanswered. */
+  readonly hasSilentCaller: boolean;
   /** Whether packets have passed through a relay. Then `setRelayedUse` should say whose they are. */
   readonly isRelayUsed: boolean;
   readonly againMs: number;
@@ -179,6 +181,7 @@ export class QuietPaths {
       notes: new Map(Array.from(byNote, ([note, all]) => [note, all.map(({ node }) => node)])),
       place: this.#place,
       silentVoters,
+      hasSilentCaller: !check.isVoter && turns.some(({ contact }) => contact.isSilentCaller(nowMs)),
       isRelayUsed: turns.some(({ peer, seen }) => seen.isUsed && relays.has(peer.node)),
       againMs: changesRelays ? 0 : nextMs - nowMs,
     };

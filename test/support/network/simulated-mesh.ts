@@ -78,11 +78,12 @@ export class SimulatedMesh {
   #nowMs = 1_000_000;
   #sessions = 0;
 
-  /** The first `voterCount` boards are voters. */
+  /** The first `voterCount` boards are voters. If that is none, a voter-only machine leads. */
   constructor(plans: readonly BoardPlan[], voterCount: number) {
     this.boards = plans.map((plan, index) => new SimulatedBoard(index, plan));
     this.#byKey = new Map(this.boards.map((board) => [board.key, board]));
-    this.#voters = this.boards.slice(0, voterCount).map(({ name }) => ({ node: name, passesNotes: true }));
+    const voters = voterCount === 0 ? ["nas"] : this.boards.slice(0, voterCount).map(({ name }) => name);
+    this.#voters = voters.map((node) => ({ node, passesNotes: true }));
     for (const [index, { name, key, endpoint, lan, plan, paths }] of this.boards.entries()) {
       const annotations = { [publicKeyAnnotation]: key, [endpointAnnotation]: endpoint, ...placeReport.entry(lan) };
       const labels = plan.site === undefined ? {} : { [siteLabel]: plan.site };
