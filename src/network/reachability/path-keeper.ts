@@ -6,7 +6,7 @@ import type { Fault } from "../../lib/parts/fault.ts";
 import type { PartContext } from "../../lib/parts/part-loop.ts";
 import type { QuietPathPorts, TunnelPeer } from "../ports.ts";
 import type { Mesh, MeshPeer } from "../render/mesh.ts";
-import { type PeerOrders, withBypasses } from "../render/peer-changes.ts";
+import { type PeerOrders, withOrders } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";
 import { type QuietFindings, QuietPaths, type QuietPathsOptions } from "./quiet-paths.ts";
 
@@ -52,9 +52,9 @@ export class PathKeeper {
   /** Ends a check. Returns its faults, and when the next one is due. */
   async finish({ peers }: Mesh): Promise<{ readonly faults: readonly Fault[]; readonly againMs: number }> {
     if (this.#findings === undefined) return { faults: [], againMs: Number.POSITIVE_INFINITY };
-    const { silentVoters, isRelayUsed, againMs } = this.#findings;
+    const { isRelayUsed, againMs } = this.#findings;
     const { clock, listTalkers, isMetered } = this.#options;
-    const fault = this.paths.isConnected ? judgeRelays(peers, silentVoters, isMetered) : undefined;
+    const fault = this.paths.isConnected ? judgeRelays(peers, this.#findings, isMetered) : undefined;
     const faults = fault === undefined ? [] : [fault];
     if (!isRelayUsed || clock.monotonicMs() - this.#listedMs < listPauseMs) return { faults, againMs };
     this.#listedMs = clock.monotonicMs();
@@ -75,7 +75,7 @@ export class PathKeeper {
   }
 
   routedPeers({ peers }: Mesh): readonly MeshPeer[] {
-    return withBypasses(peers, this.#findings?.orders);
+    return withOrders(peers, this.#findings?.orders);
   }
 
   /** The present keep-alive of a quiet peer. */

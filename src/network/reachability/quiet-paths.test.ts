@@ -2,6 +2,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "../../../test/support/network/simulated-mesh.ts";
+import { type Place, placeReport, withListed } from "../../api/board-place.ts";
+import type { TunnelPeer } from "../ports.ts";
+import { renderPeerChanges } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";
 import { QuietPaths } from "./quiet-paths.ts";
 
@@ -29,6 +32,14 @@ function listFailedPairs(fleet: SimulatedMesh): string[] {
   return boards.flatMap((from) =>
     boards.flatMap((to) => (from === to || fleet.deliver(from, to) ? [] : `${from.name} to ${to.name}`)),
   );
+}
+
+function listFaults(fleet: SimulatedMesh): string[] {
+  return fleet.boards.flatMap((board) => {
+    const fault =
+      board.findings && judgeRelays(fleet.meshOf(board).peers, board.findings, board.plan.isMetered === true);
+    return fault === undefined ? [] : `${board.name} ${fault.reason}: ${fault.remedy}`;
+  });
 }
 
 describe.each([
@@ -91,6 +102,34 @@ describe("the first packet", () => {
       expect(listFailedPairs(fleet)).toEqual([]);
     }
     expect(fleet.writes).toBe(0);
+  });
+
+  it.each(["the fleet has no leader", "one board has no link"])("takes another relay also if %s", (trouble) => {
+    const fleet = startFleet(8, 3);
+    const [one, other] = [fleet.board(3), fleet.board(5)];
+    if (trouble === "one board has no link") one.paths.setConnected(false, 0);
+    else fleet.hasLeader = false;
+    for (const isOn of [false, true]) {
+      fleet.setPower(fleet.board(0), isOn);
+      fleet.pass(8 * minuteMs);
+      expect([fleet.deliver(one, other), fleet.deliver(other, one)]).toEqual([true, true]);
+    }
+  });
+
+  it("keeps its relay while the uplink is cut, so that the boards behind it stay unreachable", () => {
+    const fleet = startFleet(8, 3);
+    const board = fleet.board(3);
+    fleet.setUplink([board], false);
+    board.paths.setUnreachable(new Set(["b000"]));
+    fleet.pass(20_000);
+    expect(fleet.relayOf(board, fleet.board(5))).toBe("b000");
+  });
+
+  it("takes a metered relay only while no other one lives", () => {
+    const fleet = new SimulatedMesh([{ isMetered: true }, {}, { router: 1 }, { router: 2 }], 2);
+    expect(fleet.relayOf(fleet.board(2), fleet.board(3))).toBe("b001");
+    fleet.setPower(fleet.board(1), false);
+    expect(fleet.relayOf(fleet.board(2), fleet.board(3))).toBe("b000");
   });
 
   it("takes the voter that both boards reach", () => {
@@ -202,6 +241,32 @@ it("a voter behind NAT reaches a public board, whose own handshakes do not arriv
   expect([fleet.deliver(voter, board), fleet.deliver(board, voter)]).toEqual([true, true]);
 });
 
+it.each([
+  ["a voter", 0],
+  ["a plain board", 5],
+])("%s keeps its next key, although its Node still has the former one", (_, index) => {
+  const fleet = startFleet(8, 0);
+  const [board, other] = [fleet.board(3), fleet.board(index)];
+  fleet.deliver(board, other);
+  const [former, { lan }] = [board.peers.get(other.key), board];
+  if (former === undefined) throw new Error("the tunnel lacks the peer");
+  const nextKey = `${"B".repeat(42)}A=`;
+  const peers = fleet.meshOf(board).peers.flatMap((peer) => (peer.node === other.name ? { ...peer, nextKey } : []));
+  const paths = new QuietPaths({ isMetered: false, isReturning: false });
+  const check = (seconds: number, next: Partial<TunnelPeer>) => {
+    const tunnelPeers = [former, { ...former, publicKey: nextKey, allowedIps: [], ...next }];
+    const { orders } = paths.check({ peers, tunnelPeers, published: lan, lan, isVoter: false, nowMs: seconds * 1_000 });
+    const memory = { declared: new Map(), isLost: () => false, orders: { byNode: orders, doorbell: undefined } };
+    return renderPeerChanges(tunnelPeers, peers, memory).join(" ");
+  };
+  check(0, { handshakeSeconds: undefined });
+  check(10, { handshakeSeconds: 5_000 });
+  for (const seconds of [130, 250])
+    expect(check(seconds, { handshakeSeconds: 5_000 + seconds })).not.toContain("remove");
+  // The end of a session leaves the former key with the newer handshake.
+  expect(check(260, { handshakeSeconds: undefined })).toContain(`peer ${nextKey} allowed-ips 10.42.`);
+});
+
 it("a board's place forgets a board that has left the fleet", () => {
   const paths = new QuietPaths({ isMetered: false, isReturning: true });
   const fleet = startFleet(5, 0);
@@ -212,31 +277,50 @@ it("a board's place forgets a board that has left the fleet", () => {
   expect(place).toEqual({ ...lan, relayed: ["b004"] });
 });
 
+it("a board's place stays readable however many boards it cannot reach, and has space for its voters", () => {
+  let place: Place = { lan: "10.0.0.0/16" };
+  for (let index = 0; index < 300; index++) place = withListed(place, "relayed", `${index}`.padEnd(63, "b"), true);
+  const annotations = placeReport.entry(withListed(place, "missedVoters", "b000", true));
+  expect(placeReport.read({ metadata: { annotations } }).value?.missedVoters).toEqual(["b000"]);
+});
+
 it("a board that reaches no relay says so, and the others do not", () => {
   const fleet = startFleet(8, 3);
   for (const voter of ["b000", "b001", "b002"]) fleet.blocked.add(`b003 ${voter}`);
   fleet.pass(10 * minuteMs);
-  const faults = fleet.boards.flatMap((board) => {
-    const fault = judgeRelays(fleet.meshOf(board).peers, board.findings?.silentVoters ?? [], false);
-    return fault === undefined ? [] : `${board.name} ${fault.reason}: ${fault.remedy}`;
-  });
-  expect(faults).toEqual([expect.stringMatching(/^b003 RelayUnreachable: .*UDP port 51820 of b000, b001, b002/)]);
+  expect(listFaults(fleet)).toEqual([
+    expect.stringMatching(/^b003 RelayUnreachable: .*UDP port 51820 of b000, b001, b002/),
+  ]);
+});
+
+it("without a voter that could relay, a board says so once it cannot answer a call, but not because a board is off", () => {
+  const fleet = new SimulatedMesh([{ router: 1 }, { router: 2 }, { router: 3 }], 0);
+  const caller = fleet.board(0);
+  fleet.setPower(fleet.board(2), false);
+  caller.paths.setUnreachable(new Set(["b002"]));
+  fleet.pass(10 * minuteMs);
+  expect(listFaults(fleet)).toEqual([]);
+  caller.paths.setUnreachable(new Set(["b001", "b002"]));
+  fleet.pass(5 * hourMs);
+  expect(listFaults(fleet)).toEqual([expect.stringMatching(/^b001 RelayUnreachable: .*bramble voters add/)]);
+  fleet.setPower(caller, false);
+  fleet.pass(3 * hourMs);
+  expect(listFaults(fleet)).toEqual([]);
 });
 
 it("a metered board that reaches no relay asks for a restart after the repair, which ends the fault", () => {
   const fleet = startFleet(8, 3);
   const board = fleet.board(4);
-  const judge = () => judgeRelays(fleet.meshOf(board).peers, board.findings?.silentVoters ?? [], true);
   for (const voter of ["b000", "b001", "b002"]) fleet.blocked.add(`b004 ${voter}`);
   fleet.setPower(board, true);
   fleet.pass(10 * minuteMs);
   fleet.blocked.clear();
   fleet.pass(hourMs);
-  expect(judge()?.remedy).toContain("systemctl restart bramble");
+  expect(listFaults(fleet)).toEqual([expect.stringMatching(/^b004 RelayUnreachable: .*systemctl restart bramble/)]);
   // Only the process starts again: the tunnel keeps its peers.
   board.paths = new QuietPaths({ isMetered: true, isReturning: true });
   fleet.setUplink([board], true);
   fleet.pass(minuteMs);
-  expect(judge()).toBeUndefined();
+  expect(listFaults(fleet)).toEqual([]);
   expect(listFailedPairs(fleet)).toEqual([]);
 });

@@ -6,7 +6,7 @@
 import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "../../api/board-place.ts";
 import type { PeerNote, TunnelPeer, TunnelTraffic } from "../ports.ts";
 import type { MeshPeer } from "../render/mesh.ts";
-import type { PeerOrder } from "../render/peer-changes.ts";
+import { type PeerOrder, withCurrentKey } from "../render/peer-changes.ts";
 import { PeerContact } from "./peer-contact.ts";
 import {
   answerMsMax,
@@ -57,6 +57,8 @@ export interface QuietFindings {
   readonly place: Place;
   /** The voters that leave this board's packets unanswered. */
   readonly silentVoters: readonly string[];
+  /** Whether this is a plain board, and a peer that is known to run leaves them unanswered. */
+  readonly hasSilentCaller: boolean;
   /** Whether packets have passed through a relay. Then `setRelayedUse` should say whose they are. */
   readonly isRelayUsed: boolean;
   readonly againMs: number;
@@ -67,7 +69,12 @@ export class QuietPaths {
   #isKnownToPeers: boolean;
   #contacts = new Map<
     string,
-    { readonly contact: PeerContact; readonly identity: string; readonly isOffline: boolean }
+    {
+      readonly contact: PeerContact;
+      readonly publicKey: string;
+      readonly identity: string;
+      readonly isOffline: boolean;
+    }
   >();
   #events = new Map<string, Set<PeerEvent>>();
   #unreachable: ReadonlySet<string> = new Set();
@@ -81,6 +88,7 @@ export class QuietPaths {
   #cutOffAtMs = Number.POSITIVE_INFINITY;
   /** The keys of the peers whose sessions need a keep-alive as soon as they begin. */
   #sleeping: ReadonlySet<string> = new Set();
+  #lostRelays: readonly string[] = [];
 
   constructor({ isMetered, isReturning }: QuietPathsOptions) {
     this.#isMetered = isMetered;
@@ -105,6 +113,11 @@ export class QuietPaths {
     for (const node of nodes) this.#record(node, "relayedUse");
   }
 
+  /** The voters that were silent when another one was last heard. A cut uplink therefore changes no relay. */
+  get lostRelays(): readonly string[] {
+    return this.#lostRelays;
+  }
+
   get isConnected(): boolean {
     return this.#isConnected;
   }
@@ -125,7 +138,9 @@ export class QuietPaths {
   check(check: QuietCheck): QuietFindings {
     const { tunnelPeers, published, lan, nowMs } = check;
     // What seemed missing just before the link was lost is not published.
-    this.#place = movePlace(this.#isConnected && this.#contacts.size > 0 ? this.#place : published, lan);
+    const latest = this.#isConnected && this.#contacts.size > 0 ? this.#place : published;
+    const { isMetered: _, ...place } = movePlace(latest, lan);
+    this.#place = check.isVoter && this.#isMetered ? { ...place, isMetered: true } : place;
     const turns = this.#beginTurns(check);
     this.#forgetFormerBoards(check.peers);
     const linkWasDownMs = this.#linkWasDownMs;
@@ -157,13 +172,18 @@ export class QuietPaths {
     const relays = new Set(turns.map(({ peer }) => peer.via));
     const sent = turns.flatMap(({ peer, notes }) => Array.from(notes, (note) => ({ note, node: peer.node })));
     const byNote = Map.groupBy(sent, ({ note }) => note);
+    const silentVoters = voters.flatMap(({ peer, contact }) => (contact.isSilent ? peer.node : []));
+    const changesRelays = heardVoters.size > 0 && silentVoters.join() !== this.#lostRelays.join();
+    if (changesRelays) this.#lostRelays = silentVoters;
+    const nextMs = Math.min(...turns.map((turn) => dueMs(turn)), ...[this.#cutOffAtMs].filter((ms) => ms > nowMs));
     return {
       orders,
       notes: new Map(Array.from(byNote, ([note, all]) => [note, all.map(({ node }) => node)])),
       place: this.#place,
-      silentVoters: voters.flatMap(({ peer, contact }) => (contact.isSilent ? peer.node : [])),
+      silentVoters,
+      hasSilentCaller: !check.isVoter && turns.some(({ contact }) => contact.isSilentCaller(nowMs)),
       isRelayUsed: turns.some(({ peer, seen }) => seen.isUsed && relays.has(peer.node)),
-      againMs: Math.min(...turns.map((turn) => dueMs(turn)), ...[this.#cutOffAtMs].filter((ms) => ms > nowMs)) - nowMs,
+      againMs: changesRelays ? 0 : nextMs - nowMs,
     };
   }
 
@@ -187,13 +207,15 @@ export class QuietPaths {
     const byKey = new Map(tunnelPeers.map((peer) => [peer.publicKey, peer]));
     const [known, allEvents] = [this.#contacts, this.#events];
     [this.#contacts, this.#events] = [new Map(), new Map()];
-    return peers.flatMap((peer) => {
+    return peers.flatMap((declared) => {
+      const before = known.get(declared.node);
+      const peer = withCurrentKey(declared, byKey, before?.publicKey);
       const { node, publicKey, endpoint, quiet: path } = peer;
       if (path === undefined) return [];
-      const [held, before] = [byKey.get(publicKey), known.get(node)];
+      const held = byKey.get(publicKey);
       const contact = before?.contact ?? new PeerContact(held, nowMs);
       const identity = `${publicKey} ${endpoint} ${path.isVoter}`;
-      this.#contacts.set(node, { contact, identity, isOffline: path.isOffline });
+      this.#contacts.set(node, { contact, publicKey, identity, isOffline: path.isOffline });
       const hasChanged = before?.identity !== identity || (before.isOffline && !path.isOffline);
       // A session from before this process goes on.
       const isNew = before === undefined ? !contact.hasSession : hasChanged;
