@@ -17,8 +17,11 @@ function stagesOf(name: RecordName, beside: string): readonly Stage[] {
     const working = (engine: string) => ["working", "--only", `${engine} of Debian 13`];
     return [{ podman: working("Podman"), docker: working("Docker") }];
   }
-  if (name === "fleet")
-    return ["lan", "sites", "simulated"].map((layout) => ({ [layout]: ["fleet", "--only", layout] }));
+  if (name === "fleet") {
+    // A metered board reports every 15 minutes.
+    const fleet = (layout: string) => ({ [layout]: ["fleet", "--only", layout, "--seconds", "900"] });
+    return ["sites", "lan", "simulated"].map(fleet);
+  }
   const speed = (rows: string) => ["speed", "--only", rows, "--beside", beside];
   return [
     { memory: ["memory", "--quick"], idle: ["idle", "--seconds", "120"], "idle-memory": speed("idle-memory") },

@@ -10,7 +10,7 @@ import { leaves } from "../leftovers.ts";
 import type { Measurement } from "./record-file.ts";
 
 /** Twice what the longest one needs. */
-const minutesMax = 40;
+const minutesMax = 70;
 
 const resultsSchema = z.object({ figures: z.record(z.string(), z.unknown()), failure: z.string().optional() });
 
