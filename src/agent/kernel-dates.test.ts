@@ -77,7 +77,12 @@ it("reports how far the kernel's clock is behind, and the true age of a handshak
     clock,
     random: seededRandom(1),
     log: silentLogger,
-    carrier: { sendTelemetry: sent.resolve },
+    carrier: {
+      sendTelemetry(payload) {
+        sent.resolve(payload);
+        return payload.length;
+      },
+    },
     gauge: { read: async () => reading },
     mesh: { peers: async () => [peer] },
     podCount: () => 0,

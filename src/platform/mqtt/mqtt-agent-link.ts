@@ -76,9 +76,11 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
     this.#link.publish(nodeTopic(fleet, node, "up", streamKind), message);
   }
 
-  sendTelemetry(payload: Uint8Array): void {
+  sendTelemetry(payload: Uint8Array): number {
     const { fleet, node } = this.#options;
-    this.#link.publish(nodeTopic(fleet, node, "up", telemetryKind), payload);
+    const sent = this.#packing.pack(telemetryKind, payload);
+    this.#link.publish(nodeTopic(fleet, node, "up", telemetryKind), sent);
+    return sent.length;
   }
 
   onStream(handler: (message: Uint8Array) => void): void {

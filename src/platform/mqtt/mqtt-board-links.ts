@@ -44,7 +44,7 @@ export class MqttBoardLinks implements BoardLinks, BoardStreamCarrier, BoardTele
 
   onTelemetry(handler: (node: string, payload: Uint8Array) => void): void {
     this.#broker.onBoardMessage((node, kind, payload) => {
-      if (kind === telemetryKind) handler(node, payload);
+      if (kind === telemetryKind) handler(node, unpackPayload(kind, payload));
     });
   }
 

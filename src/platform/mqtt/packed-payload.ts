@@ -5,16 +5,25 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { memoize } from "../../lib/memoize.ts";
 import type { DownKind, UpKind } from "../../protocol/board-link.ts";
+import { telemetryKind } from "./topics.ts";
+
+type SentKind = UpKind | typeof telemetryKind;
 
 /** The first byte of a compressed message. It names the dictionary, and no JSON begins with it. */
 const packedMark = 1;
-const packedKinds: readonly string[] = ["slice", "fleet", "report"];
+const packedKinds: readonly string[] = ["slice", "fleet", "report", telemetryKind];
 /** Larger messages are sent as they are, so that a few bytes never unpack to much. */
 const unpackedBytesMax = 256 << 10;
 
 /** Text that most messages repeat. It belongs to the protocol: another text needs another mark. */
 const dictionary = Buffer.from(
   [
+    '{"metrics":{"measured":"Z","uptimeSeconds":"cpuShare":0.0,"load1":0.,"memory":{"usedBytes":,"totalBytes":},',
+    '"disk":{"usedBytes":,"temperatureCelsius":,"underVoltage":false,"throttled":false,"link":{"receivedBytes":',
+    ',"sentBytes":},"pods":,"diskWrites":{"disk":"mmcblk0","bytesPerDay":,"measuredSeconds":}},"mesh":{"measured":"',
+    'Z","peers":[{"node":"","endpoint":":51820","handshakeAgeSeconds":,"receivedBytes":0,"sentBytes":0},{"node":"',
+    '"uplink":{"month":"bytes":{"images":0,"fleet":,"telemetry":,"logs":0,"readings":0,"pods":0,"other":',
+    '"volumes":[{"volume":"pvc-","usedBytes":,"freeBytes":,"usage":[["',
     '{"type":"event","event":{"involvedObject":{"fieldPath":"spec.containers{"reason":"message":"Normal","count":1,',
     '"firstTimestamp":"lastTimestamp":"source":{"component":"kubelet","host":"items":[{"type":"podStatus","status":{',
     '"phase":"Running","conditions":[{"type":"PodScheduled","Initialized","ContainersReady","status":"True",',
@@ -50,7 +59,7 @@ function isPacked(payload: Uint8Array): boolean {
 }
 
 /** Returns the message as it is sent to a receiver that can unpack it. */
-export function packPayload(kind: UpKind | DownKind, payload: Uint8Array): Uint8Array {
+export function packPayload(kind: SentKind | DownKind, payload: Uint8Array): Uint8Array {
   return packedKinds.includes(kind) && payload.length <= unpackedBytesMax ? packOnce(payload) : payload;
 }
 
@@ -62,7 +71,7 @@ const packOnce = memoize((payload: Uint8Array): Uint8Array => {
 });
 
 /** Returns a damaged message as it is, so that its receiver treats it like any other that it cannot read. */
-export function unpackPayload(kind: UpKind | DownKind, payload: Uint8Array): Uint8Array {
+export function unpackPayload(kind: SentKind | DownKind, payload: Uint8Array): Uint8Array {
   if (!packedKinds.includes(kind) || !isPacked(payload)) return payload;
   try {
     return inflateRawSync(payload.subarray(1), { ...settings, maxOutputLength: unpackedBytesMax });
@@ -80,7 +89,7 @@ export class BoardPacking {
     this.#voterPacks = false;
   }
 
-  pack(kind: UpKind, payload: Uint8Array): Uint8Array {
+  pack(kind: SentKind, payload: Uint8Array): Uint8Array {
     return this.#voterPacks ? packPayload(kind, payload) : payload;
   }
 

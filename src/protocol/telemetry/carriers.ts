@@ -56,8 +56,8 @@ export type BoardTelemetry = z.infer<typeof boardTelemetrySchema>;
 
 /** Sends a board's measurements to its home voter. */
 export interface HomeTelemetryCarrier {
-  /** Sends the payload, or drops it if it cannot be sent now. */
-  sendTelemetry(payload: Uint8Array): void;
+  /** Sends the payload, or drops it if it cannot be sent now. Returns its size on the link, which may compress it. */
+  sendTelemetry(payload: Uint8Array): number;
 }
 
 /** Receives the measurements and connection events of a voter's boards. */

@@ -67,8 +67,7 @@ function downloadTelemetry({
     everyMs: board.telemetry.metered ? 30_000 : 2_000,
     send(downloads) {
       const payload = Buffer.from(JSON.stringify({ downloads } satisfies BoardTelemetry));
-      services.traffic.send({ kind: "telemetry", bytes: payload.length });
-      link.sendTelemetry(payload);
+      services.traffic.send({ kind: "telemetry", bytes: link.sendTelemetry(payload) });
     },
   };
 }

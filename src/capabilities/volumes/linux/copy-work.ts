@@ -186,8 +186,7 @@ export class CopyWork {
     if (leftMs > 0) return leftMs;
     this.#lastSent = { times, atMs: clock.monotonicMs() };
     const payload = Buffer.from(JSON.stringify({ copies: [...ages] } satisfies BoardTelemetry));
-    services.traffic.send({ kind: "telemetry", bytes: payload.length });
-    link.sendTelemetry(payload);
+    services.traffic.send({ kind: "telemetry", bytes: link.sendTelemetry(payload) });
     return everyMs;
   }
 }

@@ -176,8 +176,9 @@ function countingCarrier({ link, services: { traffic } }: Context): Carrier {
       link.sendStream(message);
     },
     sendTelemetry(payload) {
-      traffic.send({ kind: "telemetry", bytes: payload.length });
-      link.sendTelemetry(payload);
+      const bytes = link.sendTelemetry(payload);
+      traffic.send({ kind: "telemetry", bytes });
+      return bytes;
     },
   };
 }

@@ -83,10 +83,12 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     this.#link.publish(sharedNodeTopic(fleet, { to: this.#home.node, from: node }, "up", streamKind), message);
   }
 
-  sendTelemetry(payload: Uint8Array): void {
+  sendTelemetry(payload: Uint8Array): number {
     const { fleet, node } = this.#options;
-    if (this.#home === undefined) return;
-    this.#link.publish(sharedNodeTopic(fleet, { to: this.#home.node, from: node }, "up", telemetryKind), payload);
+    if (this.#home === undefined) return 0;
+    const sent = this.#packing.pack(telemetryKind, payload);
+    this.#link.publish(sharedNodeTopic(fleet, { to: this.#home.node, from: node }, "up", telemetryKind), sent);
+    return sent.length;
   }
 
   onStream(handler: (message: Uint8Array) => void): void {

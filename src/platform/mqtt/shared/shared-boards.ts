@@ -82,7 +82,8 @@ export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTeleme
       for (const handler of this.#streamHandlers) handler(node, payload);
     }
     if (text === telemetryKind && this.connected.has(node)) {
-      for (const handler of this.#telemetryHandlers) handler(node, payload);
+      const measured = unpackPayload(text, payload);
+      for (const handler of this.#telemetryHandlers) handler(node, measured);
     }
     const kind = upKinds.find((known) => known === text);
     // A newer board may send kinds of messages that this voter does not have.

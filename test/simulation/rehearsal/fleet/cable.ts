@@ -87,7 +87,8 @@ export class Cable extends BoardCable implements HomeStreamCarrier {
     for (const handler of this.#streamHandlers) this.#boot.run(() => handler(message));
   }
 
-  sendTelemetry(payload: Uint8Array): void {
+  sendTelemetry(payload: Uint8Array): number {
     if (this.#boot.hasPower) Boot.outside(() => this.#socket?.receiveTelemetry(this.node, payload));
+    return payload.length;
   }
 }

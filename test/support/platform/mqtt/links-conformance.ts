@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { HomeLink } from "../../../../src/platform/board/board-part.ts";
 import type { AgentLink, BoardLinks } from "../../../../src/protocol/board-link.ts";
 import type { BoardStreamCarrier, HomeStreamCarrier } from "../../../../src/protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetryCarrier, HomeTelemetryCarrier } from "../../../../src/protocol/telemetry/carriers.ts";
 import type { Member, VoterTransport } from "../../../../src/replication/ports.ts";
 import { eventually } from "../../lib/eventually.ts";
 import type { TestVoter } from "./test-fleet.ts";
@@ -12,12 +13,15 @@ export interface RigVoter {
   readonly voter: TestVoter;
   readonly member: Member;
   readonly transport: VoterTransport;
-  readonly boards: BoardLinks & BoardStreamCarrier;
+  readonly boards: BoardLinks & BoardStreamCarrier & BoardTelemetryCarrier;
   /** As by the end of its process. */
   stop(): Promise<void>;
 }
 
-export type ClosableAgentLink = AgentLink & HomeStreamCarrier & Pick<HomeLink, "refuseVoters" | "close">;
+export type ClosableAgentLink = AgentLink &
+  HomeStreamCarrier &
+  HomeTelemetryCarrier &
+  Pick<HomeLink, "refuseVoters" | "close">;
 
 export interface LinksRig {
   voter(node: string): Promise<RigVoter>;
@@ -118,6 +122,10 @@ export function describeLinks(broker: string, openRig: () => Promise<LinksRig>):
       await eventually("the slice came", () => board.heard.includes('slice {"type":"change"}'));
       await board.link.send("report", bytes('{"items":[]}'));
       await eventually("the report came", () => heard.includes('b2 report {"items":[]}'));
+      const measured = '{"metrics":{"measured":"2027-01-05T06:00:00.000Z","uptimeSeconds":60,"load1":0.1}}';
+      home.boards.onTelemetry((node, payload) => heard.push(`${node} ${text(payload)}`));
+      expect(board.link.sendTelemetry(bytes(measured))).toBeLessThan(measured.length * 0.7);
+      await eventually("the measurement came", () => heard.includes(`b2 ${measured}`));
     });
 
     it("boards move to another voter within seconds when their home dies", async () => {
