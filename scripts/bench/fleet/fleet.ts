@@ -1,8 +1,8 @@
 /**
  * What one board pays in a small fleet and in a large one: on one LAN, at sites, and among simulated boards.
  *
- * The labs of one layout, of all sizes and builds, idle side by side in the same minutes. Whatever needs the processor, they do
- * one after the other.
+ * A build's labs of one layout idle side by side in the same minutes. Whatever needs the processor, they do one after the other.
+ * So do the builds, because 0.8.0's idle boards alone keep two cores busy.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { messageOf, UsageError } from "../../../src/lib/errors.ts";
@@ -54,20 +54,23 @@ export async function fleet(bench: BenchRun): Promise<void> {
   const figures = new FleetFigures(bench);
   const failures: string[] = [];
   for (const layout of chosen) {
-    await measureLayout(layout, bench, figures).catch((error: unknown) => {
-      console.error(`${layout}: ${messageOf(error)}`);
-      failures.push(`${layout}: ${messageOf(error)}`);
-    });
+    for (const build of bench.builds ?? [ownBuild, earlierRelease]) {
+      await measureLayout(layout, build, bench, figures).catch((error: unknown) => {
+        const failure = `${layout}, ${build}: ${messageOf(error)}`;
+        console.error(failure);
+        failures.push(failure);
+      });
+    }
   }
   figures.printTables();
   if (failures.length > 0) throw new Error(failures.join("\n"));
 }
 
-async function measureLayout(layout: string, bench: BenchRun, figures: FleetFigures): Promise<void> {
-  const { builds = [ownBuild, earlierRelease], boards: simulated = bench.quick ? 30 : 300 } = bench;
+async function measureLayout(layout: string, build: string, bench: BenchRun, figures: FleetFigures): Promise<void> {
+  const { boards: simulated = bench.quick ? 30 : 300 } = bench;
   const complete = bench.sizes ?? (bench.quick ? [8] : [8, 48]);
   const sizes = layout === "simulated" ? [completeBoardsAmongSimulated + simulated] : complete;
-  const cases = sizes.flatMap((size) => builds.map((build) => ({ layout, size, build })));
+  const cases = sizes.map((size) => ({ layout, size, build }));
   await onNewLabs(cases.map(shapeOf), async (labs) => {
     const fleets = labs.flatMap((lab, at) => cases.slice(at, at + 1).map((each) => ({ ...each, lab })));
     await using joined = new AsyncDisposableStack();

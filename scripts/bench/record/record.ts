@@ -3,7 +3,9 @@ import { arch, cpus, loadavg, totalmem } from "node:os";
 import { join } from "node:path";
 import { UsageError } from "../../../src/lib/errors.ts";
 import { runCommand } from "../../../src/platform/host/run-command.ts";
+import { ownBuild } from "../../../test/lab/lab-builds.ts";
 import type { BenchRun } from "../bench-run.ts";
+import { earlierRelease } from "../fleet/fleet.ts";
 import { benchLab } from "../on-lab.ts";
 import { writePages } from "./pages.ts";
 import { type BenchRecord, type RecordName, readRecord, writeRecord } from "./record-file.ts";
@@ -18,9 +20,11 @@ function stagesOf(name: RecordName, beside: string): readonly Stage[] {
     return [{ podman: working("Podman"), docker: working("Docker") }];
   }
   if (name === "fleet") {
-    // A metered board reports every 15 minutes.
-    const fleet = (layout: string) => ({ [layout]: ["fleet", "--only", layout, "--seconds", "900"] });
-    return ["sites", "lan", "simulated"].map(fleet);
+    // A metered board reports every 15 minutes, which hardly counts beside 0.8.0's other bytes.
+    return ["sites", "lan", "simulated"].flatMap((layout) => [
+      { [layout]: ["fleet", "--only", layout, "--builds", ownBuild, "--seconds", "900"] },
+      { [`${layout}-earlier`]: ["fleet", "--only", layout, "--builds", earlierRelease, "--seconds", "180"] },
+    ]);
   }
   const speed = (rows: string) => ["speed", "--only", rows, "--beside", beside];
   return [
