@@ -132,8 +132,8 @@ describe("hostile bodies in Protocol Buffers", () => {
 });
 
 describe("field numbers", () => {
-  /** Without a message in Kubernetes, or with another shape there. */
-  const exceptions = new Set<string>([]);
+  /** Bramble's own plain values, which only the leader writes, as JSON. */
+  const exceptions = new Set(["io.k8s.api.core.v1.PersistentVolumeStatus keepsReplacedData"]);
   /** Clients send these as JSON alone: the groups through their dynamic client, the version from before Protocol Buffers. */
   const isSent = ({ group, version }: { readonly group: string; readonly version: string }) =>
     group !== "apiextensions.k8s.io" && group !== "bramble.io" && version !== "v2beta2";
