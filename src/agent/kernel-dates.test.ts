@@ -78,7 +78,7 @@ it("reports how far the kernel's clock is behind, and the true age of a handshak
     random: seededRandom(1),
     log: silentLogger,
     carrier: {
-      sendTelemetry(payload) {
+      sendTelemetry(payload: Uint8Array) {
         sent.resolve(payload);
         return payload.length;
       },
