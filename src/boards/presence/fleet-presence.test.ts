@@ -124,7 +124,9 @@ describe("FleetPresence", () => {
     expect(presence.state("x")).toBe("missing");
     changes.length = 0;
     first("x", true);
-    await voters.pass(1_500);
+    await voters.pass(3_500);
+    expect(changes, "more boards may follow").toEqual(["x present"]);
+    await voters.pass(1_000);
     expect(changes).toEqual(["x present", "all"]);
     expect(presence.state("b2")).toBe("lost");
   });

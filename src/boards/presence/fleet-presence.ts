@@ -17,6 +17,8 @@ import { decodePresence, type PresenceChannel } from "./presence-reporter.ts";
 
 /** A timer that is this late shows that the leader's own process was blocked. */
 const blockedMsMin = 500;
+/** Stands for all boards that no voter has reported. No board has this name. */
+const unreported = "";
 
 /** Tracks which boards are connected, from the voters' reports. The state is valid only after `startLeaderTerm` was called. */
 export class FleetPresence {
@@ -43,11 +45,9 @@ export class FleetPresence {
       const report = decodePresence(payload);
       if (this.#view === undefined || report === undefined) return;
       this.#silentVoters?.recordHeard(from);
-      const wasAwaited = this.#view.awaitedVoters.has(from);
-      this.#view = withVoterReport(this.#view, from, report, clock.monotonicMs());
+      this.#view = withVoterReport(this.#view, from, report, clock.monotonicMs(), timing);
       this.#waitForReport(from, clock.monotonicMs());
       this.#updateBoardStates();
-      if (wasAwaited) this.#notify(undefined);
     });
   }
 
@@ -59,17 +59,12 @@ export class FleetPresence {
     if (signal.aborted) return;
     this.#view = newView(this.#clock.monotonicMs());
     this.#states.clear();
+    this.#states.set(unreported, "missing");
     this.#watchVoters(signal);
-    const { listenMs, stallMs } = this.#timing;
-    const cancelListening = this.#clock.after(listenMs, () => this.#notify(undefined));
-    const cancelLongListening = this.#clock.after(listenMs + stallMs, () => {
-      if (this.#view?.awaitedVoters.size !== 0) this.#notify(undefined);
-    });
+    this.#updateBoardStates();
     signal.addEventListener(
       "abort",
       () => {
-        cancelListening();
-        cancelLongListening();
         this.#cancelTimer();
         this.#dueMs = Number.POSITIVE_INFINITY;
         for (const cancel of this.#cancelWaits.values()) cancel();
@@ -132,7 +127,7 @@ export class FleetPresence {
   #judge(view: PresenceView, board: string, nowMs: number): ReturnType<typeof boardState> {
     if (nowMs - this.#dueMs >= blockedMsMin) this.#catchUpUntilMs = nowMs + this.#timing.moveMs;
     const found = boardState(view, board, nowMs, this.#timing);
-    const isNewlyLost = found.state === "lost" && (this.#states.get(board) ?? "lost") !== "lost";
+    const isNewlyLost = found.state === "lost" && (this.#states.get(board) ?? this.#states.get(unreported)) !== "lost";
     return isNewlyLost && nowMs < this.#catchUpUntilMs ? { state: "missing", untilMs: this.#catchUpUntilMs } : found;
   }
 
@@ -156,12 +151,12 @@ export class FleetPresence {
     if (view === undefined) return;
     const nowMs = this.#clock.monotonicMs();
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const board of knownBoards(view)) {
+    for (const board of knownBoards(view).add(unreported)) {
       const { state, untilMs } = this.#judge(view, board, nowMs);
       if (untilMs !== undefined) nextMs = Math.min(nextMs, untilMs);
       if (this.#states.get(board) === state) continue;
       this.#states.set(board, state);
-      this.#notify(board);
+      this.#notify(board === unreported ? undefined : board);
     }
     this.#dueMs = nextMs;
     if (nextMs < Number.POSITIVE_INFINITY) {

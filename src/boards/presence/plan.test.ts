@@ -25,6 +25,17 @@ function beats(voter: string, fromMs: number, untilMs: number, ...boards: string
   return steps;
 }
 
+/** The voter has one more board every three seconds. */
+function arrivals(voter: string, fromMs: number, untilMs: number): Step[] {
+  const steps: Step[] = [];
+  const boards: string[] = [];
+  for (let atMs = fromMs; atMs <= untilMs; atMs += 3_000) {
+    boards.push(`new-${atMs}`);
+    steps.push([atMs, voter, ...boards]);
+  }
+  return steps;
+}
+
 describe("boardState", () => {
   const v1 = "b1.00000001";
   const v2 = "b2.00000002";
@@ -37,6 +48,39 @@ describe("boardState", () => {
       state: "missing",
     },
     { story: "… and is lost afterwards", steps: [], board: "x", atMs: 10_000, state: "lost" },
+    ...[
+      { story: "… but not while others still arrive", atMs: 18_999, state: "missing" },
+      { story: "… only after a lull", atMs: 19_000, state: "lost" },
+    ].map((each) => ({ ...each, steps: arrivals(v1, 0, 15_000), board: "x" })),
+    {
+      story: "… and a crowd that never ends delays that by 30 s",
+      steps: arrivals(v1, 0, 39_000),
+      board: "x",
+      atMs: 40_000,
+      state: "lost",
+    },
+    {
+      story: "… and a later crowd does not revive it",
+      steps: arrivals(v1, 12_000, 18_000),
+      board: "x",
+      atMs: 18_000,
+      state: "lost",
+    },
+    ...[
+      { story: "a dead voter's board may stand in a queue at another voter", board: "x", state: "missing" },
+      { story: "… but the dead voter's own board does not", board: "b1", state: "lost" },
+    ].map((each) => ({
+      ...each,
+      steps: [...beats(v1, 0, 20_000, "x", "b1"), ...arrivals(v2, 26_000, 38_000)],
+      atMs: 40_000,
+    })),
+    {
+      story: "a crowd does not delay the loss of a board that left a running voter",
+      steps: [...beats(v1, 0, 20_000, "x"), [21_000, v1], ...arrivals(v2, 21_000, 21_000)],
+      board: "x",
+      atMs: 23_000,
+      state: "lost",
+    },
     { story: "a claimed board is there", steps: beats(v1, 0, 20_000, "x"), board: "x", atMs: 24_000, state: "present" },
     {
       story: "a board that left may be moving",

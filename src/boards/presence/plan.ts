@@ -21,6 +21,10 @@ export interface PresenceTiming {
   readonly orphanMs: number;
   /** How long a new leader collects reports before it declares any board lost. */
   readonly listenMs: number;
+  /** Many boards need longer for their handshakes. `orphanMs` and `listenMs` last until none has arrived for this long. */
+  readonly lullMs: number;
+  /** By how much arriving boards can prolong them. */
+  readonly crowdMsMax: number;
 }
 
 /**
@@ -34,6 +38,8 @@ export const defaultTiming: PresenceTiming = {
   moveMs: 2000,
   orphanMs: 8000,
   listenMs: 10_000,
+  lullMs: 4000,
+  crowdMsMax: 30_000,
 };
 
 interface LastReport {
@@ -52,10 +58,19 @@ export interface PresenceView {
   readonly leftMs: ReadonlyMap<string, number>;
   /** Since when the board's machine has not answered. Such a board is not reconnecting to another voter. */
   readonly silentMs: ReadonlyMap<string, number>;
+  /** The latest run of arrivals without a lull. Boards that return after they have left a running voter do not count. */
+  readonly crowd: { readonly firstMs: number; readonly lastMs: number } | undefined;
 }
 
 export function newView(startedMs: number): PresenceView {
-  return { startedMs, voters: new Map(), awaitedVoters: new Set(), leftMs: new Map(), silentMs: new Map() };
+  return {
+    startedMs,
+    voters: new Map(),
+    awaitedVoters: new Set(),
+    leftMs: new Map(),
+    silentMs: new Map(),
+    crowd: undefined,
+  };
 }
 
 export interface VoterReport {
@@ -70,10 +85,15 @@ export function withVoterReport(
   voter: string,
   { boards, silentForMs }: VoterReport,
   nowMs: number,
+  timing: PresenceTiming = defaultTiming,
 ): PresenceView {
   const leftMs = new Map(view.leftMs);
   const silentMs = new Map(view.silentMs);
-  for (const board of view.voters.get(voter)?.boards ?? []) {
+  const before = view.voters.get(voter)?.boards ?? new Set<string>();
+  const hasArrivals = boards.values().some((board) => !before.has(board) && !leftMs.has(board));
+  const firstMs = view.crowd !== undefined && nowMs < view.crowd.lastMs + timing.lullMs ? view.crowd.firstMs : nowMs;
+  const crowd = hasArrivals ? { firstMs, lastMs: nowMs } : view.crowd;
+  for (const board of before) {
     if (boards.has(board)) continue;
     leftMs.set(board, nowMs);
     const forMs = silentForMs?.get(board);
@@ -85,7 +105,7 @@ export function withVoterReport(
   }
   const voters = new Map(view.voters).set(voter, { boards, heardMs: nowMs });
   const awaitedVoters = view.awaitedVoters.difference(new Set([voter]));
-  return { ...view, voters, awaitedVoters, leftMs, silentMs };
+  return { ...view, voters, awaitedVoters, leftMs, silentMs, crowd };
 }
 
 /** The view in which the last report of a stalled voter counts as new, or its first one is awaited. */
@@ -124,16 +144,24 @@ export function boardState(
   const goneMs = silent.get(board) ?? leftMs.get(board) ?? 0;
   const listenMs = timing.listenMs + (view.awaitedVoters.size > 0 ? timing.stallMs : 0);
   // If the board's machine is known to be down, do not wait for the first reports of other voters.
-  let lostMs = Math.max(goneMs + timing.moveMs, silent.has(board) ? 0 : startedMs + listenMs);
+  let lostMs = Math.max(goneMs + timing.moveMs, silent.has(board) ? 0 : afterCrowd(view, startedMs + listenMs, timing));
   for (const [voter, report] of view.voters) {
     if (!report.boards.has(board)) continue;
     const voterLostMs = report.heardMs + timing.voterSilentMs;
     presentMs = Math.max(presentMs, voterLostMs);
-    lostMs = Math.max(lostMs, voterLostMs + (nodeOfVoter(voter) === board ? timing.moveMs : timing.orphanMs));
+    const isOwn = nodeOfVoter(voter) === board;
+    const dueMs = isOwn ? voterLostMs + timing.moveMs : afterCrowd(view, voterLostMs + timing.orphanMs, timing);
+    lostMs = Math.max(lostMs, dueMs);
   }
   if (nowMs < presentMs) return { state: "present", untilMs: presentMs };
   if (nowMs < lostMs) return { state: "missing", untilMs: lostMs };
   return { state: "lost" };
+}
+
+/** Postpones a deadline at which boards are still arriving. One that has passed before they began stays as it is. */
+function afterCrowd({ crowd }: PresenceView, dueMs: number, { lullMs, crowdMsMax }: PresenceTiming): number {
+  if (crowd === undefined || crowd.firstMs >= dueMs) return dueMs;
+  return Math.min(Math.max(dueMs, crowd.lastMs + lullMs), dueMs + crowdMsMax);
 }
 
 /** All boards that any voter has reported. */
