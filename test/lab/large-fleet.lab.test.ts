@@ -87,7 +87,8 @@ beforeAll(async () => {
   await removeLab(name);
   const sites = Math.min(6, Math.ceil(plainBoards.length / 2));
   const fleet = { boards: size, voters: voters.length, sites, uplinks: { delayMs: 25 }, bramble: true };
-  const packaged = { version: "1.0.0", trialSeconds: 24 };
+  // A quarter of the boards restart together, on the same processors.
+  const packaged = { version: "1.0.0", trialSeconds: Math.min(80, size * 3) };
   lab = await upLab({
     name,
     ...fleet,
@@ -160,7 +161,8 @@ it("five DaemonSets roll together, and no board is taken for lost", async () => 
   await Promise.all(apps.map((app) => applyDaemonSet(lab, app, 2)));
   for (const app of apps) await waitForRollout(api, app, size);
   expect(await listReadySince(boards)).toEqual(readySince);
-  await lab.kubectl(["delete", "daemonsets,services", ...further]);
+  const removal = ["delete", "daemonsets,services", ...further, "--ignore-not-found", "--wait=false"];
+  await eventually(() => lab.kubectl(removal), recoveryMs);
   const countPods = async () => (await lab.kubectl(["get", "pods", "-o", "name"])).trim().split("\n").length;
   await expect.poll(countPods, { timeout: recoveryMs, interval: 2_000 }).toBe(size);
 });
