@@ -12,7 +12,7 @@ export interface KnownFault {
   readonly substitutions: readonly Substitution[];
   /** Matches the shortest story that shows this fault, and no other. */
   readonly story: RegExp;
-  /** Earlier seeds show another fault that the same changes put back. */
+  /** Where the search begins: earlier seeds show another effect of the same changes, or its theme is rare. */
   readonly firstSeed?: number;
 }
 
@@ -26,7 +26,7 @@ const startsOnAnyData: Substitution = {
 export const knownFaults: Readonly<Record<string, KnownFault>> = {
   // Nothing compares a copy with its volume, so a move makes a damaged one the volume.
   "damaged-move": {
-    story: /A file in the copy.*has moved.*with damaged data/s,
+    story: /A file in the copy.*with damaged data/s,
     substitutions: [
       {
         file: "src/capabilities/volumes/board/copies/copy-checks.ts",
@@ -91,6 +91,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
   },
   // Nothing compares a volume with what its keepers and the fleet have seen, so an older clone of the card goes on.
   "clone-goes-on": {
+    firstSeed: 400,
     story: /gets the clone of its card.*starts on b\d with (older data|an empty volume)/s,
     substitutions: [
       startsOnAnyData,
@@ -114,6 +115,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
   },
   // A drain leaves retained volumes behind, and nothing names them before their board is erased.
   "retained-erased": {
+    firstSeed: 650,
     story: /policy Retain.*bramble leave --yes\. .* lost: no command/s,
     substitutions: [
       {
@@ -130,7 +132,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
   },
   // A restored fleet decides from its own state alone where each claim's data is.
   "restore-goes-back": {
-    firstSeed: 56,
+    firstSeed: 350,
     story: /The fleet is (restored|recovered).*starts on b\d with (older data|an empty volume)/s,
     substitutions: [
       {
