@@ -119,19 +119,22 @@ export function nodeLifecycleController(
       checkMostBoardsLost();
       if (type === "deleted") losses.forget(key);
     });
+    // A lost board's state changes again when its whole machine is found to be down, or when the leader stops listening.
+    const countLossOnce = (board: string) => {
+      if (presence.state(board) === "lost" && !lost.has(board)) losses.recordLoss(board, clock.monotonicMs());
+    };
     presence.onChange((board) => {
       if (board === undefined) {
         for (const node of nodes.cache.values()) {
           const { metadata, status } = node;
           // A board in a slow restart counts as newly lost, so that this leader waits for it as the previous one did.
           const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayRestartSlowly(node);
-          if (isNews && presence.state(metadata.name) === "lost") losses.recordLoss(metadata.name, clock.monotonicMs());
+          if (isNews) countLossOnce(metadata.name);
           updateLostSet(metadata.name);
         }
         wakeAll();
       } else {
-        // Count each loss only once. A lost board's state changes again when its whole machine is found to be down.
-        if (presence.state(board) === "lost" && !lost.has(board)) losses.recordLoss(board, clock.monotonicMs());
+        countLossOnce(board);
         updateLostSet(board);
         wake(board);
       }
