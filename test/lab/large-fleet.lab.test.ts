@@ -30,6 +30,8 @@ const voters = ["b1", "b2", "b3"];
 const boards = Array.from({ length: size }, (_, index) => `b${index + 1}`);
 const plainBoards = boards.slice(voters.length);
 const recoveryMs = 180_000 + size * 5_000;
+/** By then the leader has stopped waiting for the boards of a dead voter. */
+const reconnectMsMax = 45_000;
 const stepMsMax = flapMs + 600_000 + size * 60_000;
 vi.setConfig({ testTimeout: stepMsMax, hookTimeout: stepMsMax });
 
@@ -47,12 +49,12 @@ async function listContainers(names: readonly string[]): Promise<string[]> {
   return all.sort();
 }
 
-/** Since when each of these boards is Ready. That changes if it is taken for lost, however briefly. */
-async function listReadySince(names: readonly string[]): Promise<string[]> {
-  const ready = '.status.conditions[?(@.type=="Ready")]';
-  const columns = `{range .items[*]}{.metadata.name} {${ready}.status} {${ready}.lastTransitionTime}{"\\n"}{end}`;
-  const lines = (await eventually(() => lab.kubectl(["get", "nodes", "-o", `jsonpath=${columns}`]))).split("\n");
-  return lines.filter((line) => names.includes(line.split(" ")[0] ?? ""));
+/** The boards that were taken for lost, however briefly. A Node's `Ready` cannot tell: the board's next report resets its time. */
+async function listLostSince(sinceMs: number): Promise<string[]> {
+  const columns = '{range .items[*]}{.involvedObject.name} {.lastTimestamp}{"\\n"}{end}';
+  const query = ["get", "events", "--field-selector=reason=NodeNotReady", "-o", `jsonpath=${columns}`];
+  const events = (await eventually(() => lab.kubectl(query))).split("\n").map((line) => line.split(" "));
+  return boards.filter((board) => events.some(([name, time = ""]) => name === board && Date.parse(time) > sinceMs));
 }
 
 /** A pod at the first site gets an answer from the pod of each of these boards. */
@@ -139,14 +141,13 @@ it("a voter dies with all boards at it: none is taken for lost, and their pods r
   await expectWholeFleet();
   const others = boards.filter((board) => board !== "b3");
   const containers = await listContainers(others);
-  const readySince = await listReadySince(others);
+  const sinceMs = Date.now();
 
   await lab.kill("b3");
-  await expect
-    .poll(() => listReadySince(["b3"]), { timeout: recoveryMs })
-    .toEqual([expect.stringContaining("Unknown")]);
+  await expect.poll(() => listLostSince(sinceMs), { timeout: recoveryMs }).toContain("b3");
   await expectPodsToAnswer(others);
-  expect(await listReadySince(others)).toEqual(readySince);
+  await pause(Math.max(0, sinceMs + reconnectMsMax - Date.now()));
+  expect(await listLostSince(sinceMs)).toEqual(["b3"]);
   expect(await listContainers(others)).toEqual(containers);
 });
 
@@ -156,11 +157,11 @@ it("five DaemonSets roll together, and no board is taken for lost", async () => 
     await applyDaemonSet(lab, app, 1);
     await waitForRollout(api, app, size);
   }
-  const readySince = await listReadySince(boards);
+  const sinceMs = Date.now();
   const apps = ["hello", ...further];
   await Promise.all(apps.map((app) => applyDaemonSet(lab, app, 2)));
   for (const app of apps) await waitForRollout(api, app, size);
-  expect(await listReadySince(boards)).toEqual(readySince);
+  expect(await listLostSince(sinceMs)).toEqual([]);
   const removal = ["delete", "daemonsets,services", ...further, "--ignore-not-found", "--wait=false"];
   await eventually(() => lab.kubectl(removal), recoveryMs);
   const countPods = async () => (await lab.kubectl(["get", "pods", "-o", "name"])).trim().split("\n").length;
@@ -168,9 +169,9 @@ it("five DaemonSets roll together, and no board is taken for lost", async () => 
 });
 
 it("a site flaps and changes its address: no container restarts, and no other board is taken for lost", async () => {
-  const others = lab.record.boards.filter(({ site }) => site !== "s1").map((board) => board.name);
+  const atSite = lab.record.boards.filter(({ site }) => site === "s1").map((board) => board.name);
   const containers = await listContainers(boards);
-  const readySince = await listReadySince(others);
+  const sinceMs = Date.now();
   const untilMs = performance.now() + flapMs;
   for (let round = 0; performance.now() < untilMs; round += 1) {
     await lab.uplink("s1", { isCut: true });
@@ -181,7 +182,7 @@ it("a site flaps and changes its address: no container restarts, and no other bo
     await pause(10_000);
   }
   await expectWholeFleet();
-  expect(await listReadySince(others)).toEqual(readySince);
+  expect(await listLostSince(sinceMs)).toEqual(atSite);
   expect(await listContainers(boards)).toEqual(containers);
 });
 
