@@ -80,15 +80,16 @@ function allowedSilenceMs({ answers }: PeerState): number {
 
 /**
  * Returns the boards to probe now, and the new state. Unreachable boards are probed less and less often: every
- * `probeIntervalMsMax`, and after a long time still less. Boards in use are probed too, to learn whether they answer probes at all.
+ * `probeIntervalMsMax`, and after a long time still less. Others are probed to learn whether they answer probes at all.
  */
 export function chooseProbes(
   peers: PeerStates,
   nowMs: number,
   probeIntervalMsMax: number,
 ): { readonly ask: readonly string[]; readonly peers: PeerStates } {
-  const due = Array.from(peers.values()).filter(({ hasEndpoint, silentSinceMs, answers, isUsed, probeAgainMs }) => {
-    return hasEndpoint && nowMs >= probeAgainMs && (silentSinceMs !== undefined || (!answers && isUsed));
+  const due = Array.from(peers.values()).filter((peer) => {
+    const { hasEndpoint, silentSinceMs, probeAgainMs } = peer;
+    return hasEndpoint && nowMs >= probeAgainMs && (silentSinceMs !== undefined || needsLearning(peer));
   });
   const asked = due.map((peer): [string, PeerState] => {
     const pauseMs =
@@ -96,6 +97,11 @@ export function chooseProbes(
     return [peer.node, { ...peer, probeAgainMs: nowMs + pauseMs }];
   });
   return { ask: due.map(({ node }) => node), peers: new Map([...peers, ...asked]) };
+}
+
+/** The first probe does not wait for use: a board that died just then would pass for one that drops probes. */
+function needsLearning({ answers, receivedBytes, isUsed }: PeerState): boolean {
+  return answers === undefined ? receivedBytes > 0 : !answers && isUsed;
 }
 
 /** A board that returns greets its peers, so nobody needs to ask for it often. */
