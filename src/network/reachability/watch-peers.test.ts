@@ -155,6 +155,17 @@ describe("a board's neighbours", () => {
     await neighbours.stop();
   });
 
+  it("are found just as soon if they die right after their first use, long after a handshake", async () => {
+    const neighbours = new Neighbours();
+    neighbours.send("far");
+    await neighbours.pass(60_000);
+    for (let packet = 0; packet < 3; packet += 1) neighbours.send("far");
+    neighbours.alive.delete("far");
+    await neighbours.pass(3_500, () => neighbours.send("far"));
+    expect(neighbours.seen).toEqual(["far"]);
+    await neighbours.stop();
+  });
+
   it("stay in reach on a link that loses two questions of three", async () => {
     const neighbours = new Neighbours();
     await neighbours.pass(2_000, () => neighbours.send("far"));
