@@ -82,7 +82,7 @@ These figures are from a run of their own: \`npm run bench -- record-fleet\`.
 ${provenance(fleet)}
 
 The largest fleet that has run had 48 complete boards, three of them voters. Bytes are IP bytes in both directions, and a month
-is computed from 15 minutes (0.8.0: 3). The rollout changes one variable of a DaemonSet behind a Service, on a quarter of the
+is computed from 15 minutes. The rollout changes one variable of a DaemonSet behind a Service, on a quarter of the
 boards at a time. Each site's uplink has a delay of 50 ms each way, and the first connection follows all that silence.
 
 ${fleetTables(figuresOf(fleet))}

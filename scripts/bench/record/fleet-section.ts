@@ -41,9 +41,10 @@ function layoutTable(figures: Figures, layout: string, title: string, sizes: rea
   const columns = Object.entries(builds).flatMap(([build, name]) =>
     sizes.map((size) => ({ head: `${name}, ${size} boards`, fleet: `${layout}, ${size} boards, ${build}` })),
   );
+  const measured = columns.filter(({ fleet }) => Object.keys(figures).some((name) => name.startsWith(`${fleet}:`)));
   const lines = Object.entries(rows).map(([row, [words, unit]]) => [
     words,
-    ...columns.map(({ fleet }) => medianText(figures[`${fleet}: ${row}`]?.ours, unit)),
+    ...measured.map(({ fleet }) => medianText(figures[`${fleet}: ${row}`]?.ours, unit)),
   ]);
-  return table([title, ...columns.map(({ head }) => head)], lines);
+  return table([title, ...measured.map(({ head }) => head)], lines);
 }
