@@ -82,7 +82,8 @@ it.for(Object.entries(knownFaults))(
   "finds the fault %s when it is put back",
   { tags: ["long"], timeout: manySeeds * seedMsMax },
   async ([name, { story, firstSeed = 1 }]) => {
-    const { text } = await rehearse(`--seeds ${manySeeds} --from ${firstSeed} --fault ${name} --stop`);
+    const count = firstSeed <= manySeeds ? manySeeds + 1 - firstSeed : manySeeds;
+    const { text } = await rehearse(`--seeds ${count} --from ${firstSeed} --fault ${name} --stop`);
     console.log(text.slice(text.indexOf("Seed ")).split("\n\n", 2).join("\n\n"));
     expect(text).toMatch(story);
   },
