@@ -45,6 +45,7 @@ export const firstReleases = {
   BridgeStateTopics: "0.8.0",
   SourceVariables: "0.8.0",
   VolumeFiles: "0.8.0",
+  PolicyPace: "0.9.0",
   QuietTunnels: "0.9.0",
   ClaimOperations: "0.9.0",
   KeptApplicationData: "0.9.0",

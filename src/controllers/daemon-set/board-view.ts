@@ -6,6 +6,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
+import type { IntOrString } from "../../api/meta/int-or-string.ts";
 import { decidePlacement, type Placement } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
 import { memoize } from "../../lib/memoize.ts";
@@ -56,6 +57,8 @@ type TargetOf = (node: Node, pods: readonly Pod[]) => Target;
 export interface DaemonSetRules {
   /** The version that the board should run. `live` are the board's pods that have not ended. */
   versionFor(node: Node, live: readonly Pod[]): string;
+  /** How many boards switch at once, instead of the DaemonSet's default. */
+  readonly maxUnavailable?: IntOrString | undefined;
   /** Whether the old pods of this outdated board may be replaced now. */
   mayReplace(board: BoardView): boolean;
   /** Whether a pod that has ended must stay for now. */

@@ -6,7 +6,7 @@
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { resolvePercent } from "../../api/meta/int-or-string.ts";
+import { type IntOrString, resolvePercent } from "../../api/meta/int-or-string.ts";
 import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
 import { isZeroAmount } from "../../api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
@@ -51,7 +51,7 @@ export function planRollout(
   const awaited = vanished.filter((board) => board.awayMs < timeoutMs);
   const places = wanted.map((board) => toPlace(board, awaited.includes(board)));
   const failedAway = listFailedAway(places, nowMs).map(({ board }) => board);
-  const limit = maxConcurrentUpdates(set, reachable.length);
+  const limit = maxConcurrentUpdates(set, gate, reachable.length);
   const unready = places.filter(({ board }) => outdated.has(board) && !board.live.some(isPodReady));
   const { broken, inTurn, recheckMs } = chooseUnready(unready, places, limit, nowMs);
 
@@ -131,7 +131,12 @@ export function isSurging({ updated, updatedAvailableInMs, live }: BoardView): b
 }
 
 /** How many boards may be updated at the same time: at least one, even if both limits are 0 or cannot be used. */
-function maxConcurrentUpdates(set: DaemonSet, boardCount: number): number {
+function maxConcurrentUpdates(set: DaemonSet, gate: DaemonSetRules | undefined, boardCount: number): number {
   const { maxSurge = 0, maxUnavailable = 1 } = set.spec.updateStrategy.rollingUpdate ?? {};
-  return Math.max(1, resolvePercent(canSurge(set) ? maxSurge : maxUnavailable, boardCount, "up") ?? 1);
+  const own = canSurge(set) ? maxSurge : maxUnavailable;
+  const resolve = (share: IntOrString) => Math.max(1, resolvePercent(share, boardCount, "up") ?? 1);
+  if (gate?.maxUnavailable === undefined) return resolve(own);
+  // The API fills in the default, so a limit of 1 does not show that anybody has chosen it.
+  const isDefault = own === 1 && !canSurge(set);
+  return isDefault ? resolve(gate.maxUnavailable) : Math.min(resolve(own), resolve(gate.maxUnavailable));
 }

@@ -190,6 +190,18 @@ describe("an edit", () => {
     return writeCompose(checkForm({ ...form, ...change(form) }, fleet), { compose, form }).compose;
   }
 
+  it("turns gradual updates off and on, and gives them to no application that had none", () => {
+    const { compose } = write({ placement: "all" });
+    expect(compose).toContain("bramble.io/rollout-policy: gradual");
+    expect(write({ placement: "anywhere" }).compose).not.toContain("rollout-policy");
+    const without = edit(compose, () => ({ isGradual: false }));
+    expect(without).toBe(write({ placement: "all", isGradual: false }).compose);
+    expect(edit(without, () => ({ image: "web:2" }))).not.toContain("rollout-policy");
+    expect(edit(without, () => ({ isGradual: true }))).toBe(compose);
+    const own = compose.replace("gradual", "careful");
+    expect(edit(own, () => ({ image: "web:2" }))).toBe(own.replace("web:1", "web:2"));
+  });
+
   const byHand = `# My notes
 x-owner: me
 services:

@@ -44,6 +44,8 @@ export interface ImageForm {
   readonly boards: readonly string[];
   /** The label selector of the placement `label`. */
   readonly selector: string;
+  /** Whether a DaemonSet has the rollout policy `gradual`. */
+  readonly isGradual: boolean;
   readonly folders: readonly FolderRow[];
   /** The name of a Device; empty for none. */
   readonly device: string;
@@ -72,6 +74,7 @@ export const emptyImageForm: ImageForm = {
   placement: "anywhere",
   boards: [],
   selector: "",
+  isGradual: true,
   folders: [],
   device: "",
   devicePath: "",

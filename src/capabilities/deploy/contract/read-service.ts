@@ -7,6 +7,8 @@ import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { splitShellWords } from "../../../lib/split-shell-words.ts";
 import { networkAnnotation, sizeLabel } from "../../compose/contract/annotations.ts";
 import { devicePrefix } from "../../devices/contract/device-names.ts";
+import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
 import { hostnameLabel, nodesAnnotation } from "../../rollouts/contract/values/variant.ts";
 import { asKeys, asList, asPairs, type Keys, nameSiteLabels, readLiteral, withoutEmpty } from "./compose-data.ts";
 import { type BoardChoice, emptyImageForm, type FolderRow, type ImageForm, type PortRow } from "./image-form.ts";
@@ -48,6 +50,7 @@ export function readService(name: string, service: Keys, volumes: Keys = {}): Im
     ...emptyImageForm,
     ...labels.fields,
     ...boards.choice,
+    isGradual: boards.isGradual,
     name,
     image: String(image ?? ""),
     reach,
@@ -111,10 +114,11 @@ function readLabels(name: string, labels: Keys, ports: readonly PortRow[]) {
   };
 }
 
-function readBoards(deploy: Keys): { readonly choice: BoardChoice; readonly rest: Keys } {
+function readBoards(deploy: Keys): { readonly choice: BoardChoice; readonly isGradual: boolean; readonly rest: Keys } {
   const kind = deploy["mode"] === "global" ? "DaemonSet" : "Deployment";
   const placement = asKeys(deploy["placement"]);
-  const { [nodesAnnotation]: label, ...labels } = asPairs(deploy["labels"]);
+  const { [nodesAnnotation]: label, [policyAnnotation]: policy, ...labels } = asPairs(deploy["labels"]);
+  const isGradual = kind === "DaemonSet" && policy === gradualPolicyName;
   const constraints = partition(asList(placement["constraints"]), (item) => {
     const [, key = hostnameLabel, sign, value] =
       /^node\.(?:hostname|labels\.([\w./-]+))\s*([=!]=)\s*([\w.-]+)$/.exec(readLiteral(item) ?? "") ?? [];
@@ -126,9 +130,13 @@ function readBoards(deploy: Keys): { readonly choice: BoardChoice; readonly rest
     ...deploy,
     mode: kind === "DaemonSet" ? undefined : deploy["mode"],
     placement: withoutEmpty({ ...placement, constraints: constraints.rest }),
-    labels: withoutEmpty({ ...labels, [nodesAnnotation]: written === undefined ? label : undefined }),
+    labels: withoutEmpty({
+      ...labels,
+      [nodesAnnotation]: written === undefined ? label : undefined,
+      [policyAnnotation]: isGradual ? undefined : policy,
+    }),
   });
-  return { choice: { kind, ...toBoardChoice(selector, kind) }, rest };
+  return { choice: { kind, ...toBoardChoice(selector, kind) }, isGradual, rest };
 }
 
 function toBoardChoice(selector: string, kind: BoardChoice["kind"]): BoardChoice {

@@ -7,6 +7,8 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { splitShellWords } from "../../../lib/split-shell-words.ts";
 import { networkAnnotation, sizeLabel } from "../../compose/contract/annotations.ts";
 import { deviceResourceName } from "../../devices/contract/device-names.ts";
+import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
 import { hostnameLabel, nodesAnnotation } from "../../rollouts/contract/values/variant.ts";
 import {
   type ApplicationFiles,
@@ -112,7 +114,10 @@ function buildDeployKeys(form: ImageForm): Keys {
   return withoutEmpty({
     mode: kind === "DaemonSet" ? "global" : undefined,
     placement: needsSelector ? undefined : withoutEmpty({ constraints }),
-    labels: needsSelector ? { [nodesAnnotation]: formatSelector(form, requirements) } : undefined,
+    labels: {
+      ...(needsSelector && { [nodesAnnotation]: formatSelector(form, requirements) }),
+      ...(kind === "DaemonSet" && form.isGradual && { [policyAnnotation]: gradualPolicyName }),
+    },
   });
 }
 

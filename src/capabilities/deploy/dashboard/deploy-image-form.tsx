@@ -119,6 +119,14 @@ function ApplicationFields({ draft }: FieldsProps) {
       <ImageFields draft={draft} />
       <PortFields draft={draft} before={edited?.form} />
       <PlacementFields draft={draft} kind={kind} />
+      {chooseWorkloadKind(draft.value) === "DaemonSet" && (
+        <CheckField
+          label="Update gradually"
+          hint="A new version goes to one board, then to a tenth, and then to the rest. If it fails, it is undone."
+          value={draft.value.isGradual}
+          onChange={(isGradual) => draft.set({ isGradual })}
+        />
+      )}
       <VariableFields draft={draft} />
       <FurtherFields draft={draft} />
       {(isConflict || isForced) && (

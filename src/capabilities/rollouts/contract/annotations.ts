@@ -5,8 +5,8 @@ interface Annotated {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
 }
 
-/** On a Deployment, DaemonSet or StatefulSet: the name of the RolloutPolicy with its stages and hours. */
-const policyAnnotation = "bramble.io/rollout-policy";
+/** On a Deployment, DaemonSet or StatefulSet: `gradual`, or the name of a RolloutPolicy with stages and hours. */
+export const policyAnnotation = "bramble.io/rollout-policy";
 /** On a Deployment, DaemonSet or StatefulSet: with `"true"`, a version that fails is undone. */
 export const autoRollbackAnnotation = "bramble.io/auto-rollback";
 /** Set by the fleet when it has put the last good template back: which version failed, and why. */

@@ -18,6 +18,7 @@ it.each<[object, string]>([
   [{ stages: [{ name: "none", count: "0%" }] }, "must be greater than 0"],
   [{ stages: [{ name: "some", count: "3" }] }, "percent"],
   [{ stages: Array(51).fill(canary) }, "at most 50"],
+  [{ maxUnavailable: "0%" }, "must be greater than 0"],
   [{ deadlineSeconds: 0 }, "must be greater than 0"],
 ])("refuses a policy, and says why (%#)", (spec, words) => {
   expect(causesText(resource.validate(policy(spec)))).toContain(words);

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { defineResource } from "../../../api/define-resource.ts";
-import { intOrStringSchema } from "../../../api/meta/int-or-string.ts";
+import { type IntOrString, intOrStringSchema } from "../../../api/meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
 import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
 import { define, definitionPrefix, flag, int32, requiredText, text, textList } from "../../../api/meta/schema.ts";
@@ -56,6 +56,7 @@ const rolloutPolicySchema = define(
       "The stages, time windows and rollback settings.",
       {
         stages: z.array(stageSchema).optional(),
+        maxUnavailable: intOrStringSchema.optional(),
         hours: define(
           `${prefix}.RolloutHours`,
           "Lists of days and times, such as `Mon-Fri 22:00-05:00`. Without a list, any time will do.",
@@ -71,6 +72,8 @@ const rolloutPolicySchema = define(
       },
       {
         stages: "The stages, in order. By default there is one, with all boards.",
+        maxUnavailable:
+          "How many boards of a DaemonSet, or which percentage, switch at once. It replaces the DaemonSet's default of 1; another limit of the DaemonSet applies if it is lower.",
         hours: "When boards may fetch and switch.",
         autoRollback: "With `false`, a version that fails is stopped, but not undone.",
         deadlineSeconds: `How long a new pod may be not Ready, apart from downloads; ${defaultDeadlineSeconds} by default.`,
@@ -115,11 +118,13 @@ function selectsAllBoards({ nodeSelector, count = "100%" }: RolloutStage): boole
   return nodeSelector === undefined && count === "100%";
 }
 
-function validatePolicy({ spec: { stages = [], hours = {}, deadlineSeconds = 1 } }: RolloutPolicy): Cause[] {
+function validatePolicy({ spec }: RolloutPolicy): Cause[] {
+  const { stages = [], maxUnavailable = 1, hours = {}, deadlineSeconds = 1 } = spec;
   if (stages.length > stagesMax) return [tooMany("spec.stages", stages.length, stagesMax)];
   const { timeZone = "UTC" } = hours;
   return [
     ...stages.flatMap((stage, index) => validateStage(stage, stages.slice(0, index), `spec.stages[${index}]`)),
+    ...validatePositiveShare(maxUnavailable, "spec.maxUnavailable"),
     ...validateWindows(hours.fetch, "spec.hours.fetch"),
     ...validateWindows(hours.switch, "spec.hours.switch"),
     ...(isTimeZone(timeZone) ? [] : [invalid("spec.hours.timeZone", timeZone, "must be a zone such as Europe/Berlin")]),
@@ -135,11 +140,14 @@ function validateStage(stage: RolloutStage, earlier: readonly RolloutStage[], pa
     ...(earlier.some((other) => other.name === name) ? [duplicate(`${path}.name`, name)] : []),
     ...(whole ? [invalid(path, name, `has no boards, because the stage ${whole.name} before it takes all`)] : []),
     ...validateLabelSelector(stage.nodeSelector, `${path}.nodeSelector`),
-    ...(isZeroAmount(count) ? [invalid(`${path}.count`, count, "must be greater than 0")] : []),
-    ...validateCountOrPercent(count, `${path}.count`),
+    ...validatePositiveShare(count, `${path}.count`),
     ...validateCountOrPercent(maxFailures, `${path}.maxFailures`),
     ...validateNonnegative(stage.waitSeconds, `${path}.waitSeconds`),
   ];
+}
+
+function validatePositiveShare(share: IntOrString, path: string): Cause[] {
+  return isZeroAmount(share) ? [invalid(path, share, "must be greater than 0")] : validateCountOrPercent(share, path);
 }
 
 function validateWindows(windows: readonly string[] = [], path: string): Cause[] {

@@ -5,6 +5,7 @@ import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
+import { isOfKind } from "../../../api/resource.ts";
 import { changedValuesAnnotation, restartingAnnotation } from "../../../api/rules/changed-values.ts";
 import { failureAnnotation, fateAnnotation } from "../../../api/rules/deployment/names.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
@@ -56,6 +57,11 @@ export const rolloutsApiPlugin: ApiPlugin = {
       onOlderBoards: "they neither download images in advance nor roll back by themselves",
       kinds: [rolloutPolicyResource],
       isUsedBy: needsRolloutState,
+    },
+    {
+      name: "RolloutPolicies with maxUnavailable",
+      needs: "PolicyPace",
+      isUsedBy: (object) => isOfKind(rolloutPolicyResource, object) && object.spec.maxUnavailable !== undefined,
     },
     { name: "variants", needs: "Variants", isUsedBy: (object) => variantBaseName(object) !== undefined },
     {

@@ -7,6 +7,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { isAlreadyExists, isNotFound } from "../../../client/refusal.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { poll, retry } from "../../../lib/poll.ts";
+import { resolvePolicy } from "../../rollouts/contract/gradual-policy.ts";
 import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
 
 const askEveryMs = 500;
@@ -53,7 +54,8 @@ export class FleetSession {
   }
 
   async requirePolicy(name: string | undefined): Promise<void> {
-    if (name !== undefined && (await this.client.find(rolloutPolicyResource, { name })) === undefined)
+    if (name === undefined) return;
+    if (resolvePolicy(name, await this.client.find(rolloutPolicyResource, { name })) === undefined)
       throw new UsageError(`there is no RolloutPolicy ${name}: see \`bramble get rolloutpolicies\``);
   }
 

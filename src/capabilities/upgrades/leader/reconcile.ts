@@ -7,6 +7,7 @@ import type { LeaderContext } from "../../../controllers/controller-extension.ts
 import { StatusWriter } from "../../../controllers/status-writer.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { isReleaseImage } from "../../images/contract/release-image.ts";
+import { resolvePolicy } from "../../rollouts/contract/gradual-policy.ts";
 import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { rebootResource } from "../contract/reboot.ts";
@@ -55,7 +56,7 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
     const before = { upgrades: [...upgrades.cache.values()], reboots: [...reboots.cache.values()] };
     const fleet = {
       nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
-      policy: (name: string) => policies.cache.get(name),
+      policy: (name: string) => resolvePolicy(name, policies.cache.get(name)),
       voters: ports.voters(),
       timeMs: context.timeMs(),
       zones: context.timeZones,

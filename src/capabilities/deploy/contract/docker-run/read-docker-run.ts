@@ -16,7 +16,7 @@ import { type ShellCommand, splitCommands } from "./split-commands.ts";
 
 export interface PastedLine {
   /** The line says nothing about the other fields. */
-  readonly fields: Omit<ImageForm, "namespace" | "placement" | "boards" | "selector" | "kind">;
+  readonly fields: Omit<ImageForm, "namespace" | "placement" | "boards" | "selector" | "kind" | "isGradual">;
   /** What the form does otherwise than the line, or not at all. */
   readonly notes: readonly string[];
 }
@@ -80,7 +80,15 @@ export function readDockerRun(text: string): PastedLine {
   };
   for (const option of options) if (!isMount(option)) addOption(service, option, note);
   if (service["network_mode"] === "host") exposePublishedPorts(service);
-  const { namespace: _, placement: _p, boards: _b, selector: _s, kind: _k, ...form } = readService(name, service);
+  const {
+    namespace: _,
+    placement: _p,
+    boards: _b,
+    selector: _s,
+    kind: _k,
+    isGradual: _g,
+    ...form
+  } = readService(name, service);
   const variables = form.variables.map((row) => ({ ...row, isSecret: looksSecret(row.name, row.value) }));
   const ports = form.ports.map((row) => spareWebPort(row, note));
   return { fields: { ...form, variables, ports }, notes: [...notes] };

@@ -59,6 +59,7 @@ export function daemonSetRules(
       const isClosed = live.length === 0 && limits.closedFor(node) !== undefined;
       return isClosed ? limits.fallbackOf(node.metadata.name) : limits.targetOf(node.metadata.name, hasCurrent);
     },
+    maxUnavailable: limits?.maxUnavailable,
     mayReplace: (board) => mayReplaceOldPods(board, limits, keepsImages),
     keepsFinished: ({ name }, pod) =>
       pod.status.reason === wentBackReason && limits?.awaitsVerdict(name, versionOfPod(pod)) === true,

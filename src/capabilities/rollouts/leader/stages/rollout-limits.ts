@@ -14,6 +14,7 @@ export interface RolloutLimits {
   /** Versions that were replaced before they passed their rollout. */
   readonly abandoned: readonly string[];
   readonly hours: RolloutHours | undefined;
+  readonly maxUnavailable?: RolloutSettings["maxUnavailable"];
   /** Whether the rollout is in progress or about to be rolled back. It then enforces its own deadline. */
   readonly isProgressing: boolean;
   /** How many boards or pods may run the current version. */
@@ -55,6 +56,7 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
     good,
     abandoned,
     hours: terms.hours,
+    maxUnavailable: terms.maxUnavailable,
     isProgressing: phase === "Progressing" || (phase === "Stopped" && !isOpen && terms.goesBack),
     admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
     isHalted,
