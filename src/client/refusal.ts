@@ -7,6 +7,10 @@ export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "Conflict";
 }
 
+export function isForbidden(error: unknown): boolean {
+  return error instanceof ApiError && error.reason === "Forbidden";
+}
+
 export function isNotFound(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "NotFound";
 }

@@ -123,6 +123,7 @@ describe("bramble upgrade --to", () => {
     ["", Date.now() + 400 * 86_400_000, "expired at"],
     ["", 0, "this machine's clock says 1970"],
     ["--system", Date.now(), "lists no system"],
+    ["--boards site=barn", Date.now(), "no board has these labels"],
     ["--skip shed,attic", Date.now(), "there is no board attic"],
     ["--policy nights", Date.now(), "there is no RolloutPolicy nights"],
   ])("refuses '%s' at the time %i", async (flags, nowMs, cause) => {
@@ -266,6 +267,8 @@ describe("bramble reboot", () => {
     [["attic"], "there is no board attic"],
     [["--selector", ""], "is not a selector"],
     [["--selector", "site=barn"], "no board has these labels"],
+    [["--boards", "site=barn"], "no board has these labels"],
+    [["--board", "attic"], "there is no board attic"],
     [["--cancel"], "there are no such reboots"],
   ])("refuses %j", async (words, cause) => {
     expect((await bramble(["reboot", ...words])).err).toContain(cause);

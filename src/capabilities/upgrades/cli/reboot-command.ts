@@ -3,18 +3,23 @@
 import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
+import {
+  addBoardChoiceOptions,
+  type BoardChoice,
+  formatChosenBoards,
+  hasBoardChoice,
+  parseBoardSelector,
+  selectBoards,
+} from "../../../cli/board-choice.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
-import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { isRebootUnfinished, requestedRebootName } from "../contract/reboot-request.ts";
 import { createChangePrinter, FleetSession } from "./fleet-session.ts";
-import { requireBoards } from "./start-upgrade.ts";
 
-interface RebootFlags extends AdministratorFiles {
+interface RebootFlags extends AdministratorFiles, BoardChoice {
   readonly selector?: string;
   readonly all?: boolean;
   readonly whenRequired?: boolean;
@@ -24,10 +29,11 @@ interface RebootFlags extends AdministratorFiles {
 }
 
 export function addRebootCommand(program: Command, actions: CliActions, io: CliContext): void {
-  addConnectionOptions(program.command("reboot").description("reboot boards, one at a time and the leader last"))
+  const command = program.command("reboot").description("reboot boards, one at a time and the leader last");
+  addBoardChoiceOptions(addConnectionOptions(command))
     .argument("[board...]")
-    .option("-l, --selector <labels>", "the boards with these labels, as in site=barn")
-    .addOption(new Option("--all", "all boards").conflicts("selector"))
+    .addOption(new Option("-l, --selector <labels>", "the same as --boards").conflicts(["boards", "allBoards"]))
+    .addOption(new Option("--all", "the same as --all-boards").conflicts(["selector", "boards"]))
     .option(
       "--when-required",
       "from now on, reboot a board whenever it has /run/reboot-required; by default all boards",
@@ -37,7 +43,8 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
     .option("--no-wait", "do not wait; the fleet continues by itself")
     .action(async (names: string[], flags: RebootFlags) => {
       const name = flags.whenRequired ? "when-required" : requestedRebootName;
-      const next = flags.cancel ? undefined : buildReboot(name, names, flags);
+      const choice = toBoardChoice(names, flags);
+      const next = flags.cancel ? undefined : buildReboot(name, choice, flags);
       const session = await FleetSession.open(actions, flags, io);
       const before = await session.find(rebootResource, name);
       if (next === undefined) return cancelReboot(session, before);
@@ -46,35 +53,33 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
           "earlier reboots have not ended: see `bramble get reboots`, or end them with `bramble reboot --cancel`",
         );
       const { items: nodes } = await session.client.list(nodeResource);
-      requireBoards(names, nodes);
-      if (!nodes.some((node) => rebootSelectsBoard(next, node)))
-        throw new UsageError("no board has these labels: see `bramble get boards --show-labels`");
+      const boards = selectBoards(nodes, choice).map(({ metadata }) => metadata.name);
       await session.requirePolicy(flags.policy);
       const begun = await session.replace(rebootResource, before, next);
       const hours = flags.policy === undefined ? "at any hour" : `within the hours of ${flags.policy}`;
       if (flags.whenRequired) return io.out(`Boards that require it now reboot by themselves, in turn, ${hours}.\n`);
+      io.out(`Rebooting ${formatChosenBoards(boards)}\n`);
       io.out("The boards reboot in turn, also without this command: see `bramble get reboots`.\n");
       if (flags.wait) await followReboot(session, begun);
     });
 }
 
-function buildReboot(name: string, nodeNames: readonly string[], flags: RebootFlags): Reboot {
-  const { selector, all, whenRequired, policy } = flags;
-  const isEveryBoard = all || (whenRequired && nodeNames.length === 0 && selector === undefined);
-  if (!isEveryBoard && nodeNames.length === 0 && selector === undefined)
-    throw new UsageError("no board is named: give names, --selector or --all");
-  const nodeSelector = isEveryBoard ? {} : selector === undefined ? undefined : parseNodeSelector(selector);
-  const spec = { ...(nodeNames.length > 0 && { nodeNames }), nodeSelector, whenRequired, policy };
-  return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
+function toBoardChoice(names: readonly string[], flags: RebootFlags): BoardChoice {
+  const board = [...names, ...(flags.board ?? [])];
+  const boards = flags.selector === undefined ? flags.boards : parseBoardSelector("--selector", flags.selector);
+  return {
+    board,
+    boards,
+    allBoards: flags.all || flags.allBoards || (flags.whenRequired && !hasBoardChoice({ board, boards })),
+  };
 }
 
-/** Parses `--selector`. An empty selector, as from an unset variable, must not reboot the whole fleet. */
-function parseNodeSelector(text: string) {
-  const parsed = parseLabelSelector(text);
-  if ("requirements" in parsed && parsed.requirements.length > 0) return { matchExpressions: parsed.requirements };
-  throw new UsageError(
-    `--selector ${JSON.stringify(toOneLine(text, 80))} is not a selector: use labels, as in site=barn`,
-  );
+function buildReboot(name: string, choice: BoardChoice, { whenRequired, policy }: RebootFlags): Reboot {
+  if (!hasBoardChoice(choice)) throw new UsageError("no board is named: give names, --boards SELECTOR or --all-boards");
+  const { board: nodeNames = [], boards, allBoards } = choice;
+  const nodeSelector = allBoards ? {} : boards && { matchExpressions: boards };
+  const spec = { ...(nodeNames.length > 0 && { nodeNames }), nodeSelector, whenRequired, policy };
+  return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
 }
 
 async function cancelReboot({ client, io }: FleetSession, reboot: Reboot | undefined): Promise<void> {

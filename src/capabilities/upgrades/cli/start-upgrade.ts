@@ -2,6 +2,7 @@
 
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { type BoardChoice, hasBoardChoice, requireBoards, selectBoards } from "../../../cli/board-choice.ts";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import { byteText } from "../../../lib/byte-text.ts";
@@ -18,7 +19,7 @@ import type { FleetSession } from "./fleet-session.ts";
 import type { OpenedRelease } from "./upgrade-actions.ts";
 import { formatBoardTable, hasSettled } from "./upgrade-status.ts";
 
-export interface StartFlags extends AdministratorFiles {
+export interface StartFlags extends AdministratorFiles, BoardChoice {
   readonly to?: string;
   readonly dryRun?: boolean;
   readonly system?: boolean;
@@ -34,10 +35,10 @@ const checkMsMax = 60_000;
 /** Returns the started Upgrade; undefined after a dry run, or if no board needs the release. */
 export async function startUpgrade(session: FleetSession, release: OpenedRelease, flags: StartFlags) {
   const { client, io } = session;
-  const { policy, skip, dryRun } = flags;
+  const { policy, dryRun } = flags;
   await requireNoActiveUpgrade(session);
   const { items: nodes } = await client.list(nodeResource);
-  requireBoards(skip, nodes);
+  const skip = listSkippedBoards(nodes, flags);
   await session.requirePolicy(policy);
   const list = release.verify(await readTrustedKeys(session, nodes));
   requireNotExpired(list, io.nowMs());
@@ -80,9 +81,13 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   return started;
 }
 
-export function requireBoards(names: readonly string[] | undefined, nodes: readonly Node[]): void {
-  const unknown = names?.find((name) => !nodes.some(({ metadata }) => metadata.name === name));
-  if (unknown !== undefined) throw new UsageError(`there is no board ${unknown}: see \`bramble get boards\``);
+/** Returns the boards that `--skip` names, and those that a choice of boards leaves out. */
+function listSkippedBoards(nodes: readonly Node[], flags: StartFlags): readonly string[] | undefined {
+  requireBoards(flags.skip, nodes);
+  if (!hasBoardChoice(flags)) return flags.skip;
+  const chosen = new Set(selectBoards(nodes, flags));
+  const others = nodes.filter((node) => !chosen.has(node)).map(({ metadata }) => metadata.name);
+  return [...new Set([...(flags.skip ?? []), ...others])];
 }
 
 /** The fleet's last upgrade. Throws if it is still in progress. */

@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
+import { addBoardChoiceOptions, requireBoards } from "../../../cli/board-choice.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
@@ -12,7 +13,7 @@ import { upgradeName } from "../contract/orders.ts";
 import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { FleetSession } from "./fleet-session.ts";
-import { requireBoards, type StartFlags, startUpgrade } from "./start-upgrade.ts";
+import { type StartFlags, startUpgrade } from "./start-upgrade.ts";
 import { type TrustFlags, trustKeys } from "./trust-keys.ts";
 import type { UpgradeActions } from "./upgrade-actions.ts";
 import { followUpgrade, formatStatusJson, formatStatusText, hasSettled, requireSuccess } from "./upgrade-status.ts";
@@ -45,7 +46,13 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
     if (flags.wait) await followUpgrade(session, changed);
   };
 
-  command("start", "check a release, send it to the fleet, and upgrade the boards in turn; the default command", true)
+  addBoardChoiceOptions(
+    command(
+      "start",
+      "check a release, send it to the fleet, and upgrade the boards in turn; the default command",
+      true,
+    ),
+  )
     .option("--to <release>", "a signed release's directory, release.json or URL; by default this package's")
     .option("--dry-run", "check and show the plan, and change nothing")
     .option("--system", "replace the system of board images, which reboots them, instead of the program")

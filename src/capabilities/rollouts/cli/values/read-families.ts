@@ -1,10 +1,10 @@
 /** Reads ConfigMaps and Secrets with their variants, and the boards. */
-import { ApiError } from "../../../../api/api-error.ts";
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { secretResource } from "../../../../api/kinds/secret.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../../client/api-client.ts";
+import { isForbidden } from "../../../../client/refusal.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import type { Family } from "../../contract/values/family.ts";
 import { type Board, toBoard, type Values, type ValuesKind, variantBaseName } from "../../contract/values/variant.ts";
@@ -82,10 +82,6 @@ export async function readBoards(session: ObjectSession): Promise<readonly Board
     if (isForbidden(error)) return undefined;
     throw error;
   }
-}
-
-function isForbidden(error: unknown): boolean {
-  return error instanceof ApiError && error.reason === "Forbidden";
 }
 
 function groupVariantsByBase(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
