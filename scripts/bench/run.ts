@@ -17,6 +17,7 @@ import { dashboard } from "./dashboard.ts";
 import { failover } from "./failover.ts";
 import type { Figures } from "./figures.ts";
 import { earlierRelease, fleet } from "./fleet/fleet.ts";
+import { gradual } from "./gradual.ts";
 import { history } from "./history.ts";
 import { hostile } from "./hostile.ts";
 import { idle } from "./idle.ts";
@@ -58,6 +59,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   dashboard,
   failover,
   fleet,
+  gradual,
   history,
   hostile,
   images,
@@ -110,7 +112,7 @@ if (values.help || bench === undefined || positionals.length !== 1 || !areNumber
                 of copies: database, memory, million; of readings: rates, memory, client; of memory, the engines with this in
                 their name: Podman; of working, those that begin so; of speed, some of ${speedRows.join(",")};
                 of fleet, some of lan,sites,simulated; of record, the measurements to repeat
-  --boards N    how many boards join in boards, speed (200) and fleet (300), or are there in scheduler (100) and images (10)
+  --boards N    how many boards join in boards, speed (200) and fleet (300), or are there in scheduler (100), gradual (48) and images (10)
   --sizes N,N   how many complete boards the labs of fleet have (8,48)
   --builds A,B  what they run: commits, or checkout (checkout,${earlierRelease})
   --silence N   seconds without traffic before fleet's first connection between two sites, if more than its rest and idling

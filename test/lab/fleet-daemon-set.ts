@@ -1,4 +1,4 @@
-/** A DaemonSet behind an ordinary Service on all boards of a large lab, which rolls out a quarter at a time. */
+/** A DaemonSet behind an ordinary Service on all boards of a large lab. By default it rolls out a quarter at a time. */
 import { z } from "zod";
 import { sampleImageName } from "../../scripts/sample-image.ts";
 import { messageOf } from "../../src/lib/errors.ts";
@@ -18,13 +18,18 @@ const progressSchema = z.object({
 });
 
 /** Creates both, or changes one variable. The pods have no probe, which simulated boards could not answer. */
-export async function applyDaemonSet(lab: Lab, name: string, version: number): Promise<void> {
+export async function applyDaemonSet(
+  lab: Lab,
+  name: string,
+  version: number,
+  rollingUpdate: { readonly maxUnavailable: number | string } = { maxUnavailable: "25%" },
+): Promise<void> {
   const labels = { app: name };
   const env = [{ name: "VERSION", value: String(version) }];
   const containers = [{ name: "hello", image: sampleImageName, imagePullPolicy: "IfNotPresent", env }];
   const daemonSet = {
     selector: { matchLabels: labels },
-    updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: "25%" } },
+    updateStrategy: { type: "RollingUpdate", rollingUpdate },
     template: { metadata: { labels }, spec: { terminationGracePeriodSeconds: 3, containers } },
   };
   const service = { selector: labels, ports: [{ port: 80, targetPort: 8080 }] };
