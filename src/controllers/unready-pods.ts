@@ -3,8 +3,8 @@
  * its turn. A broken one needs none, unless the new version is failing too. Pure.
  */
 import type { Pod } from "../api/kinds/pod.ts";
+import { brokenInMs, isFailing } from "../api/rules/pod-health.ts";
 import { shortestWaitMs } from "./earliest.ts";
-import { brokenInMs, isFailing } from "./pod-health.ts";
 
 /** A board of a DaemonSet, or an ordinal of a StatefulSet. */
 export interface Place {

@@ -7,12 +7,12 @@ import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-st
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import type { IntOrString } from "../../api/meta/int-or-string.ts";
+import { boardOfPod } from "../../api/rules/daemon-set/board-of-pod.ts";
 import { decidePlacement, type Placement } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
+import { provenInMs } from "../../api/rules/pod-health.ts";
 import { memoize } from "../../lib/memoize.ts";
 import { availableInMs } from "../pod-availability.ts";
-import { provenInMs } from "../pod-health.ts";
-import { boardOfPod } from "./pod-for-board.ts";
 
 export interface BoardView {
   readonly name: string;

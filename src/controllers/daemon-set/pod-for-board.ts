@@ -24,18 +24,6 @@ export function podForBoard(set: DaemonSet, nodeName: string, hash: string, name
   };
 }
 
-/** The board that a daemon pod is bound to or will be bound to. */
-export function boardOfPod(pod: Pod): string | undefined {
-  if (pod.spec.nodeName !== undefined) return pod.spec.nodeName;
-  const required = pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  for (const term of required?.nodeSelectorTerms ?? []) {
-    for (const { key, operator, values } of term.matchFields ?? []) {
-      if (key === "metadata.name" && operator === "In" && values?.length === 1) return values[0];
-    }
-  }
-  return undefined;
-}
-
 /** Sets the board's name as `matchFields` in every affinity term, because a node needs to match only one term. */
 function pinAffinityToBoard(affinity: Affinity | undefined, nodeName: string): Affinity {
   const matchFields = [{ key: "metadata.name", operator: "In" as const, values: [nodeName] }];

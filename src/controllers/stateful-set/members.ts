@@ -3,9 +3,9 @@ import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
+import { provenInMs } from "../../api/rules/pod-health.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { availableInMs } from "../pod-availability.ts";
-import { provenInMs } from "../pod-health.ts";
 import { ordinalOf } from "./identity.ts";
 
 export interface Member {

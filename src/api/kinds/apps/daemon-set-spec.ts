@@ -17,6 +17,7 @@ import {
 } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 import { podTemplateSpecSchema } from "../pod-template.ts";
+import { daemonSetBoardsSchema } from "./daemon-set-boards.ts";
 
 const prefix = definitionPrefix.apps;
 
@@ -78,6 +79,7 @@ export const daemonSetStatusSchema = define(
     numberAvailable: int32,
     numberUnavailable: int32,
     collisionCount: int32,
+    boards: daemonSetBoardsSchema.optional(),
     conditions: mergeList(
       define(`${prefix}.DaemonSetCondition`, "A condition of a DaemonSet.", {
         type: requiredText,

@@ -6,7 +6,7 @@ import type { Job } from "../../../../api/kinds/batch/job.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { boardOfPod } from "../../../../controllers/daemon-set/pod-for-board.ts";
+import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import {
   annotationItems,

@@ -1,10 +1,10 @@
 /** Tells a pod that is broken from one that is only starting, as after a power cut. Pure. */
-import type { Pod } from "../api/kinds/pod.ts";
-import { boardRestarted, boardRestartsOf } from "../api/kinds/pod-disruption.ts";
-import type { ContainerStatus } from "../api/kinds/pod-status.ts";
-import { findCondition } from "../api/meta/condition.ts";
-import { parseTime } from "../api/meta/time.ts";
-import { findSteadyMs, type RestartFailure, restartFailure, restartsMin } from "../api/rules/container-restarts.ts";
+import type { Pod } from "../kinds/pod.ts";
+import { boardRestarted, boardRestartsOf } from "../kinds/pod-disruption.ts";
+import type { ContainerStatus } from "../kinds/pod-status.ts";
+import { findCondition } from "../meta/condition.ts";
+import { parseTime } from "../meta/time.ts";
+import { findSteadyMs, type RestartFailure, restartFailure, restartsMin } from "./container-restarts.ts";
 
 /** A pod that is not Ready for so long is no longer starting. */
 const startMsMax = 600_000;
