@@ -47,6 +47,7 @@ export const firstReleases = {
   VolumeFiles: "0.8.0",
   PolicyPace: "0.9.0",
   QuietTunnels: "0.9.0",
+  StopQuestions: "0.9.0",
   ClaimOperations: "0.9.0",
   KeptApplicationData: "0.9.0",
   NamedAnswers: "0.9.0",

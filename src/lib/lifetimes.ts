@@ -115,6 +115,13 @@ const ending = {
     how: "Ends after {lifeMs}, or `--ttl`. Boards that have joined do not need it.",
     lifeMs: dayMs,
   },
+  notNow: {
+    what: 'a container\'s ["not now"](guides/safe-rollouts.md#not-now)',
+    how: "Delays one update, reboot or upgrade by {defaultMs}, or by `bramble.io/may-stop-limit` up to {longestMs}. If an update is called off while the container is busy, its wait still counts within {rememberedMs}.",
+    defaultMs: hourMs,
+    longestMs: dayMs,
+    rememberedMs: 8 * dayMs,
+  },
   dashboardLink: { what: "a link to the dashboard", how: "Works once, within {lifeMs}.", lifeMs: 15 * minuteMs },
   dashboardToken: {
     what: "the token of `bramble dashboard`",

@@ -18,10 +18,12 @@ import {
   valuesDifferAnnotation,
   valuesWarnings,
 } from "../contract/annotations.ts";
+import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
+import { stopQuestionFeature, stopQuestionRules } from "./busy/question-rules.ts";
 import { recordTemplateAuthor } from "./record-author.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
@@ -29,11 +31,14 @@ import { digestAnnotation } from "./values/restart/plan.ts";
 import { addPodStamp, keepStampOnReplace, protectCopies } from "./values/stamped/admission.ts";
 
 export const rolloutsApiPlugin: ApiPlugin = {
-  kindRules: [daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
-    resource,
-    warnings: invalidBooleanWarnings,
-    readWarnings: (workload: ApiObject) => [...rollbackWarnings(workload), ...valuesWarnings(workload)],
-  })),
+  kindRules: [
+    ...[daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
+      resource,
+      warnings: invalidBooleanWarnings,
+      readWarnings: (workload: ApiObject) => [...rollbackWarnings(workload), ...valuesWarnings(workload)],
+    })),
+    ...stopQuestionRules,
+  ],
   admission: {
     afterDefaults: [keepStampOnReplace, recordTemplateAuthor, validateVariantMetadata, addPodStamp],
     authorize: [authorizeVariantWrite, protectCopies],
@@ -46,6 +51,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     fateAnnotation,
     nextVersionAnnotation,
     restartingAnnotation,
+    stopRequestAnnotation,
     trialAnnotation,
     undoneAnnotation,
     valuesDifferAnnotation,
@@ -63,6 +69,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
       needs: "PolicyPace",
       isUsedBy: (object) => isOfKind(rolloutPolicyResource, object) && object.spec.maxUnavailable !== undefined,
     },
+    stopQuestionFeature,
     { name: "variants", needs: "Variants", isUsedBy: (object) => variantBaseName(object) !== undefined },
     {
       name: "restarts on a change of values",

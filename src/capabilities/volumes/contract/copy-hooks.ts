@@ -1,5 +1,6 @@
 /** Commands that a pod's annotations ask for around each copy or backup of its claims. */
 
+import { commandAdvice, parseAnnotatedCommand } from "../../../api/rules/annotated-command.ts";
 import { parseDurationMs } from "../../../lib/duration-text.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "./volume-names.ts";
 
@@ -38,15 +39,9 @@ export function parseCopyHooks({ metadata: { annotations = {} }, spec }: HookedP
   };
 }
 
-/** Parses a hook's command: a JSON list is a program with arguments, and any other text runs in `/bin/sh`. */
 function parseHookCommand(key: string, text: string | undefined): readonly string[] | undefined {
   if (text === undefined) return undefined;
-  if (!/^\[\s*"[^"]*"\s*[,\]]/.test(text)) return ["/bin/sh", "-c", text];
-  try {
-    const words: unknown[] = JSON.parse(text);
-    if (words.every((word) => typeof word === "string")) return words;
-  } catch {
-    // Invalid JSON causes the error below, as does a list with values that are not strings.
-  }
-  throw new Error(`the annotation ${key} must be a shell command, or a JSON list such as ["redis-cli", "save"]`);
+  const command = parseAnnotatedCommand(text);
+  if (command === undefined) throw new Error(`the annotation ${key} ${commandAdvice}`);
+  return command;
 }

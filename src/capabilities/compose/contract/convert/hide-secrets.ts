@@ -2,16 +2,19 @@
  * Moves the secret parts of a service's commands into its variables, which go into a Secret. A word of the command
  * becomes `$(NAME)`, which the board expands. Health checks and hooks have no such syntax, so a shell reads the variable.
  */
+
 import { z } from "zod";
 import { configKey } from "../../../../api/validation/names.ts";
 import { jsonAs } from "../../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
+import { mayStopCommandAnnotation } from "../../../rollouts/contract/busy/annotations.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../volumes/contract/volume-names.ts";
 import { mustBeHidden } from "../load/secret-values.ts";
 import { checkWordsVariable, runVariable } from "../secret-scripts.ts";
 import { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";
 import { listHookVariables } from "./hooks.ts";
+import { listLabelMaps } from "./stop-question.ts";
 
 export function moveSecretsToEnvironment(service: Value, conversion: Conversion): void {
   // The name of such a variable cannot be the key of a Secret.
@@ -26,9 +29,11 @@ export function moveSecretsToEnvironment(service: Value, conversion: Conversion)
     for (const [index, hook] of service.itemsAt(key).entries())
       hideHook(service, hook, `BRAMBLE_SECRET_${key.toUpperCase()}_${index + 1}`, conversion);
   for (const labels of ["labels", "annotations"].flatMap((key) => service.get(key) ?? [])) {
-    hideCopyHook(service, labels.get(beforeCopyAnnotation), "BRAMBLE_SECRET_BEFORE_COPY");
-    hideCopyHook(service, labels.get(afterCopyAnnotation), "BRAMBLE_SECRET_AFTER_COPY");
+    hideLabelCommand(service, labels.get(beforeCopyAnnotation), "BRAMBLE_SECRET_BEFORE_COPY");
+    hideLabelCommand(service, labels.get(afterCopyAnnotation), "BRAMBLE_SECRET_AFTER_COPY");
   }
+  for (const labels of listLabelMaps(service))
+    hideLabelCommand(service, labels.get(mayStopCommandAnnotation), "BRAMBLE_SECRET_MAY_STOP");
 }
 
 /** Returns `name`. */
@@ -68,7 +73,7 @@ function hideHook(service: Value, hook: Value, name: string, conversion: Convers
   for (const [key] of variables) hook.getRequired("environment").map().delete(key);
 }
 
-function hideCopyHook(service: Value, label: Value | undefined, name: string): void {
+function hideLabelCommand(service: Value, label: Value | undefined, name: string): void {
   if (label === undefined || !mustBeHidden(label)) return;
   const words = jsonAs(z.array(z.string()), label.text());
   const script = words === undefined ? label.text() : quoteForShell(...words);

@@ -10,6 +10,7 @@ import { assert } from "../../../../lib/assert.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import { devicePrefix } from "../../../devices/contract/device-names.ts";
 import { autoRollbackAnnotation, contentAnnotation } from "../../../rollouts/contract/annotations.ts";
+import { questionAnnotations } from "../../../rollouts/contract/busy/annotations.ts";
 import { appNameLabel } from "../annotations.ts";
 import { secretByOriginRules } from "../earlier-rules.ts";
 import { lifecycleAnnotation, restartsWithAnnotation } from "../lifecycle.ts";
@@ -24,6 +25,7 @@ import { buildNetworkFields } from "./network-fields.ts";
 import { convertRestartPolicies, type JobPolicy } from "./restart-policy.ts";
 import { podSecurityContext } from "./security.ts";
 import { describeSharing, findWritingPartners } from "./sharing.ts";
+import { buildQuestionAnnotations } from "./stop-question.ts";
 
 export interface PodFields {
   readonly containers: readonly Fields[];
@@ -87,7 +89,11 @@ function addWorkload(
   const annotations = {
     ...(job === undefined && asksForRollback(pod, conversion) && { [autoRollbackAnnotation]: "true" }),
     ...Object.fromEntries(listSharedUpdateLimits(pod)),
-    ...Object.fromEntries(labelsToAnnotations(main.get("deploy", "labels"), conversion)),
+    ...Object.fromEntries(
+      labelsToAnnotations(main.get("deploy", "labels"), conversion).filter(
+        ([key]) => !questionAnnotations.includes(key),
+      ),
+    ),
     ...added,
     [dataPlaceAnnotation]: bindMountLocation(pod, conversion),
   };
@@ -169,6 +175,7 @@ function buildPodTemplate(
     ...Object.fromEntries(
       [...all("labels"), ...all("annotations")].flatMap((labels) => labelsToAnnotations(labels, conversion)),
     ),
+    ...buildQuestionAnnotations(pod),
     ...Object.fromEntries(pod.annotations),
     [contentAnnotation]: pod.contents.length > 0 ? contentVersion(JSON.stringify(pod.contents)).slice(0, 8) : undefined,
   };

@@ -1,0 +1,52 @@
+/** Refuses mistakes in the annotations for "not now", which would otherwise show only at the next update. */
+
+import type { KindRules } from "../../../../api/kind-rules.ts";
+import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
+import { jobResource } from "../../../../api/kinds/batch/job.ts";
+import { podResource } from "../../../../api/kinds/pod.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { type Cause, forbidden, invalid } from "../../../../api/validation/cause.ts";
+import type { Feature } from "../../../../apiserver/admission/release-features.ts";
+import { hasStopQuestion, questionAnnotations } from "../../contract/busy/annotations.ts";
+import { type QuestionedPod, readStopQuestion } from "../../contract/busy/stop-question.ts";
+
+const workloadResources = [daemonSetResource, deploymentResource, statefulSetResource, jobResource];
+
+export const stopQuestionRules: readonly KindRules[] = [
+  { resource: podResource, validateSubmitted: (pod) => validateQuestion(pod as ApiObject & QuestionedPod, "") },
+  ...workloadResources.map((resource) => ({ resource, validateSubmitted: validateWorkload })),
+];
+
+export const stopQuestionFeature: Feature = {
+  name: "the annotations bramble.io/may-stop-…",
+  needs: "StopQuestions",
+  onOlderBoards: "they stop the container without asking it",
+  isUsedBy(object) {
+    const asked = object.kind === "Pod" ? object : findTemplate(object);
+    return asked !== undefined && hasStopQuestion(asked);
+  },
+};
+
+function findTemplate(object: ApiObject): QuestionedPod | undefined {
+  const isWorkload = workloadResources.some(({ kind }) => kind === object.kind);
+  const template = isWorkload ? (object as { spec?: { template?: QuestionedPod } }).spec?.template : undefined;
+  return template?.metadata === undefined ? undefined : template;
+}
+
+function validateWorkload(workload: ApiObject): readonly Cause[] {
+  const template = findTemplate(workload);
+  const misplaced = questionAnnotations
+    .filter((key) => workload.metadata.annotations?.[key] !== undefined)
+    .map((key) =>
+      forbidden(`metadata.annotations[${key}]`, "it has no effect here: move it to spec.template.metadata"),
+    );
+  return [...misplaced, ...(template === undefined ? [] : validateQuestion(template, "spec.template."))];
+}
+
+function validateQuestion(pod: QuestionedPod, prefix: string): readonly Cause[] {
+  const read = readStopQuestion(pod);
+  if (read === undefined || !("advice" in read)) return [];
+  return [invalid(`${prefix}metadata.annotations[${read.key}]`, pod.metadata.annotations?.[read.key], read.advice)];
+}
