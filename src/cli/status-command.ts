@@ -8,6 +8,7 @@ import { messageOf, UsageError } from "../lib/errors.ts";
 import { toOneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import { poll } from "../lib/poll.ts";
+import { describeVersions } from "../protocol/telemetry/describe-versions.ts";
 import { type Overview, overviewOfNamespace, overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
@@ -155,7 +156,7 @@ const problemsMax = 20;
 function overviewText(overview: Overview, extensions: readonly CliExtension[], nowMs: number): string {
   const { applications, attention } = overview;
   const added = extensions.map(({ statusSection }) => statusSection?.(overview));
-  const sections = [...added, writesTable(overview)].filter((section) => section !== undefined);
+  const sections = [versionsText(overview), ...added, writesTable(overview)].filter((section) => section !== undefined);
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[toOneLine(verdictText(verdict, nowMs)), toOneLine(address)],
@@ -170,6 +171,14 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[], n
     ...sections.map((section) => `\n${section}`),
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
   ].join("");
+}
+
+/** Lists the workloads whose boards do not all run the current version. */
+function versionsText({ applications }: Overview): string | undefined {
+  const lines = applications
+    .filter(({ versions }) => versions?.some(({ current }) => !current))
+    .map((each) => `${each.namespace}/${each.name} runs ${toOneLine(describeVersions([each]), 500)}\n`);
+  return lines.length === 0 ? undefined : lines.join("");
 }
 
 function faultsText(rows: readonly HealthRow[]): string {

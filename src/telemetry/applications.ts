@@ -1,6 +1,8 @@
 /** The fleet's workloads with their verdicts and addresses, from informers. */
+
 import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../api/kinds/apps/stateful-set.ts";
 import {
   autoscalerResource,
@@ -18,13 +20,16 @@ import { controllerOf } from "../api/meta/owner.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 import { findGroup } from "../api/rules/applications/application-ref.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+import { templateHash } from "../api/rules/daemon-set/template-hash.ts";
+import { revisionKey, templateHashLabel } from "../api/rules/deployment/names.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import { stoppedLabel } from "../api/rules/stopped-workload.ts";
 import { hasEarlierRevision } from "../api/rules/workload-revisions.ts";
 import type { Informer } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
-import type { RolloutTelemetry, WorkloadTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import { countVersions } from "../protocol/telemetry/running-versions.ts";
+import type { RolloutTelemetry, RunningVersion, WorkloadTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
 import { applicationAddresses } from "./topics/addresses.ts";
 import { autoscalerTelemetry } from "./topics/autoscaler.ts";
 import { type DaemonSetView, daemonSetTelemetry, type TargetBoards } from "./topics/daemon-set.ts";
@@ -75,6 +80,7 @@ export class Applications {
   readonly #claims;
   readonly #podsOf;
   readonly #jobsOf;
+  readonly #replicaSetsOf;
   readonly #autoscalersOf;
   readonly #servicesIn;
   readonly #ingressesIn;
@@ -86,6 +92,7 @@ export class Applications {
       daemonsets: informers.for(daemonSetResource),
       deployments: informers.for(deploymentResource),
       statefulsets: informers.for(statefulSetResource),
+      replicaSets: informers.for(replicaSetResource),
       jobs: informers.for(jobResource),
       cronjobs: informers.for(cronJobResource),
       autoscalers: informers.for(autoscalerResource),
@@ -95,6 +102,7 @@ export class Applications {
     this.#claims = informers.for(persistentVolumeClaimResource).cache;
     this.#podsOf = informers.for(podResource).cache.indexBy(byOwner);
     this.#jobsOf = this.informers.jobs.cache.indexBy(byController);
+    this.#replicaSetsOf = this.informers.replicaSets.cache.indexBy(byController);
     this.#autoscalersOf = this.informers.autoscalers.cache.indexBy(byTarget);
     this.#servicesIn = this.informers.services.cache.indexBy(byNamespace);
     this.#ingressesIn = this.informers.ingresses.cache.indexBy(byNamespace);
@@ -169,6 +177,7 @@ export class Applications {
       ...rollout,
       verdict,
       ...(!isBatch(resource) && { ready, available: Math.min(rollout.available, ready) }),
+      ...(!isBatch(resource) && { versions: this.#countVersions(application, view) }),
       ...(addresses.length > 0 && { addresses }),
       ...(autoscaler !== undefined && { autoscaler: autoscalerTelemetry(autoscaler) }),
     };
@@ -191,6 +200,27 @@ export class Applications {
     const known = workloadResources.find((each) => each === resource);
     const object = known && this.informers[known].cache.get(`${namespace}/${name}`);
     return (object && this.#findUpdates(object))?.map(({ container }) => container) ?? [];
+  }
+
+  #countVersions(application: Application, view: FleetView): RunningVersion[] {
+    const { pods, rollout } = application;
+    const currentHash = this.#findCurrentHash(application);
+    return countVersions({ pods, images: rollout.images, currentHash, isOffline: isOfflineIn(view) });
+  }
+
+  /** The hash that labels the pods of a workload's present template. */
+  #findCurrentHash({ resource, namespace, name, metadata }: Application): string | undefined {
+    const { daemonsets, statefulsets } = this.informers;
+    const key = `${namespace}/${name}`;
+    if (resource === "statefulsets") return statefulsets.cache.get(key)?.status.updateRevision;
+    if (resource === "daemonsets") {
+      const set = daemonsets.cache.get(key);
+      return set && templateHash(set);
+    }
+    const numberOf = (set: ApiObject) => Number(set.metadata.annotations?.[revisionKey] ?? 0);
+    const sets = this.#replicaSetsOf.get(metadata.uid ?? "");
+    const [newest] = sets.toSorted((one, other) => numberOf(other) - numberOf(one));
+    return newest?.metadata.labels?.[templateHashLabel];
   }
 
   #listClosedPorts(

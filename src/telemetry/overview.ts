@@ -10,7 +10,7 @@ import type { Attentions } from "./attention/attention-watch.ts";
 import { planAttention, type TroubleView } from "./attention/plan.ts";
 import { addedFields } from "./extension.ts";
 import type { FleetTopics } from "./fleet-topics.ts";
-import type { FleetView } from "./topics/fleet-view.ts";
+import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
 import { namespacedName } from "./topics/topic-of.ts";
 import { isOwnApplication } from "./verdicts/application.ts";
 
@@ -28,9 +28,23 @@ export function buildOverview(topics: FleetTopics, known: Attentions, board: str
     )
     .map((application) => {
       const { namespace, resource, name } = application;
-      const { verdict, ready, desired, addresses = [] } = topics.applications.buildTelemetry(application, view);
+      const telemetry = topics.applications.buildTelemetry(application, view);
+      const { verdict, ready, desired, addresses = [], images, versions } = telemetry;
+      const boards = new Set(application.pods.flatMap(({ spec }) => spec.nodeName ?? []));
       const group = application.rollout.application;
-      return { namespace, resource, name, ...(group && { application: group }), verdict, ready, desired, addresses };
+      return {
+        namespace,
+        resource,
+        name,
+        ...(group && { application: group }),
+        verdict,
+        ready,
+        desired,
+        addresses,
+        images,
+        versions,
+        offlineBoards: Array.from(boards).filter(isOfflineIn(view)),
+      };
     });
   const attention = Array.from(planAttention(troubles, topics.additions, known).attentions, ([id, entry]) => ({
     id,

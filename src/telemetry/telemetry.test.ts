@@ -73,11 +73,16 @@ async function startTelemetry() {
     },
     ending.signal,
   );
+  const published: string[] = [];
   telemetry.outlets.add(
     {
       hasReaders: true,
       onReadersChange: () => {},
-      retain: (topic, payload) => void said.set(topic.replace("bramble/home/telemetry/v1/", ""), payload),
+      retain(topic, payload) {
+        const name = topic.replace("bramble/home/telemetry/v1/", "");
+        if (said.get(name) !== payload) published.push(name);
+        said.set(name, payload);
+      },
       publish: () => {},
     },
     { homeAssistant: false, hasWill: false },
@@ -92,7 +97,7 @@ async function startTelemetry() {
   const measure = (fields: object) => {
     for (const handler of handlers) handler("b1", Buffer.from(JSON.stringify({ metrics, ...fields })));
   };
-  return { client, soon, soonAt, measure };
+  return { client, telemetry, published, soon, soonAt, measure };
 }
 
 /** Creates the DaemonSet `web` with a ready pod on the board `b1`, and returns that pod's uid. */
@@ -118,6 +123,39 @@ async function createDaemonSet(client: ApiClient, status: object): Promise<strin
   await client.updateStatus(podResource, { ...pod, status: wanted.status });
   return pod.metadata.uid;
 }
+
+it("counts the versions that the boards run, not the one that the workload asks for", async () => {
+  const { client, telemetry, soon, soonAt } = await startTelemetry();
+  await createDaemonSet(client, {});
+  await soon("daemonsets/web").toMatchObject({ versions: [{ current: true, boards: 1, offline: 0 }] });
+  const set = await client.get(daemonSetResource, placeOf("web"));
+  const { template } = set.spec;
+  const containers = template.spec.containers.map((each) => ({ ...each, image: "kiosk:3" }));
+  const spec = { ...set.spec, template: { ...template, spec: { ...template.spec, containers } } };
+  await client.update(daemonSetResource, { ...set, spec });
+  const versions = [{ hash: templateHash(set), current: false, boards: 1 }];
+  await soon("daemonsets/web").toMatchObject({ images: ["kiosk:3"], versions });
+  await soonAt("namespaces/default/pods/web-1").toMatchObject({ version: { hash: templateHash(set) } });
+  expect(telemetry.overview(undefined).applications).toMatchObject([{ versions, offlineBoards: [] }]);
+});
+
+it("publishes the long topic of a large fleet's DaemonSet less often, and ends with its last state", async () => {
+  const { client, published, soon } = await startTelemetry();
+  await createDaemonSet(client, {});
+  const addBoard = (number: number) => {
+    const name = `${"a-long-name-".repeat(4)}${number}`;
+    return client.create(nodeResource, { ...makeNode(name), metadata: { name } });
+  };
+  for (let number = 0; number < 80; number += 1) await addBoard(number);
+  await soon("daemonsets/web").toMatchObject({ boards: { length: 81 } });
+  published.length = 0;
+  for (let number = 80; number < 100; number += 1) {
+    await addBoard(number);
+    await soon("daemonsets/web").toBeDefined();
+  }
+  await soon("daemonsets/web").toMatchObject({ boards: { length: 101 } });
+  expect(published.filter((name) => name.endsWith("daemonsets/web")).length).toBeLessThan(7);
+});
 
 it("follows the ports that a board reports, and raises no alarm for a board that reports none", async () => {
   const { client, soon, soonAt, measure } = await startTelemetry();

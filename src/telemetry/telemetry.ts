@@ -1,4 +1,5 @@
 /** Publishes the fleet's state from every voter: retained topics while there are readers, and events as they happen. */
+
 import { findCondition } from "../api/meta/condition.ts";
 import { parseVoterOnlyRecord } from "../api/rules/voter-only.ts";
 import type { ApiClient } from "../client/api-client.ts";
@@ -15,6 +16,7 @@ import { FleetTopics, type FleetTopicsOptions, nodeTopics } from "./fleet-topics
 import { followEvents } from "./follow-events.ts";
 import { Outlets } from "./outlets.ts";
 import { buildOverview } from "./overview.ts";
+import { PacedTopics } from "./paced-topics.ts";
 import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
 import { eventNews } from "./topics/event-news.ts";
 import { claimTopic, namespacedName } from "./topics/topic-of.ts";
@@ -41,6 +43,7 @@ export class Telemetry {
   readonly #topics: FleetTopics;
   readonly #boards: BoardStates;
   readonly #attention: AttentionWatch;
+  readonly #paced: PacedTopics;
   readonly #listeners = new Map<AttentionListener, { readonly isPatient: boolean }>();
   /** The topics to publish, by name, so that a topic with several changes is published once. */
   readonly #due = new Map<string, TelemetryTopic>();
@@ -54,6 +57,7 @@ export class Telemetry {
   constructor(options: TelemetryOptions, signal: AbortSignal) {
     this.#options = options;
     this.#signal = signal;
+    this.#paced = new PacedTopics(options.clock, (topic) => this.#schedulePublish([topic]));
     this.#boards = new BoardStates(
       {
         ...options,
@@ -175,6 +179,7 @@ export class Telemetry {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
     this.#due.clear();
+    this.#paced.clear();
     this.#judged = new Map();
     this.#endEvents();
     if (this.#listeners.size === 0 || this.#signal.aborted) this.#attention.stop();
@@ -183,6 +188,7 @@ export class Telemetry {
   /** Called for new readers. Publishes every topic before it returns. */
   #startPublishing(): void {
     const { client, clock, random, log } = this.#options;
+    this.#paced.clear();
     this.#markDue(this.#topics.all());
     this.#attention.check();
     this.#publishDue();
@@ -237,7 +243,9 @@ export class Telemetry {
     this.#cancelFlush = undefined;
     const payloadOf = this.#topics.createPayloadLookup(this.#attention.attentions);
     for (const [name, topic] of this.#due) {
+      if (this.#paced.putOff(name)) continue;
       const payload = payloadOf(topic);
+      this.#paced.notePublished(name, topic, payload ?? "");
       this.outlets.retain(name, payload);
       this.#publishDiscovery(topic, payload !== undefined);
     }

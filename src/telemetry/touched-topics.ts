@@ -1,6 +1,7 @@
 /** Finds the topics that a change of an object affects. */
 
 import type { ApiObject } from "../api/meta/object-meta.ts";
+import { controllerOf } from "../api/meta/owner.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import { takenPortsAnnotation } from "../api/services/taken-ports.ts";
 import { oldAndNewObjects } from "../client/define-controller.ts";
@@ -41,6 +42,12 @@ export function followObjects({ informers, applications }: FleetTopics, touch: T
     yield* [podTopic(pod.metadata), { about: "fleet" }] as const;
     const owner = podOwner(pod);
     if (owner !== undefined) yield { about: "workload", ...namespacedName(pod.metadata), ...owner };
+  });
+  follow(informers.replicaSets, (set) => {
+    const name = controllerOf(set)?.name;
+    return name === undefined
+      ? []
+      : [{ about: "workload", resource: "deployments", ...namespacedName({ ...set.metadata, name }) }];
   });
   follow(informers.claims, function* (claim) {
     yield* [claimTopic(claim.metadata), { about: "fleet" }] as const;

@@ -85,7 +85,7 @@ it("changes a receiver without its address, and replaces the address on request"
 it("names the applications of an image before it removes the image", async () => {
   await open("#/images");
   await page.getByRole("row", { name: "farm/greenhouse" }).getByRole("button", { name: "Remove" }).click();
-  await page.getByText("It is used by greenhouse.").waitFor();
+  await page.getByText("It is used by farm/greenhouse on 1 board.").waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
   await page.getByRole("row", { name: "farm/greenhouse" }).waitFor({ state: "detached" });
   expect((await read("/apis/bramble.io/v1/loadedimages")).items).toHaveLength(1);

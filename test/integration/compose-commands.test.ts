@@ -1,4 +1,5 @@
 /** `bramble compose`, with the real controllers and scheduler, and simulated boards. */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,6 +16,7 @@ import {
 import { readKeptProject } from "../../src/capabilities/compose/contract/kept-project.ts";
 import { loadProject } from "../../src/capabilities/compose/contract/load/load-project.ts";
 import { saltContent } from "../../src/capabilities/compose/contract/salt-content.ts";
+import { overviewPath } from "../../src/protocol/telemetry/overview.ts";
 import { administrator, type Loose } from "../support/apiserver/test-api.ts";
 import { SmallFleet } from "../support/boards/small-fleet.ts";
 import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
@@ -83,6 +85,18 @@ it("lists, stops, starts and restarts a project, and an apply starts it again", 
   await run(`-f ${home} up --wait-timeout 15`);
   expect(await listPods()).toHaveLength(3);
   expect((await compose("-p shop stop wbe")).err).toContain("has no service wbe: choose among my-db, probe, web");
+});
+
+it("does not say that a container is up while its board is offline", async () => {
+  await run(`-f ${home} up -d --wait-timeout 15`);
+  const real = api;
+  const probe = { namespace: "shop", resource: "daemonsets", name: "probe", verdict: { state: "Down" }, addresses: [] };
+  const body = { applications: [{ ...probe, ready: 0, desired: 1, offlineBoards: ["b1"] }], attention: [] };
+  api = {
+    watch: (...given) => real.watch(...given),
+    request: async (request) => (request.path === overviewPath ? { status: 200, body } : real.request(request)),
+  };
+  expect(await run("-p shop ps probe")).toMatch(/ probe +Board offline \(last known: \w+\) +b1\n$/);
 });
 
 it("works for a user of one namespace, and down deletes only the volumes that Docker would", async () => {

@@ -1,4 +1,5 @@
 /** `bramble get apps`: applications with their verdicts and addresses. */
+
 import { resourceOfKind } from "../../api/api-path.ts";
 import type { Application } from "../../api/rules/applications/find-applications.ts";
 import { listApplications } from "../../api/rules/applications/read-applications.ts";
@@ -6,6 +7,7 @@ import { hasStatus, httpStatus } from "../../api/send-request.ts";
 import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { sharePath } from "../../protocol/namespace-share.ts";
+import { describeVersions, isUniform } from "../../protocol/telemetry/describe-versions.ts";
 import { type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import { combineVerdicts, type Verdict, verdictText } from "../../protocol/telemetry/verdict.ts";
 import { textTable } from "../output.ts";
@@ -44,7 +46,7 @@ export async function getApplications(named: NamedApplications, flags: GetFlags)
 }
 
 /** The users of one namespace may only read its share. */
-async function readOverview(session: ObjectSession, namespace: string | undefined): Promise<Overview> {
+export async function readOverview(session: ObjectSession, namespace: string | undefined): Promise<Overview> {
   const read = async (path: string) => overviewSchema.parse(await session.request({ method: "GET", path }));
   return read(overviewPath).catch((error: unknown) => {
     if (namespace === undefined || !hasStatus(error, httpStatus.forbidden)) throw error;
@@ -59,8 +61,8 @@ function toRow({ namespace, name, type, workloads }: Application, overview: Over
       (each) => each.namespace === namespace && each.resource === place.resource && each.name === place.name,
     );
     const unseen: Verdict = { state: "Updating", reason: "it was just created" };
-    const { verdict = unseen, ready = 0, desired = 0, addresses = [] } = entry ?? {};
-    return { ...place, verdict, ready, desired, addresses };
+    const { verdict = unseen, ready = 0, desired = 0, addresses = [], images, versions } = entry ?? {};
+    return { ...place, verdict, ready, desired, addresses, images, versions };
   });
   const dataOnly: Verdict = { state: "Stopped", reason: "only its data is left" };
   return {
@@ -76,6 +78,7 @@ function toRow({ namespace, name, type, workloads }: Application, overview: Over
 function formatRows({ io, namespace }: ObjectSession, rows: readonly Row[], { output, headers }: GetFlags): string {
   if (rows.length === 0) return "";
   const isWide = output === "wide";
+  const hasVersions = isWide || rows.some(({ workloads }) => !workloads.every(isUniform));
   const cells = rows.map((row) => {
     const lasting = row.workloads.filter(({ resource }) => !resource.endsWith("jobs"));
     const sum = (count: "ready" | "desired") => lasting.reduce((total, each) => total + each[count], 0);
@@ -86,9 +89,11 @@ function formatRows({ io, namespace }: ObjectSession, rows: readonly Row[], { ou
       lasting.length === 0 ? "-" : `${sum("ready")}/${sum("desired")}`,
       verdictText(row.verdict, io.nowMs()),
       (isWide ? row.addresses : row.addresses.slice(0, 1)).join(","),
+      ...(hasVersions ? [describeVersions(row.workloads)] : []),
     ];
   });
-  const table = [...(headers ? [["NAMESPACE", "NAME", "TYPE", "READY", "VERDICT", "ADDRESS"]] : []), ...cells];
+  const heads = ["NAMESPACE", "NAME", "TYPE", "READY", "VERDICT", "ADDRESS", ...(hasVersions ? ["VERSION"] : [])];
+  const table = [...(headers ? [heads] : []), ...cells];
   const isOneNamespace = rows.every((row) => row.namespace === namespace);
   return textTable(isOneNamespace ? table.map((row) => row.slice(1)) : table);
 }

@@ -1,8 +1,10 @@
 /** The first screen of every application's page: its verdict, its actions, its addresses, its trouble and its log. */
+
 import type { ComponentChildren } from "preact";
 import { Sections } from "../extension.tsx";
 import { OriginNotice } from "../parts/origin-notice.tsx";
 import { Page } from "../parts/page.tsx";
+import { RunningVersions } from "../parts/running-versions.tsx";
 import { Addresses, isWebUrl, OpenLink, VerdictLine } from "../parts/verdict.tsx";
 import { type ApplicationState, routeToApplication } from "../state/applications.ts";
 import { ApplicationLog } from "./application-log.tsx";
@@ -38,6 +40,7 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
   const back = whole === undefined ? backToApplications : { to: routeToApplication(whole), label: whole.name };
   return (
     <Page title={name} back={back} aside={head}>
+      <RunningVersions workloads={workloads} />
       {addresses.length > 0 && (
         <section class="head-addresses" aria-label={addresses.length === 1 ? "Address" : "Addresses"}>
           <Addresses urls={addresses} />

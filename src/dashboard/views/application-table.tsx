@@ -1,4 +1,5 @@
 /** A table of applications, or of the services or Jobs of one. Those with the worst verdict come first. */
+import { describeVersions } from "../../protocol/telemetry/describe-versions.ts";
 import { verdictStates } from "../../protocol/telemetry/verdict.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
@@ -14,11 +15,11 @@ const columns: readonly Column<ApplicationState>[] = [
   { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
   { key: "verdict", words: "Status", sortBy: ({ verdict }) => verdictStates.indexOf(verdict.state) },
   { key: "ready", words: "Ready", sortBy: ({ workloads }) => countReady(workloads)?.ready, isLargestFirst: true },
-  { key: "image", words: "Image", sortBy: listImages },
+  { key: "image", words: "Version", sortBy: ({ workloads }) => describeVersions(workloads) },
   { key: "age", words: "Age", sortBy: (application) => -findCreatedMs(application) },
   { key: "open", words: "Address" },
 ];
-const cardHeight = 150;
+const cardHeight = 174;
 
 export interface ApplicationTableProps {
   readonly applications: readonly ApplicationState[];
@@ -47,6 +48,7 @@ export function ApplicationTable({
 function Row({ application }: { readonly application: ApplicationState }) {
   const { namespace, name, verdict, addresses } = application;
   const count = countReady(application.workloads);
+  const versions = describeVersions(application.workloads);
   return (
     <tr>
       <td class="cell-name">
@@ -64,7 +66,9 @@ function Row({ application }: { readonly application: ApplicationState }) {
       <td class="cell-number cell-ready" data-label="Ready">
         {count && `${count.ready} / ${count.desired}`}
       </td>
-      <td class="cell-image">{listImages(application)}</td>
+      <td class="cell-image" title={versions}>
+        <span>{versions}</span>
+      </td>
       <td class="cell-number cell-age" data-label="Age">
         <Age atMs={findCreatedMs(application)} />
       </td>
@@ -77,12 +81,6 @@ function Row({ application }: { readonly application: ApplicationState }) {
 
 function describeKind({ type, workloads }: ApplicationState): string {
   return workloads.length > 1 ? `${workloads.length} services` : nameKind(type);
-}
-
-/** The images' names without their registries. */
-function listImages({ workloads }: ApplicationState): string {
-  const names = workloads.flatMap(({ images }) => images.map((image) => image.slice(image.lastIndexOf("/") + 1)));
-  return Array.from(new Set(names)).join(", ");
 }
 
 function findCreatedMs({ workloads }: ApplicationState): number {

@@ -1,8 +1,10 @@
 /** All applications. The filter also finds one by the name or the image of a service. */
+
 import { useSignal } from "@preact/signals";
 import { Sections } from "../extension.tsx";
 import { DeployButton } from "../parts/deploy-button.tsx";
 import { Filter, Nothing, Page } from "../parts/page.tsx";
+import type { WorkloadState } from "../state/fleet-state.ts";
 import { applications, hidden, seenNamespaces } from "../store.ts";
 import { ApplicationTable } from "./application-table.tsx";
 import { FleetVerdict } from "./fleet-verdict.tsx";
@@ -12,7 +14,7 @@ export function ApplicationsView() {
   const wanted = text.value.trim().toLowerCase();
   const all = Array.from(applications.value.values());
   const shown = all.filter(({ name, workloads }) =>
-    [name, ...workloads.flatMap(({ key, images }) => [key, ...images])].some((words) => words.includes(wanted)),
+    [name, ...workloads.flatMap(listWords)].some((words) => words.includes(wanted)),
   );
   return (
     <Page title="Applications" aside={<DeployButton />}>
@@ -33,6 +35,10 @@ export function ApplicationsView() {
       {all.length === 0 && <NoApplications />}
     </Page>
   );
+}
+
+function listWords({ key, images, versions = [] }: WorkloadState): readonly string[] {
+  return [key, ...images, ...versions.flatMap((version) => version.images)];
 }
 
 export function NoApplications() {

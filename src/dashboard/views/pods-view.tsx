@@ -1,4 +1,5 @@
 /** All pods, and the table of pods that other views use as well. */
+
 import { useSignal } from "@preact/signals";
 import type { PodUsage } from "../link/pod-usage.ts";
 import { Age, PodBadge } from "../parts/figures.tsx";
@@ -11,8 +12,9 @@ import { usePodUsage } from "../parts/use-pod-usage.ts";
 import { hrefOf } from "../routes.ts";
 import type { PodState } from "../state/fleet-state.ts";
 import { formatBytes, formatLoad } from "../state/format-values.ts";
+import { namePodVersion } from "../state/name-pod-version.ts";
 import { fitsNoBoard, hasPodProblem } from "../state/pod-health.ts";
-import { awayBoards, connection, podsByName } from "../store.ts";
+import { awayBoards, connection, podsByName, workloads } from "../store.ts";
 
 const cardHeight = 140;
 
@@ -77,9 +79,11 @@ export function PodTable({ pods, label }: { readonly pods: readonly PodState[]; 
   const away = awayBoards.value;
   const isCutOff = connection.value.type === "lost";
   if (pods.length === 0) return <Nothing>No pods.</Nothing>;
+  const nameVersion = (pod: PodState) => namePodVersion(pod, workloads.value);
   const columns: readonly Column<PodState>[] = [
     { key: "name", words: "Pod", sortBy: ({ name }) => name },
     { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
+    { key: "image", words: "Version", sortBy: nameVersion },
     { key: "state", words: "Status", sortBy: ({ status }) => status },
     { key: "ready", words: "Ready" },
     { key: "restarts", words: "Restarts", sortBy: ({ restarts }) => restarts, isLargestFirst: true },
@@ -100,6 +104,7 @@ export function PodTable({ pods, label }: { readonly pods: readonly PodState[]; 
           key={pod.key}
           pod={pod}
           index={index}
+          version={nameVersion(pod)}
           usage={usage.get(pod.key)}
           isLastKnown={isCutOff || (pod.node !== undefined && away.has(pod.node))}
         />
@@ -111,11 +116,12 @@ export function PodTable({ pods, label }: { readonly pods: readonly PodState[]; 
 interface PodRowProps {
   readonly pod: PodState;
   readonly index: number;
+  readonly version: string;
   readonly usage: PodUsage | undefined;
   readonly isLastKnown: boolean;
 }
 
-const PodRow = memo(({ pod, index, usage, isLastKnown }: PodRowProps) => {
+const PodRow = memo(({ pod, index, version, usage, isLastKnown }: PodRowProps) => {
   const { namespace, name, ready, containers, restarts, node, created } = pod;
   return (
     // Adds 2, because ARIA counts rows from 1 and the heading is the first row.
@@ -126,6 +132,9 @@ const PodRow = memo(({ pod, index, usage, isLastKnown }: PodRowProps) => {
         </a>
       </td>
       <td class="cell-namespace">{namespace}</td>
+      <td class="cell-image" title={version}>
+        <span>{version}</span>
+      </td>
       <td class="cell-state">
         <PodBadge pod={pod} isLastKnown={isLastKnown} />
       </td>

@@ -1,4 +1,5 @@
 /** The images of a workload's containers, and the form that changes one. */
+
 import { useSignal } from "@preact/signals";
 import { isImageName } from "../../api/rules/images/image-name.ts";
 import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
@@ -18,6 +19,7 @@ import { ChangeForm } from "../parts/form/change-form.tsx";
 import { TextField } from "../parts/form/fields.tsx";
 import { OpenedForm } from "../parts/form/opened-form.tsx";
 import { type Draft, useDraft } from "../parts/form/use-draft.ts";
+import { RunningVersions } from "../parts/running-versions.tsx";
 import { useAnswer } from "../parts/use-answer.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
 
@@ -67,6 +69,7 @@ export function WorkloadImages({ workload }: { readonly workload: WorkloadState 
           </div>
         </div>
       ))}
+      <RunningVersions workloads={[workload]} />
       {object !== undefined && edited !== "" && (
         <ImageForm key={edited} workload={workload} object={object} draft={draft} onChanged={finish} />
       )}

@@ -7,7 +7,7 @@ import { attentionSchema } from "./news.ts";
 import { diskWritesSchema } from "./node-telemetry.ts";
 import { siteOverviewSchema } from "./site-overview.ts";
 import { type Verdict, verdictSchema } from "./verdict.ts";
-import { applicationGroupSchema, claimCopySchema } from "./workload-telemetry.ts";
+import { applicationGroupSchema, claimCopySchema, runningVersionSchema } from "./workload-telemetry.ts";
 
 /** GET: administrators and voters get everything; any other board gets only the applications with pods on it. */
 export const overviewPath = "/bramble/v1/overview";
@@ -60,6 +60,11 @@ export const overviewSchema = z.object({
       ready: z.int(),
       desired: z.int(),
       addresses: z.array(z.string()),
+      /** Voters before release 0.9.0 omit these three fields. */
+      images: z.array(z.string()).optional(),
+      versions: z.array(runningVersionSchema).optional(),
+      /** The offline boards that have pods of it. */
+      offlineBoards: z.array(z.string()).optional(),
     }),
   ),
   attention: z.array(attentionSchema.extend({ id: z.string() })),

@@ -10,6 +10,22 @@ export const downloadSchema = z.object({
   problem: z.string().max(1_024).optional().meta({ description: "Why no bytes arrive at the moment." }),
 });
 
+const podVersionSchema = z.object({
+  hash: z.string().meta({ description: "The hash of the pod template, as in the pod's labels." }),
+  images: z.array(z.string()).meta({ description: "The image of each container." }),
+  builds: z.array(z.string()).meta({ description: "The digest of each of these images; empty if it is unknown." }),
+});
+export type PodVersion = z.infer<typeof podVersionSchema>;
+
+export const runningVersionSchema = z.object({
+  name: z.string().meta({ description: "Such as `kiosk:2`, with a note if only its build or its settings differ." }),
+  ...podVersionSchema.shape,
+  current: z.boolean().meta({ description: "Whether it is the version that the workload asks for." }),
+  boards: z.int().nonnegative().meta({ description: "The number of boards that run it." }),
+  offline: z.int().nonnegative().meta({ description: "How many of them are offline, and ran it when last seen." }),
+});
+export type RunningVersion = z.infer<typeof runningVersionSchema>;
+
 export const podTelemetrySchema = z.object({
   uid: z.string(),
   phase: z.enum(["Pending", "Running", "Succeeded", "Failed", "Unknown"]),
@@ -20,6 +36,10 @@ export const podTelemetrySchema = z.object({
   node: z.string().optional(),
   address: z.string().optional(),
   containers: z.array(z.object({ name: z.string(), image: z.string() })),
+  otherImages: z.array(z.string()).optional().meta({ description: "Those of its init containers and volumes." }),
+  version: podVersionSchema
+    .optional()
+    .meta({ description: "What it runs; absent before a container has started, and after the pod has ended." }),
   ready: z
     .int()
     .nonnegative()
@@ -115,7 +135,10 @@ export const workloadTelemetrySchema = z.object({
   available: z.int().nonnegative(),
   complete: z.boolean().meta({ description: "Whether every reachable board runs the newest revision." }),
   reason: z.string().optional().meta({ description: "Why the rollout makes no progress, in a sentence." }),
-  images: z.array(z.string()),
+  images: z.array(z.string()).meta({ description: "The images that it asks for." }),
+  versions: z.array(runningVersionSchema).optional().meta({
+    description: "What the boards run, with the current version last. Absent for Jobs and CronJobs.",
+  }),
   addresses: z.array(z.string()).optional().meta({
     description: "Where it answers outside the fleet, such as `http://192.168.1.240` or `tcp://192.168.1.11:31883`.",
   }),
@@ -142,7 +165,7 @@ export const workloadTelemetrySchema = z.object({
 export type WorkloadTelemetry = z.infer<typeof workloadTelemetrySchema>;
 
 /** The fields that are derived from the workload object alone. */
-export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses">;
+export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses" | "versions">;
 
 export const claimCopySchema = z.object({
   node: z.string().meta({ description: "The board that keeps the copy." }),

@@ -1,8 +1,10 @@
 import { type Pod, podStatusText, readyCount, restartCount } from "../../api/kinds/pod.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { imageUsesOf } from "../../api/rules/images/pod-images.ts";
 import { describeLastExit, firstLine, publicStateMessage } from "../../api/rules/pod-output.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
 import type { PodDownload } from "../../protocol/telemetry/carriers.ts";
+import { findPodVersion } from "../../protocol/telemetry/running-versions.ts";
 import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
 /** Builds a pod's payload. `downloads` are the image downloads on the pod's board. */
@@ -11,6 +13,9 @@ export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): 
   const message = findErrorMessage(pod);
   const owner = podOwner(pod);
   const download = findDownload(pod, downloads);
+  const version = findPodVersion(pod);
+  const otherImages = new Set(imageUsesOf(pod).map(({ image }) => image));
+  for (const { image = "" } of spec.containers) otherImages.delete(image);
   return {
     uid: metadata.uid ?? "",
     phase: status.phase ?? "Unknown",
@@ -19,6 +24,8 @@ export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): 
     ...(spec.nodeName !== undefined && { node: spec.nodeName }),
     ...(status.podIP !== undefined && { address: status.podIP }),
     containers: spec.containers.map(({ name, image = "" }) => ({ name, image })),
+    ...(otherImages.size > 0 && { otherImages: [...otherImages] }),
+    ...(version !== undefined && { version }),
     ready: readyCount(pod),
     restarts: restartCount(pod),
     ...(download !== undefined && { download }),

@@ -1,7 +1,7 @@
 /** The data of the pages about images, their updates, and alerts. */
 import type { Page } from "playwright-core";
 import { loadedImageName } from "../../../src/api/rules/images/pod-images.ts";
-import { sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { samplePod, sampleWorkload } from "../../support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 const bramble = "/apis/bramble.io/v1";
@@ -22,7 +22,15 @@ export async function fillImages(fixture: FixtureFleet): Promise<void> {
   await load("docker.io/library/greenhouse:2.1", makeDigest("5f0c2a91"), ["pi-1", "pi-2", "pi-3", "pi-4", "pi-5"]);
   await load("registry.example/farm/weather-station:1", makeDigest("d7e4"), ["pi-6"], "pi-6 is offline");
   const place = { about: "workload", namespace: "farm", resource: "daemonsets", name: "greenhouse" } as const;
-  fixture.say(place, sampleWorkload({ images: ["greenhouse:2.1"] }));
+  // The workload asks for a newer image, which its board does not run yet.
+  fixture.say(place, sampleWorkload({ images: ["greenhouse:2.2"] }));
+  fixture.say(
+    { about: "pod", namespace: "farm", name: "greenhouse-x4k2p" },
+    samplePod({
+      containers: [{ name: "main", image: "greenhouse:2.1" }],
+      owner: { resource: "daemonsets", name: "greenhouse" },
+    }),
+  );
 }
 
 const nodeImages = [{ names: ["nginx:1.26.1", `nginx@${makeDigest("9b1c")}`], sizeBytes: 19e7 }];

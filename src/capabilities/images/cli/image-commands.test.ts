@@ -1,22 +1,24 @@
 import { expect, it } from "vitest";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { makePod } from "../../../../test/support/client/objects.ts";
 import type { ApiTransport } from "../../../api/exchange.ts";
 
+const copied = { type: "Copied", status: "False", reason: "Copying", lastTransitionTime: "2026-01-01T00:00:00Z" };
+const image = {
+  apiVersion: "bramble.io/v1",
+  kind: "LoadedImage",
+  metadata: { name: "shop" },
+  spec: {
+    image: "docker.io/library/shop:1",
+    digest: `sha256:${"a".repeat(64)}`,
+    size: 1,
+    platforms: [],
+    receivedBy: "b1",
+  },
+  status: { conditions: [{ ...copied, message: "1 of 2:\n\u001bb2 is full" }] },
+};
+
 it("lists the message about an image's copies without its control characters", async () => {
-  const copied = { type: "Copied", status: "False", reason: "Copying", lastTransitionTime: "2026-01-01T00:00:00Z" };
-  const image = {
-    apiVersion: "bramble.io/v1",
-    kind: "LoadedImage",
-    metadata: { name: "shop" },
-    spec: {
-      image: "docker.io/library/shop:1",
-      digest: `sha256:${"a".repeat(64)}`,
-      size: 1,
-      platforms: [],
-      receivedBy: "b1",
-    },
-    status: { conditions: [{ ...copied, message: "1 of 2:\n\u001bb2 is full" }] },
-  };
   const api: ApiTransport = {
     request: async ({ path }) => ({
       status: 200,
@@ -26,4 +28,20 @@ it("lists the message about an image's copies without its control characters", a
   };
   const { out, err } = await brambleCommand("image list", { actions: { connect: async () => connectionTo(api) } });
   expect(out + err).toMatch(/^shop:1 .* 1 of 2: b2 is full$/m);
+});
+
+it("warns when it removes an image that a pod still runs", async () => {
+  const { spec, ...pod } = makePod("till", { spec: { nodeName: "b1" } });
+  const running = { ...pod, spec: { ...spec, containers: [{ name: "main", image: "shop:1" }] } };
+  const api: ApiTransport = {
+    request: async ({ path }) => ({
+      status: 200,
+      body: path.endsWith("/pods") ? { metadata: { resourceVersion: "1" }, items: [running] } : image,
+    }),
+    async *watch() {},
+  };
+  const actions = { connect: async () => connectionTo(api) };
+  const { out, err } = await brambleCommand("image remove shop:1", { actions });
+  expect(err).toContain("Warning: shop:1 is in use. It is used by default/till on 1 board.");
+  expect(out).toBe("shop:1 is removed\n");
 });

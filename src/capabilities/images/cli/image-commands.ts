@@ -2,9 +2,13 @@
 
 import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
-import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { fullImageName, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
+import { imageUsesOf, loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { LoginPlace } from "../../../api/rules/images/stored-login.ts";
+import { podOwner } from "../../../api/rules/pod-owner.ts";
+import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
@@ -15,7 +19,8 @@ import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { buildImageRows, type ImageRow } from "../contract/image-rows.ts";
-import { copiesMax, defaultCopies, loadedImageResource } from "../contract/loaded-image.ts";
+import { describeRemovalRisk, type ImageUser, listLoadedNames } from "../contract/image-use.ts";
+import { copiesMax, defaultCopies, type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 import type { ImageActions } from "./image-actions.ts";
 import { type LoadFlags, loadImage } from "./load-images.ts";
 import { storeLogin } from "./store-login.ts";
@@ -62,12 +67,18 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     });
   command("remove", "remove loaded images from the fleet; pods that use them keep running")
     .argument("<image...>")
-    .action(async (names: string[], flags: AdministratorFiles) => {
+    .option("-y, --yes", "do not ask in a terminal whether to remove an image that is in use")
+    .action(async (names: string[], flags: AdministratorFiles & { readonly yes?: boolean }) => {
       const client = await connectClient(flags);
       for (const name of names) {
         const found = await client.find(loadedImageResource, { name: loadedImageName(name) });
         if (found === undefined)
           throw new UsageError(`${toOneLine(name, 300)} is not loaded: see \`bramble image list\``);
+        const risk = describeRemovalRisk(await listUsers(client, found));
+        if (risk !== undefined) io.err(`Warning: ${shortImageName(found.spec.image)} is in use. ${risk}\n`);
+        const isAsked = risk !== undefined && io.terminalColumns !== undefined && !flags.yes;
+        if (isAsked && (await io.ask?.("Remove it anyway?")) !== true)
+          throw new UsageError(`${shortImageName(found.spec.image)} was not removed: add --yes to remove it anyway`);
         await client.remove(loadedImageResource, found);
         io.out(`${shortImageName(found.spec.image)} is removed\n`);
       }
@@ -86,6 +97,18 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
       const { namespace = fleet.namespace, serviceAccount = "default" } = flags;
       await storeLogin(new ApiClient(fleet.api), login, { namespace, serviceAccount }, io);
     });
+}
+
+/** The pods that use the image, also those on offline boards. Empty for a user who may not list pods. */
+async function listUsers(client: ApiClient, loaded: LoadedImage): Promise<readonly ImageUser[]> {
+  const names = listLoadedNames(loaded);
+  const pods = await client.list(podResource).catch(ignoreStatus(httpStatus.forbidden));
+  return (pods?.items ?? [])
+    .filter((pod) => !isPodFinished(pod) && imageUsesOf(pod).some(({ image }) => names.includes(fullImageName(image))))
+    .map((pod) => ({
+      name: `${pod.metadata.namespace}/${(podOwner(pod) ?? pod.metadata).name}`,
+      board: pod.spec.nodeName,
+    }));
 }
 
 function parseCopies(text: string): number {

@@ -5,13 +5,13 @@ import { fullImageName, shortDigest } from "../../../api/rules/images/image-name
 import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
 import { Badge } from "../../../dashboard/parts/figures.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import { formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
-import { session, workloads } from "../../../dashboard/store.ts";
+import { pods, session, workloads } from "../../../dashboard/store.ts";
 import type { ImageRow } from "../contract/image-rows.ts";
-import { listDigestNames } from "../contract/loaded-digests.ts";
+import { describeRemovalRisk, listLoadedNames } from "../contract/image-use.ts";
 import type { LoadedImage } from "../contract/loaded-image.ts";
 import { copiedCondition } from "../contract/loaded-image-copies.ts";
+import { indexImageUsers, type LinkedUser } from "./index-image-users.ts";
 
 interface ImageTableProps {
   readonly label: string;
@@ -26,17 +26,12 @@ const namesMax = 4;
 
 export function ImageTable({ label, rows, images, onRemoved }: ImageTableProps) {
   const mayDeploy = useIsAllowed({ verb: "create", group: "apps", resource: "deployments" });
-  const uses = Array.from(workloads.value.values(), (workload) => ({
-    workload,
-    names: workload.images.map(fullImageName),
-  }));
+  const usersOf = indexImageUsers(workloads.value, pods.value.values());
   const showRow = (row: ImageRow) => {
     const fullName = fullImageName(row.image);
     const loaded = row.loaded && images.find(({ spec }) => spec.image === fullName);
-    const known = [fullName, fullImageName(`${row.image}@${row.digest}`), ...(loaded ? listDigestNames(loaded) : [])];
-    const users = uses
-      .filter(({ names }) => names.some((name) => known.includes(name)))
-      .map(({ workload }) => workload);
+    const known = [fullName, fullImageName(`${row.image}@${row.digest}`), ...(loaded ? listLoadedNames(loaded) : [])];
+    const users = [...new Set(known)].flatMap((name) => usersOf.get(name) ?? []);
     return (
       <tr key={`${row.image} ${row.digest}`}>
         <td class="cell-image-name">
@@ -117,17 +112,23 @@ function MissingCopies({ image }: { readonly image: LoadedImage }) {
   );
 }
 
-function Applications({ users }: { readonly users: readonly WorkloadState[] }) {
+function Applications({ users }: { readonly users: readonly LinkedUser[] }) {
   if (users.length === 0) return <span class="quiet">no application</span>;
-  const links = users.map(({ key, namespace, resource, name }) => (
-    <div key={key}>
-      <a href={hrefOf({ view: "workload", namespace, resource, name })}>{`${namespace}/${name}`}</a>
-    </div>
-  ));
-  if (users.length <= namesMax) return <>{links}</>;
+  const links = Array.from(
+    Map.groupBy(users, ({ href }) => href),
+    ([href, some]) => {
+      const { size } = new Set(some.flatMap(({ board }) => board ?? []));
+      return (
+        <div key={href}>
+          <a href={href}>{some[0]?.name}</a> {size > 0 && <span class="quiet">on {formatCount(size, "board")}</span>}
+        </div>
+      );
+    },
+  );
+  if (links.length <= namesMax) return <>{links}</>;
   return (
     <details>
-      <summary>{formatCount(users.length, "application")}</summary>
+      <summary>{formatCount(links.length, "application")}</summary>
       {links}
     </details>
   );
@@ -136,7 +137,7 @@ function Applications({ users }: { readonly users: readonly WorkloadState[] }) {
 interface RemoveButtonProps {
   readonly image: LoadedImage;
   readonly shown: string;
-  readonly users: readonly WorkloadState[];
+  readonly users: readonly LinkedUser[];
   readonly onRemoved: () => void;
 }
 
@@ -150,7 +151,7 @@ function RemoveButton({ image: { metadata }, shown, users, onRemoved }: RemoveBu
     });
     onRemoved();
   };
-  const risk = `It is used by ${users.map(({ name }) => name).join(", ")}. Running pods go on, but new ones may fail to start. `;
+  const risk = describeRemovalRisk(users);
   return (
     <ActionButton
       label="Remove"
@@ -158,7 +159,8 @@ function RemoveButton({ image: { metadata }, shown, users, onRemoved }: RemoveBu
       action={{ verb: "delete", group: "bramble.io", resource: "loadedimages" }}
       confirm={{
         title: `Remove ${shown}?`,
-        text: `${users.length === 0 ? "" : risk}To get it back, you must load it again.`,
+        text: "To get it back, you must load it again. No backup has images.",
+        warnings: risk === undefined ? [] : [risk],
       }}
       run={remove}
       done={`${shown} is removed.`}

@@ -7,6 +7,8 @@ import { formatAge } from "../../../../api/printing.ts";
 import { parsePlainList } from "../../../../api/requests/plain-objects.ts";
 import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
 import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
+import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
+import { readOverview } from "../../../../cli/objects/get-applications.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
 import { textTable } from "../../../../cli/output.ts";
@@ -90,9 +92,11 @@ export async function printContainers(
   const services = await ignoreForbidden(
     listKind(session, "Service", project.namespace, `${projectLabel}=${project.key}`),
   );
+  const offline = pods.length === 0 ? new Set<string>() : await listOfflineBoards(session, project.namespace);
   const state = flags.status ?? flags.filter;
   const rows = workloads
     .flatMap((workload) => describeContainers(workload, pods, services ?? [], io.nowMs()))
+    .map((row) => (offline.has(row.Board) && row.State !== "exited" ? { ...row, ...describeUnknown(row) } : row))
     .filter(({ Service }) => isChosen(Service, flags.names))
     .filter(({ State }) => (state === undefined ? flags.all || State !== "exited" : State === state));
   const columns = ["Name", "Image", "Service", "Status", "Board", "Ports"] as const;
@@ -109,6 +113,19 @@ export async function printContainers(
         ...rows.map((row) => columns.map((column) => row[column])),
       ]),
     );
+}
+
+/** The boards of the namespace's pods that are offline. Empty if the voter does not tell this user. */
+async function listOfflineBoards(session: ObjectSession, namespace: string): Promise<ReadonlySet<string>> {
+  const overview = await readOverview(session, namespace).catch(
+    ignoreStatus(httpStatus.forbidden, httpStatus.notFound),
+  );
+  return new Set(overview?.applications.flatMap(({ offlineBoards = [] }) => offlineBoards));
+}
+
+/** Leaves out how long the container has been up, because nobody has seen it since. */
+function describeUnknown({ State }: { readonly State: string }) {
+  return { State: "unknown", Status: `Board offline (last known: ${State})` };
 }
 
 async function notePlainValues(session: ObjectSession, { name, namespace, objects }: LiveProject): Promise<void> {

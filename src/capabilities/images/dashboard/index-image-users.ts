@@ -1,0 +1,32 @@
+import { fullImageName } from "../../../api/rules/images/image-name.ts";
+import { hrefOf } from "../../../dashboard/routes.ts";
+import type { PodState, WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import type { ImageUser } from "../contract/image-use.ts";
+
+export interface LinkedUser extends ImageUser {
+  readonly href: string;
+}
+
+/** Finds, by the full name of each image, the workloads that ask for it and the pods that have it. */
+export function indexImageUsers(
+  workloads: ReadonlyMap<string, WorkloadState>,
+  pods: Iterable<PodState>,
+): ReadonlyMap<string, readonly LinkedUser[]> {
+  const linkWorkload = ({ namespace, resource, name }: WorkloadState) => ({
+    name: `${namespace}/${name}`,
+    href: hrefOf({ view: "workload", namespace, resource, name }),
+  });
+  const uses: (LinkedUser & { readonly image: string })[] = [];
+  for (const workload of workloads.values())
+    for (const image of workload.images) uses.push({ ...linkWorkload(workload), image });
+  for (const { key, namespace, name, phase, node, owner, containers, otherImages = [] } of pods) {
+    if (phase === "Succeeded" || phase === "Failed") continue;
+    const workload = owner && workloads.get(`${namespace}/${owner.resource}/${owner.name}`);
+    const link = workload
+      ? linkWorkload(workload)
+      : { name: key, href: hrefOf({ view: "pod", namespace, name, tab: "log" }) };
+    for (const image of [...containers.map((each) => each.image), ...otherImages])
+      uses.push({ ...link, board: node, image });
+  }
+  return Map.groupBy(uses, ({ image }) => fullImageName(image));
+}
