@@ -30,6 +30,7 @@ import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
 import { type ClaimLookup, resolvePodClaims } from "./claims.ts";
 import { hostPathVolumeFilters } from "./filters/host-path-volumes.ts";
+import { HeldRooms, heldRoomsKey } from "./held-rooms.ts";
 import { Nominations } from "./nominations.ts";
 import {
   changesSpreadCounts,
@@ -42,10 +43,13 @@ import {
 import { planPlacement } from "./plan.ts";
 import { planPreemption, priorityOf } from "./preemption.ts";
 import type { SchedulerExtension } from "./scheduler-plugin.ts";
+import { pinnedBoard } from "./succession.ts";
 
 const schedulerName = "default-scheduler";
 /** The maximum number of concurrent bindings: enough for the Raft log to batch many into one disk write. */
 const bindingsMax = 32;
+/** A new leader does not know the rooms of pods that are gone, so successors get this much time before waiting pods. */
+const successorsFirstMs = 10_000;
 const defaultClassAnnotation = "storageclass.kubernetes.io/is-default-class";
 
 const byBoard = (pod: Pod): readonly string[] =>
@@ -93,6 +97,10 @@ export function schedulerController(
   const recorder = new EventRecorder(context, schedulerName);
   const assumed = new AssumedPods();
   const nominations = new Nominations();
+  const allWaitingPodKeys = () => waitingPods("for anything");
+  const rooms = new HeldRooms(context, { assumed, podsByBoard });
+  /** When the pods that an earlier leader could not place are tried again, by uid and in monotonic time. */
+  const inheritedUntilMs = new Map<string | undefined, number>();
 
   const lookup: ClaimLookup = {
     claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
@@ -121,8 +129,14 @@ export function schedulerController(
   const namespaceLabels = (name: string) => namespaces.cache.get(name)?.metadata.labels;
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    if (key === heldRoomsKey)
+      return rooms.sweep(() => {
+        for (const waiting of allWaitingPodKeys()) controller.enqueue(waiting);
+      });
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
+    const delayMs = (inheritedUntilMs.get(pod.metadata.uid) ?? 0) - clock.monotonicMs();
+    if (delayMs > 0 && rooms.boardOf(pod) === undefined) return { kind: "after", delayMs };
     const preparing = plugins.flatMap((plugin) => plugin.prepare?.(pod, signal) ?? []);
     if (preparing.length > 0) await Promise.allSettled(preparing);
     return schedulePod(key, signal);
@@ -133,9 +147,11 @@ export function schedulerController(
     // A pod that has just been bound may still be pending in the cache.
     if (pod === undefined || !isPending(pod) || assumed.has(pod)) return done;
     const [waits] = plugins.flatMap((plugin) => plugin.whyWaits?.(pod) ?? []);
-    if (waits !== undefined) return reportUnschedulable(pod, waits, signal);
+    // In the status, the reservation outlasts this leader.
+    const reserved = nominations.nodeOf(pod) ?? rooms.boardOf(pod);
+    if (waits !== undefined) return reportUnschedulable(pod, waits, signal, reserved);
     const claimed = resolvePodClaims(pod, lookup);
-    if (claimed.kind === "wait") return reportUnschedulable(pod, claimed.message, signal);
+    if (claimed.kind === "wait") return reportUnschedulable(pod, claimed.message, signal, reserved);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
     const filters = [
       ...plugins.flatMap((plugin) => plugin.filterFor?.(pod) ?? []),
@@ -153,8 +169,10 @@ export function schedulerController(
     const fleet = listCandidateBoards(pod);
     const decision = planPlacement(placement, fleet);
     if (decision.kind === "unschedulable") {
+      rooms.noteNoFit(pod);
+      const held = explainHeldRoom(placement, fleet);
       const promised = await preempt(placement, fleet, signal);
-      const advice = plugins.flatMap((plugin) => plugin.advice?.(pod, fleet) ?? []);
+      const advice = held ?? plugins.flatMap((plugin) => plugin.advice?.(pod, fleet) ?? []);
       return reportUnschedulable(pod, [decision.message, ...advice].join(" "), signal, promised);
     }
     nominations.forget(pod);
@@ -169,6 +187,17 @@ export function schedulerController(
     }
     recordScheduled(pod, decision.nodeName);
     return done;
+  }
+
+  /** Returns the advice for a pod that would fit if no room were held for a successor. */
+  function explainHeldRoom(placement: Placement, fleet: readonly Candidate[]): readonly string[] | undefined {
+    if (rooms.isEmpty) return undefined;
+    const withoutRooms = fleet.map(({ node, pods }) => ({
+      node,
+      pods: pods.filter((other) => !rooms.holdsFor(other)),
+    }));
+    if (planPlacement(placement, withoutRooms).kind !== "bind") return undefined;
+    return ["A pod that has ended has left enough room, but that is reserved for its successor."];
   }
 
   function recordScheduled(pod: Pod, nodeName: string): void {
@@ -256,7 +285,7 @@ export function schedulerController(
   function buildCandidate(node: Candidate["node"], pod: Pod): Candidate {
     const { name } = node.metadata;
     const pods = assumed.withAssumedPods(name, podsByBoard.get(name));
-    const promised = nominations.podsAheadOf(pod, name);
+    const promised = [...nominations.podsAheadOf(pod, name), ...rooms.podsAheadOf(pod, { node, pods })];
     return { node, pods: promised.length === 0 ? pods : [...pods, ...promised] };
   }
 
@@ -292,11 +321,16 @@ export function schedulerController(
     const { type, key, object } = change;
     const keys: string[] = [];
     const isBound = object.spec.nodeName !== undefined;
-    if (isBound || type === "deleted") assumed.delete(object);
+    if (isBound || type === "deleted") {
+      assumed.delete(object);
+      inheritedUntilMs.delete(object.metadata.uid);
+    }
     const promised = object.status.nominatedNodeName;
     if (type !== "deleted" && isPending(object)) {
       // Restore a reservation that an earlier leader made.
       if (type === "added" && promised !== undefined) nominations.set(object, promised);
+      else if (type === "added" && findCondition(object.status.conditions, "PodScheduled")?.reason === "Unschedulable")
+        inheritedUntilMs.set(object.metadata.uid, clock.monotonicMs() + successorsFirstMs);
     } else if (nominations.forget(object) && !isBound) keys.push(...waitingPods("for anything"));
     if (isBound) {
       if (freesSpace(change)) keys.push(...waitingPods("for anything"));
@@ -307,11 +341,11 @@ export function schedulerController(
     if (isPending(object) && needsNewAttempt(change)) keys.push(key);
     return keys;
   };
-  const allWaitingPodKeys = () => waitingPods("for anything");
-  const controller = defineController(context, {
+  const controller: Controller = defineController(context, {
     name: "scheduler",
     concurrency: bindingsMax,
     watches: [
+      ...rooms.watches,
       watch(pods, podsToSchedule),
       watch(nodes, allWaitingPodKeys),
       watch(claims, allWaitingPodKeys),
@@ -352,16 +386,6 @@ export function isPending(pod: Pod): boolean {
 
 function isDefaultClass({ metadata }: StorageClass): boolean {
   return metadata.annotations?.[defaultClassAnnotation] === "true";
-}
-
-/** The board that every term of the pod's node affinity names. */
-function pinnedBoard(pod: Pod): string | undefined {
-  const terms = pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  const names = (terms ?? []).map(({ matchFields = [] }) => {
-    const field = matchFields.find(({ key, operator }) => key === "metadata.name" && operator === "In");
-    return field?.values?.length === 1 ? field.values[0] : undefined;
-  });
-  return names.length > 0 && names.every((name) => name === names[0]) ? names[0] : undefined;
 }
 
 /** Indexes bound pods by the `<namespace>/<claim>` of each claim that they use. */
