@@ -12,7 +12,7 @@ export const subjects: readonly Subject[] = [
   {
     heading: "Rollouts and values",
     guides: "[safe rollouts](guides/safe-rollouts.md) and [values for each board](guides/values-for-each-board.md)",
-    names: `auto-rollback rollout-policy rollout-paused restart-on-change variant-of nodes
+    names: `auto-rollback rollout-policy rollout-paused pinned-boards restart-on-change variant-of nodes
       may-stop-command may-stop-http may-stop-container may-stop-limit`,
   },
   {

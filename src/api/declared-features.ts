@@ -46,6 +46,7 @@ export const firstReleases = {
   SourceVariables: "0.8.0",
   VolumeFiles: "0.8.0",
   PolicyPace: "0.9.0",
+  BoardPins: "0.9.0",
   QuietTunnels: "0.9.0",
   StopQuestions: "0.9.0",
   ClaimOperations: "0.9.0",

@@ -12,6 +12,7 @@ import {
   noSideWrites,
   type ObjectAdmissionRequest,
   type SideWrites,
+  type Submitted,
 } from "./admission.ts";
 import { chargeQuotas } from "./resource-quota.ts";
 import { allocateToService } from "./service-allocation.ts";
@@ -117,6 +118,16 @@ export async function admitDeletion(context: AdmissionContext, request: Admissio
   const writes = await runValidatingSteps(context, request);
   await context.webhooks.callAllWebhooks(request);
   return writes;
+}
+
+/**
+ * Runs the validating steps, policies and webhooks as a dry run, as if the request had submitted `object`. This is for a
+ * request that brings another form of its object into effect. Throws `ApiError`.
+ */
+export async function validateInstead(context: AdmissionContext, request: Submitted, object: ApiObject): Promise<void> {
+  const supposed = { ...request, object, dryRun: true };
+  await runValidatingSteps(context, supposed);
+  if (!context.webhooks.areNone) await context.webhooks.validate(supposed);
 }
 
 async function runValidatingSteps(

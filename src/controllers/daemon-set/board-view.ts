@@ -49,13 +49,17 @@ export interface Target {
   /** The DaemonSet with that version's template. */
   readonly set: DaemonSet;
   readonly isCurrent: boolean;
+  /** Whether a person has chosen this version for the board, which then takes no part in rollouts. */
+  readonly isPinned: boolean;
 }
 
 type TargetOf = (node: Node, pods: readonly Pod[]) => Target;
 
 /** The rules with which a staged rollout limits the replacement of a DaemonSet's pods. */
 export interface DaemonSetRules {
-  /** The version that the board should run. `live` are the board's pods that have not ended. */
+  /** The version to which the board is pinned. Its revision may be gone only while the board has a pod of it. */
+  pinnedVersionOf?(node: Node): string | undefined;
+  /** The version that a board without a pin should run. `live` are the board's pods that have not ended. */
   versionFor(node: Node, live: readonly Pod[]): string;
   /** How many boards switch at once, instead of the DaemonSet's default. */
   readonly maxUnavailable?: IntOrString | undefined;
@@ -140,15 +144,36 @@ export function createTargetSelector(
   gate: DaemonSetRules | undefined,
   templateOf: (version: string) => PodTemplateSpec | undefined = () => undefined,
 ): TargetOf {
-  const current = { hash, set, isCurrent: true };
+  const current = { hash, set, isCurrent: true, isPinned: false };
   if (gate === undefined) return () => current;
   const known = new Map<string, Target>([[hash, current]]);
-  return (node, pods) => {
-    const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
-    const version = gate.versionFor(node, live);
+  const pinned = new Map<string, Target>();
+  const findTarget = (version: string): Target | undefined => {
     const template = known.has(version) ? undefined : templateOf(version);
     if (template !== undefined)
-      known.set(version, { hash: version, set: { ...set, spec: { ...set.spec, template } }, isCurrent: false });
-    return known.get(version) ?? current;
+      known.set(version, {
+        ...current,
+        hash: version,
+        set: { ...set, spec: { ...set.spec, template } },
+        isCurrent: false,
+      });
+    return known.get(version);
+  };
+  const findPinned = (version: string): Target => {
+    const isCurrent = version === hash;
+    const target = pinned.get(version) ?? {
+      hash: version,
+      set: findTarget(version)?.set ?? set,
+      isCurrent,
+      isPinned: true,
+    };
+    pinned.set(version, target);
+    return target;
+  };
+  return (node, pods) => {
+    const pin = gate.pinnedVersionOf?.(node);
+    if (pin !== undefined) return findPinned(pin);
+    const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
+    return findTarget(gate.versionFor(node, live)) ?? current;
   };
 }

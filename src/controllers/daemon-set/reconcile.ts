@@ -87,7 +87,7 @@ export function daemonSetController(
       templateOf: (version) => revisions.find(set, version)?.template,
     });
     // The gate has let the boards fetch the images already, all at once.
-    const waits = await gates?.successors.findRefusals(set, listReplacements(wanted), signal);
+    const waits = await gates?.successors.findRefusals(set, listReplacements(wanted, gate), signal);
     const wait = reportSuccessorWait(set, waits, lasting);
     const plan: DaemonSetPlan = {
       ...wanted,
@@ -179,11 +179,15 @@ export function daemonSetController(
   });
 }
 
-function listReplacements({ boards, replaced }: DaemonSetPlan): readonly Replacement[] {
+function listReplacements(
+  { boards, replaced }: DaemonSetPlan,
+  gate: DaemonSetGate | undefined,
+): readonly Replacement[] {
   return replaced.flatMap((old) => {
     const board = boards.find(({ name }) => name === old.spec.nodeName);
     if (board === undefined) return [];
     const { set, hash } = board.target;
-    return { old, next: podForBoard(set, board.name, hash, old.metadata.name), version: hash };
+    const next = podForBoard(set, board.name, hash, old.metadata.name);
+    return { old, next: gate?.completePod(next) ?? next, version: hash };
   });
 }

@@ -51,6 +51,7 @@ function computeConditions(
   );
 }
 
+/** A pinned board counts once it runs its own version, so that a rollout ends without it. */
 function isUpdated({ updated, target }: BoardView): boolean {
-  return updated !== undefined && target.isCurrent;
+  return updated !== undefined && (target.isCurrent || target.isPinned);
 }

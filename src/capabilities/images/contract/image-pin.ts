@@ -28,6 +28,7 @@ const imagePinSchema = define(
         size: int64Value,
         architectures: textList,
         podUID: text,
+        heldBy: textList,
       },
       {
         image: "The full name, such as `docker.io/library/nginx:1`.",
@@ -36,6 +37,7 @@ const imagePinSchema = define(
         size: "The size of that manifest or index, in bytes.",
         architectures: "The architectures for which there is a build; absent if they are unknown.",
         podUID: "The first pod that needed the image; absent while boards only fetch it ahead of a rollout.",
+        heldBy: "The uids of the DaemonSets that have a board pinned to this build. It then stays, also without a pod.",
       },
     ),
   },

@@ -25,6 +25,13 @@ export function isPrefetchPin({ spec }: ImagePin): boolean {
   return spec.podUID === undefined;
 }
 
+export const indexByHolder = ({ spec }: ImagePin): readonly string[] => spec.heldBy ?? [];
+
+export function withoutHolders({ heldBy = [], ...spec }: ImagePin["spec"], uids: readonly string[]): ImagePin["spec"] {
+  const others = heldBy.filter((uid) => !uids.includes(uid));
+  return others.length === 0 ? spec : { ...spec, heldBy: others };
+}
+
 /** One of `pods` that has started with the pin's build. */
 export function findPodStartedWithPin({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
   return pods.find((pod) => isPodActive(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
@@ -34,9 +41,11 @@ export function findPodStartedWithPin({ metadata }: ImagePin, pods: readonly Pod
  * A pin is valid while one of its `pods` runs the build, or is the pod for which the pin was made. So deleting all pods
  * of a rollout picks up the newest build, and replacing only some does not. A namespace-wide pin is also valid while a
  * board has the build. The pin of a prefetched build is valid from the announcement until the next pod has started.
+ * A held pin is always valid.
  */
 export function isPinValid(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
   const { metadata, spec } = pin;
+  if (indexByHolder(pin).length > 0) return true;
   if (pods.filter(isPodActive).some((pod) => isPrefetchPin(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
     return true;
   if (

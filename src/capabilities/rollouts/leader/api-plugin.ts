@@ -19,11 +19,14 @@ import {
   valuesWarnings,
 } from "../contract/annotations.ts";
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
+import { pinnedBoards, unreadablePinsWarnings } from "../contract/pins/board-pins.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { trialAnnotation } from "../contract/trial.ts";
+import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
 import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
 import { stopQuestionFeature, stopQuestionRules } from "./busy/question-rules.ts";
+import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
 import { recordTemplateAuthor } from "./record-author.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
@@ -35,13 +38,18 @@ export const rolloutsApiPlugin: ApiPlugin = {
     ...[daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
       resource,
       warnings: invalidBooleanWarnings,
-      readWarnings: (workload: ApiObject) => [...rollbackWarnings(workload), ...valuesWarnings(workload)],
+      readWarnings: (workload: ApiObject) => [
+        ...rollbackWarnings(workload),
+        ...valuesWarnings(workload),
+        ...unreadablePinsWarnings(workload),
+      ],
     })),
     ...stopQuestionRules,
   ],
   admission: {
-    afterDefaults: [keepStampOnReplace, recordTemplateAuthor, validateVariantMetadata, addPodStamp],
+    afterDefaults: [keepStampOnReplace, completePins, recordTemplateAuthor, validateVariantMetadata, addPodStamp],
     authorize: [authorizeVariantWrite, protectCopies],
+    validate: [checkPinnedTemplates],
   },
   fleetReports: [
     buildsAnnotation,
@@ -50,6 +58,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     failureAnnotation,
     fateAnnotation,
     nextVersionAnnotation,
+    pinStampAnnotation,
     restartingAnnotation,
     stopRequestAnnotation,
     trialAnnotation,
@@ -70,6 +79,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
       isUsedBy: (object) => isOfKind(rolloutPolicyResource, object) && object.spec.maxUnavailable !== undefined,
     },
     stopQuestionFeature,
+    { name: "pins", needs: "BoardPins", isUsedBy: (object) => pinnedBoards.read(object).state !== "absent" },
     { name: "variants", needs: "Variants", isUsedBy: (object) => variantBaseName(object) !== undefined },
     {
       name: "restarts on a change of values",

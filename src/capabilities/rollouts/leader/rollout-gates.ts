@@ -11,6 +11,7 @@ import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import { changedValuesAnnotation } from "../../../api/rules/changed-values.ts";
+import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
 import { podOwner } from "../../../api/rules/pod-owner.ts";
 import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
@@ -41,6 +42,7 @@ import {
   withTrialAnnotation,
 } from "./daemon-set/fetch-first.ts";
 import { buildNoticePod, buildNoticePodStatus, planNotice } from "./daemon-set/notice.ts";
+import type { PinKeeper } from "./pins/pin-keeper.ts";
 import { restrictToBoards } from "./stages/on-boards.ts";
 import type { RolloutLimits, TimedLimits } from "./stages/rollout-limits.ts";
 import type { RolloutReader } from "./stages/rollout-reader.ts";
@@ -49,6 +51,7 @@ export function createRolloutGates(
   context: ControllerContext,
   rollouts: RolloutReader,
   successors: SuccessorChecks,
+  keeper: PinKeeper,
 ): UpdateGates {
   const { informers } = context;
   const nodes = informers.for(nodeResource);
@@ -67,13 +70,15 @@ export function createRolloutGates(
     if (limits === "pending") return limits;
     const notices = owned.filter(isNoticePod);
     const keepsImages = createSameImagesCheck(builds);
+    const pins = keeper.pinsOf(set, owned);
     return {
-      ...daemonSetRules(current, limits, keepsImages),
-      versions: limits?.versions ?? new Set(),
+      ...daemonSetRules(current, limits, keepsImages, pins.inForce),
+      versions: new Set([...(limits?.versions ?? []), ...pins.versions]),
       recheckMs: () => limits && rollouts.hoursRecheckMs(limits),
       pods: owned.filter((pod) => !isNoticePod(pod)),
-      completePod: (pod) => withTrialAnnotation(pod, limits),
+      completePod: (pod) => withTrialAnnotation(pins.completePod(pod), limits, pins.inForce.has(boardOfPod(pod) ?? "")),
       async before(plan, writer, signal) {
+        await pins.keep(plan.boards, writer, signal);
         const accountName = set.spec.template.spec.serviceAccountName || "default";
         const account = accounts.cache.get(`${set.metadata.namespace}/${accountName}`);
         await writer.annotate(planAnnotations(plan, limits, account, keepsImages), signal);
@@ -87,10 +92,11 @@ export function createRolloutGates(
       async after(plan, writer, events, signal) {
         const notice = planNotice(plan.boards, notices);
         events.report(set, { type: "Warning", reason: "FailedFetch" }, notice?.message);
-        if (notice === undefined) return;
         // Creating the pod triggers another reconcile, which then writes the pod's status.
-        if (notice.pod === undefined) await writer.create(set, [notice], buildNoticePod, signal);
-        else await noticeWriter.write(notice.pod, buildNoticePodStatus(notice.pod, notice.message), undefined, signal);
+        if (notice?.pod !== undefined)
+          await noticeWriter.write(notice.pod, buildNoticePodStatus(notice.pod, notice.message), undefined, signal);
+        else if (notice !== undefined) await writer.create(set, [notice], buildNoticePod, signal);
+        pins.report(events);
       },
     };
   }
@@ -171,7 +177,7 @@ export function createRolloutGates(
     watches: (kind, workloads) => [
       ...rollouts.watchesFor(kind, workloads),
       ...(kind === "Deployment" ? [answers] : []),
-      ...(kind === "DaemonSet" ? [watchAccounts(workloads)] : []),
+      ...(kind === "DaemonSet" ? [watchAccounts(workloads), keeper.watch] : []),
     ],
   };
 }

@@ -2,6 +2,7 @@ import type { ControllerExtension, LeaderContext } from "../../../controllers/co
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import type { FindTheft } from "../contract/values/stamped-copies.ts";
+import { createPinKeeper } from "./pins/pin-keeper.ts";
 import { createRolloutGates } from "./rollout-gates.ts";
 import { rolloutControllers } from "./stages/reconcile.ts";
 import { createRestartDelays } from "./stages/restart-delays.ts";
@@ -24,7 +25,7 @@ export function rolloutsLeader(
       variantController(context),
       valuesRestartController(context, createRestartDelays(context, rollouts), successors),
     ],
-    hooks: { gates: createRolloutGates(context, rollouts, successors) },
+    hooks: { gates: createRolloutGates(context, rollouts, successors, createPinKeeper(context, rollouts, findTheft)) },
     scheduling: { scoreFor: (pod) => prepared.scoreFor(pod) },
   };
 }

@@ -1,12 +1,21 @@
 /** Deletes expired ImagePins. This is not urgent: a pod that needs such a pin replaces it anyway. */
 
+import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
 import { imagePinResource } from "../../contract/image-pin.ts";
-import { findPodStartedWithPin, isPinValid, isPrefetchPin, pinKeysOf } from "../../contract/image-pins.ts";
+import {
+  findPodStartedWithPin,
+  indexByHolder,
+  isPinValid,
+  isPrefetchPin,
+  pinKeysOf,
+  withoutHolders,
+} from "../../contract/image-pins.ts";
 
 /** How long a board may take to list a downloaded image build on its Node. */
 const settleMs = 30_000;
@@ -18,6 +27,8 @@ export function imagePinController(context: ControllerContext): Controller {
   const pins = informers.for(imagePinResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
+  const sets = informers.for(daemonSetResource);
+  const pinsByHolder = pins.cache.indexBy(indexByHolder);
   /** Prefetch pins that had no pod at the last check. That is normal for a moment while a pod is replaced. */
   const unused = new Set<string>();
 
@@ -25,6 +36,13 @@ export function imagePinController(context: ControllerContext): Controller {
     const pin = pins.cache.get(key);
     const wasUnused = unused.delete(key);
     if (pin === undefined) return done;
+    const gone = indexByHolder(pin).filter(
+      (holder) => !sets.cache.list().some(({ metadata }) => metadata.uid === holder),
+    );
+    if (gone.length > 0) {
+      await client.update(imagePinResource, { ...pin, spec: withoutHolders(pin.spec, gone) }, signal);
+      return done;
+    }
     const { namespace, uid, resourceVersion } = pin.metadata;
     const users = Array.from(pods.cache.values()).filter(
       (pod) => pod.metadata.namespace === namespace && pinKeysOf(pod).includes(key),
@@ -45,6 +63,9 @@ export function imagePinController(context: ControllerContext): Controller {
     name: "image-pin",
     watches: [
       watch(pins, undefined, settleMs),
+      watch(sets, ({ type, object }) =>
+        type === "deleted" ? pinsByHolder.get(object.metadata.uid ?? "").map(objectKey) : [],
+      ),
       watch(
         pods,
         ({ type, object }) =>

@@ -16,6 +16,8 @@ import { nodesAnnotation, type Values, type ValuesKind, variantOfLabel } from ".
 export const stampAnnotation = "bramble.io/values";
 /** Set by the fleet on a pod: the stamped copies that its board gets in place of its ConfigMaps and Secrets. */
 export const podStampAnnotation = "bramble.io/kept-values";
+/** Set by the fleet on the pod of a pinned board: the stamped copies that its pin keeps. */
+export const pinStampAnnotation = "bramble.io/pinned-values";
 /** On a stamped copy of a ConfigMap or Secret: the original, its board selector, and the copies of its variants. */
 const copiedFromAnnotation = "bramble.io/kept-from";
 /** On a RolloutState: the values of templates without `bramble.io/values`, and digests of the values last seen. */
@@ -67,6 +69,11 @@ interface Annotated {
 export function resolveStamp({ metadata }: Annotated, { first, stale, otherStale }: ValuesRecord): string {
   const stamp = metadata.annotations?.[stampAnnotation];
   return stamp === undefined || stamp === stale || otherStale?.includes(stamp) ? first : stamp;
+}
+
+/** Returns the stamp that a pod's board gets: that of its pin, or else that of its revision, if there is one. */
+export function resolvePodStamp(pod: Annotated, record: ValuesRecord | undefined): string | undefined {
+  return pod.metadata.annotations?.[pinStampAnnotation] ?? ((record && resolveStamp(pod, record)) || undefined);
 }
 
 export function formatValuesRef({ kind, name }: ValuesRef): string {

@@ -19,6 +19,7 @@ import { acceptsAnyArchitecture } from "../../../images/contract/architectures.t
 import type { ImagePin } from "../../../images/contract/image-pin.ts";
 import type { LoadedImage } from "../../../images/contract/loaded-image.ts";
 import { readNextVersionReadiness, supportsImagePrefetch } from "../../contract/next-version.ts";
+import type { BoardPins } from "../../contract/pins/board-pins.ts";
 import { trialAnnotation, trialOrder, wentBackReason } from "../../contract/trial.ts";
 import type { TimedLimits } from "../stages/rollout-limits.ts";
 
@@ -39,7 +40,8 @@ export type KeepsImages = (board: BoardView, old: Pod) => boolean;
 
 /** Whether the old pods of this outdated board may be replaced now. */
 function mayReplaceOldPods(board: BoardView, limits: TimedLimits | undefined, keepsImages: KeepsImages): boolean {
-  const mustWait = limits !== undefined && (limits.isHalted || limits.closedFor(board.node) !== undefined);
+  const isHalted = board.target.isPinned ? limits?.isPaused : limits?.isHalted;
+  const mustWait = limits !== undefined && (isHalted || limits.closedFor(board.node) !== undefined);
   if (mustWait && !arePodsAbandoned(board, limits)) return false;
   const pod = choosePodForAnnouncement(board, limits, keepsImages);
   return pod === undefined || readNextVersionReadiness(pod, board.target.hash)?.reason === "Ready";
@@ -50,8 +52,10 @@ export function daemonSetRules(
   current: string,
   limits: TimedLimits | undefined,
   keepsImages: KeepsImages,
+  pins: BoardPins = new Map(),
 ): DaemonSetRules {
   return {
+    pinnedVersionOf: ({ metadata }) => pins.get(metadata.name)?.version,
     versionFor(node, live) {
       if (limits === undefined) return current;
       const hasCurrent = live.some((pod) => versionOfPod(pod) === current);
@@ -61,8 +65,10 @@ export function daemonSetRules(
     },
     maxUnavailable: limits?.maxUnavailable,
     mayReplace: (board) => mayReplaceOldPods(board, limits, keepsImages),
-    keepsFinished: ({ name }, pod) =>
-      pod.status.reason === wentBackReason && limits?.awaitsVerdict(name, versionOfPod(pod)) === true,
+    keepsFinished: ({ name, target }, pod) =>
+      !target.isPinned &&
+      pod.status.reason === wentBackReason &&
+      limits?.awaitsVerdict(name, versionOfPod(pod)) === true,
   };
 }
 
@@ -97,7 +103,9 @@ function planBoardAnnotations(
         : stands
           ? present[nextVersionAnnotation]
           : undefined;
-    const trial = isTerminating(pod) ? present[trialAnnotation] : trialAnnotationValue(limits, versionOfPod(pod));
+    const trial = isTerminating(pod)
+      ? present[trialAnnotation]
+      : trialAnnotationValue(limits, pod, board.target.isPinned);
     if (present[nextVersionAnnotation] === next && present[trialAnnotation] === trial) return [];
     const changed = Object.entries({ [nextVersionAnnotation]: next, [trialAnnotation]: trial })
       .filter(([key, value]) => present[key] !== value)
@@ -108,15 +116,15 @@ function planBoardAnnotations(
 }
 
 /** Returns the new pod with the annotation that controls automatic rollback on its board. */
-export function withTrialAnnotation(pod: Pod, limits: TimedLimits | undefined): Pod {
-  const trial = trialAnnotationValue(limits, versionOfPod(pod));
+export function withTrialAnnotation(pod: Pod, limits: TimedLimits | undefined, isPinned = false): Pod {
+  const trial = trialAnnotationValue(limits, pod, isPinned);
   if (trial === undefined) return pod;
   const annotations = { ...pod.metadata.annotations, [trialAnnotation]: trial };
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-function trialAnnotationValue(limits: TimedLimits | undefined, version: string): string | undefined {
-  const trial = limits?.trialOf(version);
+function trialAnnotationValue(limits: TimedLimits | undefined, pod: Pod, isPinned: boolean): string | undefined {
+  const trial = limits?.trialOf(versionOfPod(pod), isPinned);
   return trial && trialOrder.text(trial);
 }
 
@@ -143,8 +151,9 @@ function choosePodForAnnouncement(
   return limits === undefined && working !== undefined && keepsImages(board, working) ? undefined : working;
 }
 
-function isReplacementStillPlanned({ name }: BoardView, pod: Pod, limits: TimedLimits): boolean {
-  return limits.targetOf(name, false) !== versionOfPod(pod) && !limits.isGivenUp(name, versionOfPod(pod));
+function isReplacementStillPlanned({ name, target }: BoardView, pod: Pod, limits: TimedLimits): boolean {
+  const next = target.isPinned ? target.hash : limits.targetOf(name, false);
+  return next !== versionOfPod(pod) && !limits.isGivenUp(name, versionOfPod(pod));
 }
 
 function arePodsAbandoned({ name, live }: BoardView, limits: TimedLimits): boolean {

@@ -1,11 +1,19 @@
 /** Ties builds to revisions: notes the ImagePins of a good revision on it, and puts them back when it is to run again. */
+import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../../api/kinds/pod-state.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../../../api/resource.ts";
 import { imageOrigins } from "../../../../api/rules/images/image-name.ts";
 import { imagePinName, imageUsesOf, namespacePinName } from "../../../../api/rules/images/pod-images.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { type ImagePin, imagePinResource } from "../../../images/contract/image-pin.ts";
-import { findPodStartedWithPin, isPrefetchPin } from "../../../images/contract/image-pins.ts";
+import {
+  findPodStartedWithPin,
+  indexByHolder,
+  isPrefetchPin,
+  withoutHolders,
+} from "../../../images/contract/image-pins.ts";
 import { type Build, buildsAnnotation, revisionBuilds } from "../../contract/revision-builds.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { WorkloadView } from "./workload.ts";
@@ -13,10 +21,12 @@ import type { WorkloadView } from "./workload.ts";
 export class RevisionPins {
   readonly #client;
   readonly #pins;
+  readonly #pinsByHolder;
 
   constructor({ client, informers }: ControllerContext) {
     this.#client = client;
     this.#pins = informers.for(imagePinResource);
+    this.#pinsByHolder = this.#pins.cache.indexBy(indexByHolder);
   }
 
   /** Must run before `status` is written, which lets the workload's controller create pods. */
@@ -33,16 +43,52 @@ export class RevisionPins {
       view.pods.filter((pod) => isPodActive(pod) && view.versionOf(pod) === version);
     for (const { version, resource, object } of view.revisions) {
       // A failed revision notes no builds, so that applying it again takes a build that was repaired meanwhile.
-      const builds = version === status.good ? this.#listBuilds(listPods(version)) : [];
-      const text = JSON.stringify(builds);
-      if (builds.length > 0 && object.metadata.annotations?.[buildsAnnotation] !== text) {
-        const patch = { metadata: { annotations: { [buildsAnnotation]: text } } };
-        await this.#client.mergePatch(resource, object.metadata, patch, signal);
-      }
+      if (version === status.good) await this.#note(resource, object, this.#listBuilds(listPods(version)), signal);
       if (version !== status.version || !isStarting || listPods(version).length > 0) continue;
       for (const build of revisionBuilds.read(object).value ?? [])
         await this.#restorePin(object.metadata.namespace, build, signal);
     }
+  }
+
+  /**
+   * Notes the builds of a DaemonSet without a RolloutState, for a later pin to this revision. `pod` is one that works.
+   * Builds that the whole namespace shares cost no write, because a revision has no say in them.
+   */
+  async noteOwnBuilds(revision: ApiObject, pod: Pod | undefined, signal: AbortSignal): Promise<void> {
+    const builds = pod === undefined || this.#pins.cache.size === 0 ? [] : this.#listBuilds([pod]);
+    if (builds.some(({ pin, spec }) => pin !== namespacePinName(spec.image)))
+      await this.#note(controllerRevisionResource, revision, builds, signal);
+  }
+
+  /** Holds the builds of the revisions to which boards are pinned, each given with a pod of it, and releases all others. */
+  async hold(
+    { metadata: { namespace, uid = "" } }: ApiObject,
+    pinned: readonly { readonly revision: ApiObject; readonly pod: Pod }[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const wanted = new Set(pinned.flatMap(({ pod }) => listPinNames(pod)));
+    const noted = pinned.flatMap(({ revision }) => revisionBuilds.read(revision).value ?? []);
+    for (const name of wanted) {
+      const present = this.#findPin(namespace, name)?.spec;
+      const spec = present ?? noted.find(({ pin }) => pin === name)?.spec;
+      const holders = present?.heldBy ?? [];
+      if (spec !== undefined && !holders.includes(uid))
+        await this.#writePin(namespace, name, { ...spec, heldBy: [...holders, uid] }, signal);
+    }
+    for (const { metadata, spec } of this.#pinsByHolder.get(uid))
+      if (!wanted.has(metadata.name))
+        await this.#writePin(namespace, metadata.name, withoutHolders(spec, [uid]), signal);
+  }
+
+  async #note(resource: AnyResource, { metadata }: ApiObject, builds: readonly Build[], signal: AbortSignal) {
+    const text = JSON.stringify(builds);
+    if (builds.length === 0 || metadata.annotations?.[buildsAnnotation] === text) return;
+    await this.#client.mergePatch(
+      resource,
+      metadata,
+      { metadata: { annotations: { [buildsAnnotation]: text } } },
+      signal,
+    );
   }
 
   /** Gives `next`, the same pod in another revision, the builds of `pod`. Returns false if that revision has others. */

@@ -29,8 +29,10 @@ export interface RolloutLimits {
   awaitsVerdict(member: string, version: string): boolean;
   /** Whether working pods must not be replaced. */
   readonly isHalted: boolean;
+  /** Whether a person has paused the rollout. Only that also halts the boards that move to a pin. */
+  readonly isPaused: boolean;
   /** Returns the automatic rollback settings for a pod of this version; undefined if automatic rollback is off. */
-  trialOf(version: string): Trial | undefined;
+  trialOf(version: string, isPinned: boolean): Trial | undefined;
 }
 
 /** The limits of a rollout, plus a check of whether a board's pods may be replaced at the current time. */
@@ -60,6 +62,7 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
     isProgressing: phase === "Progressing" || (phase === "Stopped" && !isOpen && terms.goesBack),
     admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
     isHalted,
+    isPaused: terms.isPaused,
     targetOf,
     fallbackOf: (member) => fallbackVersionOf(status, member) ?? version,
     // Replacing an abandoned version with another untested version must still wait for the time window.
@@ -67,10 +70,10 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
       returnsTo(member, of) !== undefined ||
       (abandoned.includes(of) && (isOpen || targetOf(member, false) !== version)),
     awaitsVerdict: (member, of) => of === version && phase !== "Stopped" && !failed.has(`${member} ${of}`),
-    trialOf: (of) => {
+    trialOf: (of, isPinned) => {
       if (!terms.goesBack) return undefined;
       const isUnproved = (of === version && !isOpen) || abandoned.includes(of);
-      return isUnproved ? { deadlineSeconds: terms.deadlineSeconds } : {};
+      return isUnproved && !isPinned ? { deadlineSeconds: terms.deadlineSeconds } : {};
     },
   };
 }

@@ -21,6 +21,7 @@ import { revisionHashLabel, revisionLabel, statefulPodName } from "../../../../c
 import { isBelowPartition } from "../../../../controllers/stateful-set/rollout.ts";
 import { readNextVersionReadiness } from "../../contract/next-version.ts";
 import { isNoticePod } from "../../contract/notice-pod.ts";
+import { findPinsInForce } from "../../contract/pins/pins-in-force.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import { wentBackReason } from "../../contract/trial.ts";
 import { boardAcceptsPod, isTiedToBoard } from "./on-boards.ts";
@@ -35,6 +36,7 @@ export function daemonSetView(
   const revisions = stored.map((revision) => controllerRevision(revision, hashLabel));
   const pods = cached.podsOf(set).filter((pod) => !isNoticePod(pod));
   const versionOf = versionOfPod;
+  const pins = findPinsInForce(set, pods, (version) => revisions.some((each) => each.version === version));
   const daemonSetAtVersion = (version: string | undefined): DaemonSet => {
     const template = version === current ? undefined : revisions.find((each) => each.version === version)?.template();
     return template === undefined ? set : { ...set, spec: { ...set.spec, template } };
@@ -48,6 +50,7 @@ export function daemonSetView(
     );
     return nodes.flatMap((node): Member | [] => {
       const { name } = node.metadata;
+      if (pins.has(name)) return [];
       const placement = decidePlacement(tried, node);
       const isLeft = placement !== "run";
       if (isLeft && (placement === "keep" || decidePlacement(fallback, node) !== "run")) return [];
@@ -60,7 +63,7 @@ export function daemonSetView(
       };
     });
   };
-  return { version: current, revisions, pods, layout: { type: "boards" }, versionOf, membersFor };
+  return { version: current, revisions, pods, layout: { type: "boards" }, pins, versionOf, membersFor };
 }
 
 export function statefulSetView(
@@ -87,7 +90,15 @@ export function statefulSetView(
       return { ...member, isMissing: isIdle && own.length === 0, refusal: findRefusal(set) };
     });
   };
-  return { version: templateHash(set), revisions, pods, layout: { type: "pods" }, versionOf, membersFor };
+  return {
+    version: templateHash(set),
+    revisions,
+    pods,
+    layout: { type: "pods" },
+    pins: new Map(),
+    versionOf,
+    membersFor,
+  };
 }
 
 /** Returns the rollout view of a Deployment. Its pods have no fixed names, so they fill numbered slots by age. */
@@ -126,6 +137,7 @@ export function deploymentView(
     revisions,
     pods,
     layout: { type: "replicas", hosts: eligibleNodes(deployment, cached) },
+    pins: new Map(),
     versionOf,
     membersFor,
   };

@@ -6,6 +6,7 @@ import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../../api/resource.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
 import { needsRolloutState } from "../../contract/annotations.ts";
+import type { BoardPins } from "../../contract/pins/board-pins.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import type { RolloutWorkload } from "../../contract/stages/terms.ts";
 
@@ -36,6 +37,8 @@ export interface WorkloadView {
   readonly revisions: readonly Revision[];
   readonly pods: readonly Pod[];
   readonly layout: Layout;
+  /** The pinned boards, which are no members of any rollout. */
+  readonly pins: BoardPins;
   versionOf(pod: Pod): string | undefined;
   /** Returns the boards or pods that a rollout of `version` updates. Those that it has not reached yet run `good`. */
   membersFor(version: string, good: string | undefined): readonly Member[];

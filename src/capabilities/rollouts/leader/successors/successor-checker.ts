@@ -27,7 +27,7 @@ import { PodWriter } from "../../../../controllers/pod-writer.ts";
 import { type Replacement, waitsForSuccessor } from "../../../../controllers/replacement.ts";
 import type { SuccessorChecks, SuccessorWaits } from "../../../../controllers/successors.ts";
 import { announcedVersion, nextVersionOrder } from "../../../images/contract/announced-version.ts";
-import { podStampAnnotation, resolveStamp, valuesRecord } from "../../contract/values/stamped-copies.ts";
+import { podStampAnnotation, resolvePodStamp, valuesRecord } from "../../contract/values/stamped-copies.ts";
 import type { RolloutReader } from "../stages/rollout-reader.ts";
 import { FleetValues } from "../values/fleet-values.ts";
 import type { PodValues } from "../values/restart/plan.ts";
@@ -150,7 +150,7 @@ export class SuccessorChecker implements SuccessorChecks {
   #findValuesFault(workload: Workload, { old, next }: Replacement): string | undefined {
     const state = this.#rollouts.findState(workload);
     const record = state && valuesRecord.read(state).value;
-    const annotations = record === undefined ? {} : { [podStampAnnotation]: resolveStamp(next, record) };
+    const annotations = { [podStampAnnotation]: resolvePodStamp(next, record) ?? "" };
     const spec = { ...next.spec, nodeName: old.spec.nodeName };
     return this.#valuesOf({ ...next, metadata: { ...next.metadata, annotations }, spec }).fault;
   }

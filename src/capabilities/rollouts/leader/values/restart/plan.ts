@@ -80,13 +80,14 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
     const marked = live.filter((pod) => recordedValuesDigest(pod) !== undefined || isRestarting(pod));
     return { ...rest, mark: marked.map((pod) => ({ pod, digest: undefined, isRestarting: false })) };
   }
-  const outdated = live.filter((pod) => hasDigest(pod) && recordedValuesDigest(pod) !== valuesOf(pod).digest);
+  const unpinned = live.filter((pod) => !rules.isPinned(pod));
+  const outdated = unpinned.filter((pod) => hasDigest(pod) && recordedValuesDigest(pod) !== valuesOf(pod).digest);
   const mark = planPodAnnotations(snapshot, live, outdated.length + snapshot.released.length > 0);
   // Write the annotations first: they decide which pods may restart, and the write triggers the next reconcile.
   if (mark.length > 0 || outdated.length === 0) return { ...rest, mark };
   const fault = outdated.map((pod) => valuesOf(pod).fault).find((each) => each !== undefined);
   const sound = outdated.filter((pod) => valuesOf(pod).fault === undefined && !isStopping(pod));
-  return { ...rest, mark, fault, ...planRestarts(snapshot, live, sound) };
+  return { ...rest, mark, fault, ...planRestarts(snapshot, unpinned, sound) };
 }
 
 /**
@@ -143,7 +144,7 @@ function reasonToDelayRestarts(snapshot: ValuesSnapshot, live: readonly Pod[]): 
   const { rules, pods, released } = snapshot;
   // A Deployment replaces the pods of a lost board elsewhere.
   const isReplaced = (pod: Pod) => rules.kind === "Deployment" && !isLive(pod) && isOnAbsentBoard(snapshot, pod);
-  const restarting = pods.filter((pod) => isRestarting(pod) && !isReplaced(pod));
+  const restarting = pods.filter((pod) => isRestarting(pod) && !isReplaced(pod) && !rules.isPinned(pod));
   const lost = restarting.filter((pod) => isOnAbsentBoard(snapshot, pod)).flatMap(({ spec }) => spec.nodeName ?? []);
   if (lost.length > 0)
     return `${formatNameList(lost)} went offline during the restart, perhaps because of the new values: bring the board back, or delete its Node`;

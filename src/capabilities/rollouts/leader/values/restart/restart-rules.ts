@@ -10,6 +10,8 @@ import { decidePlacement } from "../../../../../api/rules/daemon-set/placement.t
 import { hashLabel, templateHash } from "../../../../../api/rules/daemon-set/template-hash.ts";
 import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
 import { rolloutLimits } from "../../../../../controllers/deployment/limits.ts";
+import { readBoardPins } from "../../../contract/pins/board-pins.ts";
+import { isPinnedPod } from "../../../contract/pins/pins-in-force.ts";
 import { restartAnnotation } from "../../../contract/values/variant.ts";
 
 export type Workload = DaemonSet | Deployment | StatefulSet;
@@ -32,9 +34,11 @@ export interface RestartRules {
   readonly isUpdating: boolean;
   /** Returns why the workload's state forbids restarting this pod; undefined if the restart is allowed. */
   readonly reasonToKeep: (pod: Pod) => string | undefined;
+  /** Whether the pod's board is pinned to it. Such a pod is neither restarted nor counted. */
+  readonly isPinned: (pod: Pod) => boolean;
 }
 
-type KindRules = Omit<RestartRules, "kind" | "isAsked" | "minReadySeconds">;
+type KindRules = Omit<RestartRules, "kind" | "isAsked" | "minReadySeconds" | "isPinned">;
 
 /** A pod of an older template is not restarted: that would bypass partitions, stages and `OnDelete`. */
 const olderTemplate = "pods of an older template get the values with the new template";
@@ -54,11 +58,14 @@ export function restartRules(
 ): RestartRules {
   const ready = new Set(nodes.filter(isNodeReady).map(({ metadata }) => metadata.name));
   const isReachable = ({ spec }: Pod) => spec.nodeName === undefined || ready.has(spec.nodeName);
-  const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
+  const isPinned = (pod: Pod) => isPinnedPod(readBoardPins(workload), pod);
+  const pinned = new Set(pods.filter(isPinned).map(({ spec }) => spec.nodeName));
+  const unpinned = nodes.filter(({ metadata }) => !pinned.has(metadata.name));
+  const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod) && !isPinned(pod));
   const present = live.filter(isReachable);
   const own =
     workload.kind === "DaemonSet"
-      ? daemonSetRules(workload, present, nodes, goneBack)
+      ? daemonSetRules(workload, present, unpinned, goneBack)
       : workload.kind === "Deployment"
         ? deploymentRules(workload, live)
         : statefulSetRules(workload, present, pods.filter((pod) => !isReachable(pod)).length, goneBack);
@@ -66,6 +73,7 @@ export function restartRules(
   return {
     ...own,
     kind: workload.kind,
+    isPinned,
     isAsked: readRestartAnnotation(workload) === true,
     minReadySeconds: workload.spec.minReadySeconds ?? 0,
     reasonToKeep: isSeen ? own.reasonToKeep : () => "the workload has changed",

@@ -21,7 +21,7 @@ import {
   copiedFrom,
   isCopyName,
   podStampAnnotation,
-  resolveStamp,
+  resolvePodStamp,
   stampAnnotation,
   type ValuesRecord,
   valuesRecord,
@@ -33,7 +33,7 @@ const workloadResources = ["daemonsets", "deployments", "statefulsets"];
 /** Names the copies of its revision on a new pod, so that it never starts with the current values by mistake. */
 export const addPodStamp: MutatingStep = forNewPods(async (context, { namespace }, pod) => {
   const record = await findRecord(context, namespace, pod);
-  const stamp = (record && resolveStamp(pod, record)) || undefined;
+  const stamp = resolvePodStamp(pod, record);
   const { [podStampAnnotation]: given, ...others } = pod.metadata.annotations ?? {};
   if (given === stamp) return pod;
   const annotations = stamp === undefined ? others : { ...others, [podStampAnnotation]: stamp };

@@ -7,6 +7,7 @@ import type { Family } from "../../../contract/values/family.ts";
 import {
   type FindValues,
   formatValuesRef,
+  pinStampAnnotation,
   podStampAnnotation,
   readStampedFamily,
   resolveStamp,
@@ -94,7 +95,9 @@ function beginKeeping(given: ValuesCase, seen: ValuesRecord["seen"]): ValuesChoi
     .filter((stamp) => stamp !== stale);
   const stamps = { stale, ...(others.length > 0 && { otherStale: [...new Set(others)].sort() }) };
   // Pods still name their copies if only the RolloutState was lost.
-  const annotations = view.pods.map(({ metadata }) => metadata.annotations ?? {});
+  const annotations = view.pods
+    .map(({ metadata }) => metadata.annotations ?? {})
+    .filter((each) => !each[pinStampAnnotation]);
   const known = annotations.find((each) => each[stampAnnotation] === stale)?.[podStampAnnotation];
   if (known !== undefined) return { type: "stay", copies: [], record: { first: known, ...stamps, seen } };
   // An undo may return to the good revision although none of its pods is left.

@@ -1,11 +1,8 @@
 /** Writes what `chooseValues` decides: the copies, the template's stamp, and the annotations that tell of them. */
 
-import { configMapResource } from "../../../../../api/kinds/config-map.ts";
 import type { Pod } from "../../../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
-import { secretResource } from "../../../../../api/kinds/secret.ts";
 import { controllerOf } from "../../../../../api/meta/owner.ts";
-import type { AnyResource } from "../../../../../api/resource.ts";
 import { changedValuesAnnotation } from "../../../../../api/rules/changed-values.ts";
 import { changedByAnnotation } from "../../../../../api/rules/deployment/names.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
@@ -21,6 +18,7 @@ import {
   valuesDifferAnnotation,
   wantsSafeRollouts,
 } from "../../../contract/annotations.ts";
+import { isPinnedPod } from "../../../contract/pins/pins-in-force.ts";
 import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {
   copiedFrom,
@@ -28,12 +26,13 @@ import {
   type FindValues,
   podStampAnnotation,
   readStampedFamily,
+  resolvePodStamp,
   resolveStamp,
   type ValuesRecord,
   valuesRecord,
 } from "../../../contract/values/stamped-copies.ts";
 import { listValueReferences } from "../../../contract/values/value-uses.ts";
-import { type Values, variantBaseName } from "../../../contract/values/variant.ts";
+import { variantBaseName } from "../../../contract/values/variant.ts";
 import type { Revision, Workload, WorkloadView } from "../../stages/workload.ts";
 import type { FleetValues } from "../fleet-values.ts";
 import { createPodValuesReader } from "../restart/pod-values.ts";
@@ -42,6 +41,7 @@ import type { Copy } from "./build-copies.ts";
 import { chooseValues, isNewTemplate, type ValuesChoice } from "./choose-values.ts";
 import { describeChangedKeys, type FindFamily } from "./compare.ts";
 import { findUnusedCopies } from "./unused-copies.ts";
+import { createCopy, deleteCopies } from "./write-copies.ts";
 
 /** Debounce time: one `apply` often changes the template and several objects, which then make one revision. */
 const settleMs = 1_000;
@@ -108,7 +108,7 @@ export class ValuesStamper {
       record,
       findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
       findCopy: this.#createFinder(workload),
-      findFault: () => this.#findFault(view.pods),
+      findFault: () => this.#findFault(view.pods.filter((pod) => !isPinnedPod(view.pins, pod))),
       isUndoToStolen: stolenWith !== undefined,
     });
     const nowMs = this.#context.clock.monotonicMs();
@@ -121,7 +121,7 @@ export class ValuesStamper {
     try {
       if (record !== undefined && choice.copies.length > 0)
         await this.#deleteUnused(stamped, record, choice.copies, signal);
-      for (const copy of choice.copies) await this.#createCopy(copy, signal);
+      for (const copy of choice.copies) await createCopy(this.#context, copy, signal);
     } catch (error) {
       if (signal.aborted) throw error;
       this.#settlesAtMs.set(uid, settlesAtMs);
@@ -156,7 +156,7 @@ export class ValuesStamper {
     const waitMs = (this.#settlesAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) - clock.monotonicMs();
     if (waitMs > 0) return { isPending: true, recheckMs: waitMs };
     this.#settlesAtMs.delete(uid);
-    await this.#deleteCopies(this.#values.listOwnedCopies(stamped.workload), signal);
+    await deleteCopies(this.#context, this.#values.listOwnedCopies(stamped.workload), signal);
     return { isPending: await this.#reportDifference(stamped, undefined) };
   }
 
@@ -209,14 +209,6 @@ export class ValuesStamper {
       .find((fault) => fault !== undefined);
   }
 
-  async #createCopy(copy: Copy, signal: AbortSignal): Promise<void> {
-    const { client, informers } = this.#context;
-    const informer = informers.for(findResource(copy));
-    if (informer.cache.get(objectKey(copy)) !== undefined) return;
-    const written = await client.create(findResource(copy), copy, signal);
-    await informer.whenCaughtUp(written.metadata.resourceVersion, signal);
-  }
-
   /** Also runs before `planned` are created, because the copies of a refused attempt may fill a quota. */
   #deleteUnused(
     { workload, view }: StampedWorkload,
@@ -226,14 +218,11 @@ export class ValuesStamper {
   ) {
     const names = new Set(planned.map(({ metadata }) => metadata.name));
     const unused = findUnusedCopies(workload, view, record, this.#values.listOwnedCopies(workload));
-    return this.#deleteCopies(
+    return deleteCopies(
+      this.#context,
       unused.filter(({ metadata }) => !names.has(metadata.name)),
       signal,
     );
-  }
-
-  async #deleteCopies(copies: readonly Copy[], signal: AbortSignal): Promise<void> {
-    for (const copy of copies) await this.#context.client.remove(findResource(copy), copy, {}, signal);
   }
 
   async #writeRecord(state: RolloutState, record: ValuesRecord | undefined, signal: AbortSignal): Promise<void> {
@@ -248,7 +237,7 @@ export class ValuesStamper {
   /** Annotates the pods that were created before the record was written. Admission annotates later ones. */
   #annotatePods(pods: readonly Pod[], record: ValuesRecord | undefined, signal: AbortSignal): Promise<void> {
     const changes = pods.flatMap((pod) => {
-      const stamp = (record && resolveStamp(pod, record)) || undefined;
+      const stamp = resolvePodStamp(pod, record);
       const isRight = pod.metadata.annotations?.[podStampAnnotation] === stamp;
       return isRight ? [] : { pod, annotations: { [podStampAnnotation]: stamp ?? null } };
     });
@@ -285,8 +274,4 @@ export class ValuesStamper {
     if (message !== undefined) this.#recorder.record(workload, { type: "Warning", reason: "ValuesDiffer", message });
     return true;
   }
-}
-
-function findResource({ kind }: Values): AnyResource {
-  return kind === "Secret" ? secretResource : configMapResource;
 }

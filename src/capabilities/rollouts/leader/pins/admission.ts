@@ -1,0 +1,167 @@
+/** The admission steps for pins: they complete and validate the annotation, and check the pinned templates. */
+import { z } from "zod";
+import { ApiError } from "../../../../api/api-error.ts";
+import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
+import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
+import { podTemplateSpecSchema } from "../../../../api/kinds/pod-template.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { formatTime, timeValue } from "../../../../api/meta/time.ts";
+import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
+import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
+import { forbidden } from "../../../../api/validation/cause.ts";
+import { dnsSubdomain, labelValue } from "../../../../api/validation/names.ts";
+import type {
+  AdmissionContext,
+  AdmissionRequest,
+  MutatingStep,
+  ObjectAdmissionRequest,
+  Submitted,
+  ValidatingStep,
+} from "../../../../apiserver/admission/admission.ts";
+import { validateInstead } from "../../../../apiserver/admission/admit.ts";
+import { readCollection } from "../../../../apiserver/storage/object-store.ts";
+import { jsonAs } from "../../../../lib/parse-json.ts";
+import {
+  type BoardPin,
+  formatBoardPins,
+  pinnedBoards,
+  pinnedBoardsMax,
+  readBoardPins,
+} from "../../contract/pins/board-pins.ts";
+import {
+  describeMissingRevision,
+  findRevisionByNumber,
+  findRevisionOfVersion,
+  isStoppedRevision,
+  versionOfRevision,
+} from "../../contract/pins/choose-revisions.ts";
+
+const boardsSchema = z.array(z.string().refine((name) => dnsSubdomain(name) === undefined)).min(1);
+const versionSchema = z.string().refine((text) => text !== "" && labelValue(text) === undefined);
+/** People name a revision by its number, and the stored annotation by its version. */
+const writtenSchema = z.array(
+  z.union([
+    z.strictObject({ boards: boardsSchema, revision: z.int().positive() }),
+    z.strictObject({ boards: boardsSchema, version: versionSchema, since: timeValue.optional() }),
+  ]),
+);
+type WrittenPin = z.infer<typeof writtenSchema>[number];
+
+const readText = (object: ApiObject | undefined) => object?.metadata.annotations?.[pinnedBoards.key];
+
+/** Turns revision numbers into versions, dates new pins, and refuses invalid ones. An unchanged annotation passes. */
+export const completePins: MutatingStep = (context, request) => {
+  const { resource, subresource, object, oldObject, query } = request;
+  if (resource.group !== "apps" || revisionResource(resource.plural) === undefined || subresource) return object;
+  const text = readText(object);
+  const stored = readText(oldObject);
+  if (text === stored) return object;
+  // `kubectl replace` sends the manifest alone, and must not update the pinned boards.
+  if (text === undefined) return query["fieldManager"] === "kubectl-replace" ? withText(object, stored) : object;
+  if (resource.plural !== "daemonsets")
+    throw refuse(request, "only a DaemonSet has a pod on each board, so only its boards can be pinned");
+  return resolvePins(context, request, parseWritten(request, text));
+};
+
+function parseWritten(request: AdmissionRequest, text: string): readonly WrittenPin[] {
+  const written = jsonAs(writtenSchema, text);
+  if (written === undefined)
+    throw refuse(request, 'use `bramble rollout pin`, or write a list such as [{"boards":["shed"],"revision":3}]');
+  const boards = written.flatMap((entry) => entry.boards);
+  if (boards.length > pinnedBoardsMax)
+    throw refuse(request, `at most ${pinnedBoardsMax} boards of a workload can be pinned: unpin others first`);
+  const twice = boards.find((board, index) => boards.indexOf(board) !== index);
+  if (twice !== undefined) throw refuse(request, `the board ${twice} is named twice: give it one revision`);
+  return written;
+}
+
+async function resolvePins(
+  context: AdmissionContext,
+  request: ObjectAdmissionRequest,
+  written: readonly WrittenPin[],
+): Promise<ApiObject> {
+  const { object, oldObject, warn } = request;
+  const revisions = oldObject === undefined ? [] : await readStoredRevisions(context, oldObject);
+  const before = readBoardPins(oldObject ?? { metadata: {} });
+  const now = formatTime(context.clock.now());
+  const pins = new Map<string, BoardPin>();
+  for (const entry of written) {
+    const version = resolveVersion(request, entry, revisions);
+    const given = oldObject === undefined && "version" in entry ? entry.since : undefined;
+    const added = entry.boards.filter((board) => before.get(board)?.version !== version);
+    const fault = added.length === 0 ? undefined : findFault(object as DaemonSet, revisions, version);
+    // A restored or exported DaemonSet comes without its revisions, and must still be created.
+    if (fault !== undefined && oldObject === undefined)
+      warn(`the pin of ${added[0]} has no effect, because a new DaemonSet has no earlier revisions: unpin the board`);
+    else if (fault !== undefined) throw refuse(request, fault);
+    const pin = { version, since: given !== undefined && given < now ? given : now };
+    for (const board of entry.boards) pins.set(board, added.includes(board) ? pin : (before.get(board) ?? pin));
+  }
+  return withText(object, formatBoardPins(pins));
+}
+
+function resolveVersion(request: AdmissionRequest, entry: WrittenPin, revisions: readonly WorkloadRevision[]): string {
+  if ("version" in entry) return entry.version;
+  const revision = findRevisionByNumber(revisions, entry.revision);
+  if (revision === undefined) throw refuse(request, describeMissingRevision(revisions, entry.revision));
+  return versionOfRevision(revision);
+}
+
+/** Returns why no board can be pinned to the version. */
+function findFault(set: DaemonSet, revisions: readonly WorkloadRevision[], version: string): string | undefined {
+  const revision = findRevisionOfVersion(revisions, version);
+  if (revision === undefined)
+    return version === templateHash(set) ? undefined : describeMissingRevision(revisions, version);
+  return isStoppedRevision(revision)
+    ? `revision ${revision.revision} only stops the workload: choose one that runs`
+    : undefined;
+}
+
+/** Judges a pin to another revision like an undo to it, so that a pin passes no policy or webhook unseen. */
+export const checkPinnedTemplates: ValidatingStep = (context, request) => {
+  const { resource, subresource, object, oldObject } = request;
+  const isChanged = resource.plural === "daemonsets" && !subresource && readText(object) !== readText(oldObject);
+  return isChanged && object !== undefined && oldObject !== undefined
+    ? checkAddedVersions(context, request, object as DaemonSet, oldObject)
+    : undefined;
+};
+
+async function checkAddedVersions(
+  context: AdmissionContext,
+  request: Submitted,
+  set: DaemonSet,
+  stored: ApiObject,
+): Promise<undefined> {
+  const before = readBoardPins(stored);
+  const added = Array.from(readBoardPins(set)).filter(([board, pin]) => before.get(board)?.version !== pin.version);
+  const versions = new Set(added.map(([, { version }]) => version));
+  versions.delete(templateHash(set));
+  if (versions.size === 0) return;
+  for (const revision of await readStoredRevisions(context, stored)) {
+    if (!versions.has(versionOfRevision(revision))) continue;
+    const spec = { ...set.spec, template: podTemplateSpecSchema.parse(revision.template) };
+    const undone: DaemonSet = { ...withText(set, readText(stored)), spec };
+    await validateInstead(context, request, undone);
+  }
+}
+
+async function readStoredRevisions(
+  { fleet }: AdmissionContext,
+  { metadata: { namespace, uid = "" } }: ApiObject,
+): Promise<readonly WorkloadRevision[]> {
+  // A voter that lags must not refuse a revision that the client has just read.
+  await fleet.barrier(undefined);
+  const stored = await readCollection(fleet, controllerRevisionResource, namespace);
+  const objects = stored.map(({ object }) => object);
+  return revisionsOf("controllerrevisions", objects, uid);
+}
+
+function withText<T extends ApiObject>(object: T, text: string | undefined): T {
+  const { [pinnedBoards.key]: _, ...others } = object.metadata.annotations ?? {};
+  const annotations = text === undefined ? others : { ...others, [pinnedBoards.key]: text };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+function refuse({ resource, name }: AdmissionRequest, why: string): ApiError {
+  return ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${pinnedBoards.key}]`, why)]);
+}
