@@ -114,7 +114,8 @@ it("a value that cuts its board's link is undone by that board alone", async () 
   await setMode("cut");
   await expect.poll(() => readOutput("b4"), patiently).toContain("sensor cut cutcut");
   await expect.poll(() => readOutput("b4"), patiently).toEqual(goodOutput);
-  await expect.poll(readPhases, patiently).toBe("Undone Complete");
+  // The value gets a second try, in which the board waits longer for its link.
+  await expect.poll(readPhases, { ...patiently, timeout: 300_000 }).toBe("Undone Complete");
   expect(await kubectl("get rolloutstate daemonset.sensor")).toContain("the board lost its link after the pod began");
   expect(await listPods()).toEqual(before);
 });

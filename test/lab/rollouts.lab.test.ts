@@ -112,14 +112,15 @@ it.each([
     const startMs = performance.now();
     await runsOnFirstStage("good", 180_000);
     console.log(`the board went back ${((performance.now() - startMs) / 1_000).toFixed(0)} s later`);
+    // The version gets a second try, in which the board waits longer for its link.
     await expect
-      .poll(() => bramble("rollout history daemonset/sensor"), patiently)
+      .poll(() => bramble("rollout history daemonset/sensor"), { ...patiently, timeout: 300_000 })
       .toMatch(new RegExp(`failed on b4: the board lost its link after the pod began.*${version} takes eth0`, "s"));
     await isSettled();
     expect(await podsOfOthers()).toEqual(others);
     expect(await lab.docker("b4", "ps", "--all", "--format", "{{.Names}}")).not.toContain("standin");
   },
-  400_000,
+  600_000,
 );
 
 it("boards switch when the hours open in their own time zone", async () => {

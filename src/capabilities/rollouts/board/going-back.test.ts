@@ -10,7 +10,7 @@ import { makeService } from "../../../../test/support/client/objects.ts";
 import { label } from "../../../agent/pod/observed-pod.ts";
 import { apiObject } from "../../../protocol/board-link.ts";
 import { findCrashedContainer } from "../contract/trial.ts";
-import { linkAwayMs, unwantedMs } from "./plan.ts";
+import { clearedMs, linkAwayAgainMs, linkAwayMs, unwantedMs } from "./plan.ts";
 
 const onTrial = { trial: { deadlineSeconds: 300 } };
 const deleted = { deletionTimestamp: "2023-11-14T22:13:20Z", deletionGracePeriodSeconds: 1 };
@@ -53,6 +53,18 @@ const failure = async (tag: string) => {
   await bench.until("it is reported", () => bench.statusOf(`sensor-${tag}`)?.phase === "Failed");
   return bench.statusOf(`sensor-${tag}`);
 };
+
+/** Waits for the first rollback of a version, and makes its pod again, as the leader does. */
+async function tryAgain(tag: string, options: SensorOptions = onTrial): Promise<void> {
+  expect(await failure(tag)).toMatchObject({
+    reason: "WentBackInVain",
+    message: expect.stringContaining("second try"),
+  });
+  bench.board.voter.remove(`Pod default/sensor-${tag}`);
+  const metadata = { name: `sensor-${tag}-again`, uid: `uid-sensor-${tag}-again` };
+  bench.board.voter.put(sensorPod(tag, { ...options, metadata }));
+}
+
 const saved = () => bench.board.store.loadSaved();
 const cutLink = () => Object.assign(bench.world, { hasLink: () => false });
 const mendLink = () => Object.assign(bench.world, { hasLink: () => true });
@@ -170,6 +182,33 @@ describe("a pod on trial", () => {
     expect(await failure("2")).toMatchObject({ reason: "WentBackInVain" });
   });
 
+  it("is not blamed for a weak link, and becomes the good pod once it has run with a link", async () => {
+    await switchTo("2");
+    cutLink();
+    await bench.runs("1");
+    mendLink();
+    await tryAgain("2", { trial: {} });
+    await bench.runs("2");
+    cutLink();
+    await bench.pass(linkAwayAgainMs - 8_000);
+    mendLink();
+    await bench.pass(clearedMs + 8_000);
+    cutLink();
+    await bench.pass(2 * linkAwayAgainMs);
+    expect([bench.images(), bench.restarts("sensor-2-again")]).toEqual([["sensor:2"], 0]);
+    expect(JSON.stringify(await saved())).not.toContain("sensor:1");
+  });
+
+  it("is blamed for a second outage, even if its version has passed the rollout meanwhile", async () => {
+    await switchTo("cuts");
+    await tryAgain("cuts", { trial: {} });
+    expect(await failure("cuts-again")).toMatchObject({
+      reason: "WentBack",
+      message: expect.stringContaining("twice"),
+    });
+    expect(bench.images()).toEqual(["sensor:1"]);
+  });
+
   it("runs on if it is the first version", async () => {
     bench.board.voter.put(sensorPod("cuts", onTrial));
     await bench.runs("cuts");
@@ -182,7 +221,8 @@ describe("a pod on trial", () => {
     await runGoodPod();
     const [old] = bench.apps();
     bench.board.voter.put(sensorPod("cuts", { ...onTrial, container: { ports: [] } }));
-    expect(await failure("cuts")).toMatchObject({ reason: "WentBack" });
+    await tryAgain("cuts", { ...onTrial, container: { ports: [] } });
+    expect(await failure("cuts-again")).toMatchObject({ reason: "WentBack" });
     expect(bench.apps()).toEqual([old]);
   });
 
@@ -244,7 +284,8 @@ describe("a stand-in", () => {
     await bench.pass(4_000);
     bench.board.voter.put(sensorPod("2", onTrial));
     await bench.runs("2");
-    expect(await failure("2")).toMatchObject({ reason: "WentBack" });
+    await tryAgain("2");
+    expect(await failure("2-again")).toMatchObject({ reason: "WentBack" });
     expect([bench.images(), bench.world.runningMax]).toEqual([["sensor:1"], 1]);
   });
 
@@ -286,11 +327,13 @@ it("a version that cuts the link is undone, and the next one runs, with a power 
     world.cutAt = world.changes + cuts + 1;
     await endGoodPod();
     board.voter.put(sensorPod("cuts", onTrial));
-    expect(await failure("cuts"), `cut ${cuts}`).toMatchObject({ reason: "WentBack" });
+    await tryAgain("cuts");
+    expect(await failure("cuts-again"), `cut ${cuts}`).toMatchObject({ reason: "WentBack" });
     await bench.runs("1");
-    board.voter.put({ ...sensorPod("cuts", { ...onTrial, metadata: deleted }), status: bench.statusOf("sensor-cuts") });
-    await bench.until("the failed pod is gone", () => board.voter.isGone("uid-sensor-cuts"));
-    board.voter.remove("Pod default/sensor-cuts");
+    const metadata = { ...deleted, name: "sensor-cuts-again", uid: "uid-sensor-cuts-again" };
+    board.voter.put({ ...sensorPod("cuts", { ...onTrial, metadata }), status: bench.statusOf(metadata.name) });
+    await bench.until("the failed pod is gone", () => board.voter.isGone(metadata.uid));
+    board.voter.remove(`Pod default/${metadata.name}`);
     board.voter.put(sensorPod("3", onTrial));
     await bench.runs("3");
     expect(world.runningMax, `cut ${cuts}`).toBe(1);

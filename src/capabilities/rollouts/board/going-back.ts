@@ -139,7 +139,12 @@ export class LocalRollback {
     }
     const isPending = Array.from(sets).some(([name, { standing }]) => {
       const live = livePods(this.#podsOfDaemonSet(name), standing);
-      return standing.hasStandIn || standing.verdict !== undefined || live.length === 0 || live.some(isOnTrial);
+      return (
+        standing.hasStandIn ||
+        standing.verdict !== undefined ||
+        live.length === 0 ||
+        live.some((pod) => isOnTrial(pod, standing))
+      );
     });
     const faults = Array.from(sets).flatMap(([name, set]) =>
       set.standing.hasStandIn ? describeStandInFault(name, set) : [],
@@ -152,7 +157,9 @@ export class LocalRollback {
     for (const [name, pods] of this.#pods) {
       const { standing = firstStanding, good: known } = sets.get(name ?? "") ?? {};
       if (name === undefined || standing.hasStandIn) continue;
-      const good = livePods(pods, standing).filter((pod) => readTrialSettings(pod) !== undefined && !isOnTrial(pod));
+      const good = livePods(pods, standing).filter(
+        (pod) => readTrialSettings(pod) !== undefined && !isOnTrial(pod, standing),
+      );
       // If two pods are good, as during a surge, the one that is already saved stays until it ends.
       const pod = good.find(({ metadata }) => metadata.uid === known?.pod.metadata.uid) ?? good[0];
       const next = pod && (await this.#histories.snapshotGoodPod(pod));

@@ -5,6 +5,7 @@ import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import { versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { announcedVersion } from "../../images/contract/announced-version.ts";
 import {
   crashesMax,
@@ -20,8 +21,12 @@ export const linkAwayMs = 45_000;
 const linkAwayAfterStartMs = 90_000;
 /** How long a board that awaits a replacement pod must be offline before it runs the saved pod, which is safe. */
 const gapAwayMs = 15_000;
-/** If the connection returns within this time after a rollback, the new pod is taken to have caused the outage. */
+/** If the connection returns within this time after a rollback, the new pod may have caused the outage. */
 const linkBackMs = 60_000;
+/** A suspect's outage must be longer than the first one could have been, so that a weak link does not blame it by chance. */
+export const linkAwayAgainMs = linkAwayMs + linkBackMs;
+/** A suspect that has run for this long with a link is cleared. */
+export const clearedMs = 300_000;
 /** If a connected board has no pod of a DaemonSet for this long, the DaemonSet no longer targets the board. */
 export const unwantedMs = 120_000;
 
@@ -43,6 +48,8 @@ export const standingSchema = z.object({
   /** The number of fallback pods started so far. It gives each of them a different uid. */
   standIns: z.number(),
   verdict: verdictSchema.optional(),
+  /** The version whose end has once brought the link back. It stays on trial here, even if it passes its rollout. */
+  suspect: z.string().optional(),
 });
 export type Standing = z.infer<typeof standingSchema>;
 
@@ -82,13 +89,13 @@ export function planLocalRollback(before: Standing, facts: SetFacts): Standing |
   const expectsSuccessor =
     pods.length === 0
       ? before.expectsSuccessor
-      : pods.some((pod) => isOnTrial(pod) || announcedVersion(pod) !== undefined);
-  const standing = { ...before, expectsSuccessor, verdict: before.verdict && updateRollback(before.verdict, facts) };
+      : pods.some((pod) => isOnTrial(pod, before) || announcedVersion(pod) !== undefined);
+  const standing = { ...before, expectsSuccessor, ...updateJudgement(before, facts) };
   // End the fallback only while connected, so that a later loss of the connection can be traced to the new pod.
   if (standing.hasStandIn) return { ...standing, hasStandIn: !(link.isUp && live.some(facts.hasImages)) };
   if (link.isUp) return standing;
-  const onTrial = live.find((pod) => isOnTrial(pod) && pod.metadata.uid !== good.metadata.uid);
-  const verdict = standing.verdict ?? (onTrial && findRollbackCause(onTrial, facts));
+  const onTrial = live.find((pod) => isOnTrial(pod, standing) && pod.metadata.uid !== good.metadata.uid);
+  const verdict = standing.verdict ?? (onTrial && findRollbackCause(onTrial, standing, facts));
   const isVacant = livePods(pods, { verdict }).length === 0;
   const needsStandIn = isVacant && (verdict !== undefined || (expectsSuccessor && link.forMs >= gapAwayMs));
   return { ...standing, verdict, hasStandIn: needsStandIn, standIns: standing.standIns + Number(needsStandIn) };
@@ -99,11 +106,15 @@ export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verd
   return pods.filter((pod) => isPodActive(pod) && pod.metadata.uid !== verdict?.uid);
 }
 
-export function isOnTrial(pod: Pod): boolean {
-  return readTrialSettings(pod)?.deadlineSeconds !== undefined;
+export function isOnTrial(pod: Pod, standing: Standing): boolean {
+  return readTrialSettings(pod)?.deadlineSeconds !== undefined || isSuspect(pod, standing);
 }
 
-function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | undefined {
+function isSuspect(pod: Pod, { suspect }: Standing): boolean {
+  return suspect !== undefined && versionOfPod(pod) === suspect;
+}
+
+function findRollbackCause(pod: Pod, standing: Standing, { link, podHistory }: SetFacts): Verdict | undefined {
   const { uid = "" } = pod.metadata;
   const { status, begunMs, unreadyMs } = podHistory(pod);
   const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : findCrashedContainer({ status });
@@ -114,12 +125,29 @@ function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | 
   const { deadlineSeconds = Number.POSITIVE_INFINITY } = readTrialSettings(pod) ?? {};
   if (unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000)
     return { uid, cause: `the pod was not Ready within ${deadlineSeconds} s`, reason: wentBackReason };
+  const firstWaitMs = link.wasEverUp ? linkAwayMs : linkAwayAfterStartMs;
+  const waitMs = isSuspect(pod, standing) ? linkAwayAgainMs : firstWaitMs;
   // A pod may provide the link itself, so the timeout counts from the pod's start at the earliest.
-  if (Math.min(link.forMs, begunMs ?? link.forMs) < (link.wasEverUp ? linkAwayMs : linkAwayAfterStartMs))
-    return undefined;
+  if (Math.min(link.forMs, begunMs ?? link.forMs) < waitMs) return undefined;
   if (begunMs === undefined)
     return { uid, cause: "the board lost its link before the pod could start", reason: wentBackInVainReason };
   return { uid, cause: "the board lost its link after the pod began" };
+}
+
+/** One outage that ends with a pod may be chance. It only makes the version a suspect, which gets a second try. */
+function updateJudgement(standing: Standing, facts: SetFacts): Pick<Standing, "verdict" | "suspect"> {
+  const { verdict, suspect } = standing;
+  const { pods, link, podHistory } = facts;
+  if (verdict === undefined) {
+    const hasLasted = (pod: Pod) => link.isUp && Math.min(link.forMs, podHistory(pod).begunMs ?? 0) >= clearedMs;
+    const isCleared = livePods(pods, standing).some((pod) => isSuspect(pod, standing) && hasLasted(pod));
+    return { suspect: isCleared ? undefined : suspect };
+  }
+  const stopped = pods.find(({ metadata }) => metadata.uid === verdict.uid);
+  if (verdict.reason !== undefined || !link.isUp || stopped === undefined || isSuspect(stopped, standing))
+    return { verdict: updateRollback(verdict, facts) };
+  const cause = `${verdict.cause}, which may be chance, so the version gets a second try`;
+  return { verdict: { ...verdict, cause, reason: wentBackInVainReason }, suspect: versionOfPod(stopped) };
 }
 
 /** Sets the rollback's reason once it is known. Returns undefined after the fleet has learned of the rollback. */
@@ -128,7 +156,11 @@ function updateRollback(verdict: Verdict, { pods, link, backMs }: SetFacts): Ver
   if (reason !== undefined)
     return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isPodActive(pod)) ? verdict : undefined;
   if (link.isUp)
-    return { ...verdict, reason: wentBackReason, cause: `${cause}, and the link returned after the pod was stopped` };
+    return {
+      ...verdict,
+      reason: wentBackReason,
+      cause: `${cause}, and the link returned after the pod was stopped, twice`,
+    };
   if (backMs < linkBackMs) return verdict;
   return {
     ...verdict,

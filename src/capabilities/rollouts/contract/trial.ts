@@ -31,7 +31,7 @@ export function readTrialSettings(pod: Pod): Trial | undefined {
  * Boards of earlier releases add the last log lines.
  */
 export const wentBackReason = "WentBack";
-/** `status.reason` of a pod that was wrongly blamed for a link outage: the link stayed down after the pod stopped. */
+/** `status.reason` of a pod that its board stopped during an outage, without proof that the pod was the cause. */
 export const wentBackInVainReason = "WentBackInVain";
 
 export const crashesMax = 3;
