@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
+import { makeNode, makePod } from "../../../../../test/support/client/objects.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { podSchema } from "../../../../api/kinds/pod.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { explainNoBoard } from "./plan.ts";
+import { explainNoBoard, explainNoRoom } from "./plan.ts";
 
 const board = (name: string, spec: object = {}) =>
   nodeResource.schema.parse({
@@ -41,4 +42,18 @@ it("finds a place for a pod without data, one that tolerates the cordon, and one
   expect(explainNoBoard(podSpec({ tolerations: [{ operator: "Exists" }] }), [dataOnB1], cordoned)).toBeUndefined();
   const onB2 = podSpec({ nodeSelector: { "kubernetes.io/hostname": "b2" } });
   expect(explainNoBoard(onB2, [dataOnB1], cordoned)).toBeUndefined();
+});
+
+it("counts the pods that would stay beside a DaemonSet's next one", () => {
+  const requesting = (name: string, priority: number, ownerReferences: readonly object[] = []) => {
+    const containers = [{ name: "main", image: "v1", resources: { requests: { memory: "600Mi" } } }];
+    return makePod(name, { metadata: { ownerReferences }, spec: { containers, priority } });
+  };
+  const owner = { apiVersion: "apps/v1", kind: "DaemonSet", name: "web", uid: "web", controller: true };
+  const old = requesting("old", 10, [owner]);
+  const node = makeNode("b1", { status: { allocatable: { memory: "1Gi", pods: "110" } } });
+  const explainBeside = (other: ReturnType<typeof makePod>) => explainNoRoom(old, old, node, [old, other]);
+  expect(explainBeside(requesting("equal", 10))).toContain("other pods leave too little memory on b1");
+  expect(explainBeside(requesting("preempted", 0))).toBeUndefined();
+  expect(explainBeside({ ...requesting("ended", 10), status: { phase: "Succeeded" } })).toBeUndefined();
 });

@@ -3,10 +3,12 @@ import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { PodSpec } from "../../../../api/kinds/pod-spec.ts";
+import { isPodActive } from "../../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { hashLabel } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
 import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
+import { findShortages } from "../../../../api/rules/scheduling/shortages.ts";
 import { isCordonedFor, untoleratedTaints } from "../../../../api/rules/scheduling/taints.ts";
 import type { SuccessorWait } from "../../../../api/rules/successor-wait.ts";
 import { isVolumeReachable } from "../../../../api/rules/volumes/volume-board.ts";
@@ -81,4 +83,24 @@ export function explainNoBoard(
     return `no board takes the new pod, and ${name} is cordoned: run \`bramble uncordon ${name}\``;
   const keys = untoleratedTaints(spec.tolerations, first.spec.taints).map(({ key }) => key);
   return `no board takes the new pod, and ${name} has the taint ${keys.join(", ")}: see \`bramble describe node ${name}\`, or add a toleration`;
+}
+
+/**
+ * Explains why a DaemonSet's next pod would not fit on its board; undefined if it would. `pods` are the board's. The
+ * DaemonSet's own make room, and so do those that the scheduler would preempt.
+ */
+export function explainNoRoom(old: Pod, next: Pod, node: Node, pods: readonly Pod[]): string | undefined {
+  const { name } = node.metadata;
+  const { priority = 0, preemptionPolicy } = next.spec;
+  const stays = (pod: Pod) =>
+    isPodActive(pod) &&
+    controllerOf(pod)?.uid !== controllerOf(old)?.uid &&
+    (preemptionPolicy === "Never" || (pod.spec.priority ?? 0) >= priority);
+  const [shortage] = findShortages(next, node, pods.filter(stays));
+  if (shortage === undefined) return undefined;
+  if (shortage.capacity === 0)
+    return `${name} has no ${shortage.name}: add it to the board, or give the template a nodeSelector that leaves the board out`;
+  return shortage.requested > shortage.capacity
+    ? `${name} has less ${shortage.name} than the new pod requests: request less, or give the template a nodeSelector that leaves the board out`
+    : `other pods leave too little ${shortage.name} on ${name} for the new pod: request less, or move one of them`;
 }

@@ -368,3 +368,21 @@ describe("a Deployment with Recreate", () => {
     expect(isPinValid(await fleet.small.client.get(imagePinResource, metadata), [next], [])).toBe(true);
   });
 });
+
+it("a DaemonSet keeps the pods of boards that lack the memory or the device for the new one", async () => {
+  const requestMemory = (memory: string) => setContainer({ resources: { requests: { memory } } });
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.create({}, "v1");
+  const uids = await readUids();
+  await setContainer({ resources: { limits: { "example.com/camera": "1" } } });
+  await waitsFor("Unschedulable");
+  expect((await readWait())?.message).toMatch(/^b\d has no example.com\/camera: add it/);
+  await requestMemory("2Gi");
+  await fleet.small.pass(1_000);
+  expect((await readWait())?.message).toMatch(/^b\d has less memory than the new pod requests/);
+  expect(await readUids()).toEqual(uids);
+  await requestMemory("600Mi");
+  await fleet.runs(all("v2"));
+  await setContainer({ image: "v3", resources: { requests: { memory: "700Mi" } } });
+  await fleet.runs(all("v3"));
+});

@@ -10,7 +10,6 @@ import {
   persistentVolumeClaimResource,
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import type { PodSpec } from "../../../../api/kinds/pod-spec.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
@@ -23,6 +22,7 @@ import { EventRecorder } from "../../../../client/event-recorder.ts";
 import type { Informer } from "../../../../client/informer.ts";
 import { isAlreadyExists } from "../../../../client/refusal.ts";
 import { templateVersion } from "../../../../controllers/deployment/template-text.ts";
+import { indexByNodeName } from "../../../../controllers/indexes.ts";
 import { PodWriter } from "../../../../controllers/pod-writer.ts";
 import { type Replacement, waitsForSuccessor } from "../../../../controllers/replacement.ts";
 import type { SuccessorChecks, SuccessorWaits } from "../../../../controllers/successors.ts";
@@ -32,7 +32,7 @@ import type { RolloutReader } from "../stages/rollout-reader.ts";
 import { FleetValues } from "../values/fleet-values.ts";
 import type { PodValues } from "../values/restart/plan.ts";
 import { createPodValuesReader } from "../values/restart/pod-values.ts";
-import { explainNoBoard, planFetch } from "./plan.ts";
+import { explainNoBoard, explainNoRoom, planFetch } from "./plan.ts";
 import type { PreparedBoards } from "./prepared-boards.ts";
 
 /** Leaves space for a suffix in a host name. */
@@ -49,6 +49,7 @@ interface Checked {
 export class SuccessorChecker implements SuccessorChecks {
   readonly #client: ApiClient;
   readonly #nodes: Informer<Node>;
+  readonly #podsOn: (board: string) => readonly Pod[];
   readonly #claims: Informer<PersistentVolumeClaim>;
   readonly #volumes: Informer<PersistentVolume>;
   readonly #writer: PodWriter;
@@ -59,6 +60,7 @@ export class SuccessorChecker implements SuccessorChecks {
   constructor(context: ControllerContext, rollouts: RolloutReader, boards: PreparedBoards) {
     this.#client = context.client;
     this.#nodes = context.informers.for(nodeResource);
+    this.#podsOn = context.informers.for(podResource).cache.indexBy(indexByNodeName).get;
     this.#claims = context.informers.for(persistentVolumeClaimResource);
     this.#volumes = context.informers.for(persistentVolumeResource);
     this.#writer = new PodWriter(context, new EventRecorder(context, "rollout-controller"));
@@ -112,7 +114,7 @@ export class SuccessorChecker implements SuccessorChecks {
         continue;
       }
       const fault = this.#findValuesFault(workload, replacement);
-      const noPlace = this.#explainNoPlace(workload, replacement.next, next.spec);
+      const noPlace = this.#explainNoPlace(workload, replacement, next);
       if (fault !== undefined) waits.set(old, { reason: "ValuesMissing", message: fault });
       else if (noPlace !== undefined) waits.set(old, { reason: "Unschedulable", message: noPlace });
       else admitted.push({ old, next, version });
@@ -133,8 +135,8 @@ export class SuccessorChecker implements SuccessorChecks {
     }
   }
 
-  /** `admitted` has the tolerations that admission adds. Its claims may be those of another pod of a StatefulSet. */
-  #explainNoPlace(workload: Workload, next: Pod, admitted: PodSpec): string | undefined {
+  /** `admitted` has the tolerations, requests and priority that admission adds. Its claims may be those of another pod of a StatefulSet. */
+  #explainNoPlace(workload: Workload, { old, next }: Replacement, admitted: Pod): string | undefined {
     const volumes: PersistentVolume[] = [];
     for (const { name } of claimsOfPod(next).filter(({ isEphemeral }) => !isEphemeral)) {
       const claim = this.#claims.cache.get(`${workload.metadata.namespace}/${name}`);
@@ -142,8 +144,10 @@ export class SuccessorChecker implements SuccessorChecks {
       const volume = volumeOfClaim(claim, (volumeName) => this.#volumes.cache.get(volumeName));
       if (volume !== undefined) volumes.push(volume);
     }
+    if (workload.kind !== "DaemonSet") return explainNoBoard(admitted.spec, volumes, this.#nodes.cache.list());
     // A DaemonSet replaces its pods only on the boards that take them.
-    return workload.kind === "DaemonSet" ? undefined : explainNoBoard(admitted, volumes, this.#nodes.cache.list());
+    const node = this.#nodes.cache.get(old.spec.nodeName ?? "");
+    return node && explainNoRoom(old, admitted, node, this.#podsOn(node.metadata.name));
   }
 
   /** A revision with stamped values needs their copies, and not the originals. */
