@@ -18,6 +18,7 @@ import type { DeploymentGate } from "./deployment/deployment-gate.ts";
 import type { LastingEvents } from "./lasting-events.ts";
 import type { PodWriter } from "./pod-writer.ts";
 import type { Replicated } from "./replica-set/replicated.ts";
+import type { StopChecks } from "./stop-checks.ts";
 import type { SuccessorChecks } from "./successors.ts";
 import type { WorkloadGate } from "./workload-gate.ts";
 
@@ -32,6 +33,7 @@ export interface UpdateGates {
   statefulSet(set: StatefulSet): StatefulSetGate | "pending" | undefined;
   replicaSet(set: Replicated): ReplicaSetGate | undefined;
   readonly successors: SuccessorChecks;
+  readonly stops: StopChecks;
   /** The Deployment annotations that control a staged rollout. ReplicaSets do not inherit them. */
   readonly annotations: readonly string[];
   /** Returns watches that wake the workloads' controller when a gate may have changed. */
@@ -43,6 +45,8 @@ export interface DaemonSetGate extends WorkloadGate, DaemonSetRules {
   readonly pods: readonly Pod[];
   /** Changes each pod before it is created. */
   completePod(pod: Pod): Pod;
+  /** Returns the pods that the plan removes, but that must stay until their containers have agreed. */
+  findBusyPods(plan: DaemonSetPlan, signal: AbortSignal): Promise<ReadonlySet<Pod>>;
   /** Runs before the controller deletes and creates pods. */
   before(plan: DaemonSetPlan, writer: PodWriter, signal: AbortSignal): Promise<void>;
   /** Runs when the plan has been carried out. */

@@ -1,4 +1,4 @@
-/** The condition of a workload whose old pods stay, because their successors could not start yet. */
+/** The condition of a workload whose old pods stay, because they are busy or their successors could not start yet. */
 import { type ConditionStatus, findCondition, withCondition } from "../meta/condition.ts";
 
 /** A workload's condition, present only while an old pod stays for its successor's sake. */
@@ -17,7 +17,7 @@ const faults = {
 } as const;
 
 export interface SuccessorWait {
-  readonly reason: keyof typeof faults | "Fetching" | "BoardOffline";
+  readonly reason: keyof typeof faults | "Fetching" | "BoardOffline" | "Asking" | "Busy";
   readonly message: string;
 }
 

@@ -121,8 +121,10 @@ export function daemonSetController(
     gate: DaemonSetGate | undefined,
     signal: AbortSignal,
   ) {
-    await gate?.before(plan, podWriter, signal);
-    await podWriter.remove(set, plan.remove, signal);
+    const busy = await gate?.findBusyPods(plan, signal);
+    const remove = plan.remove.filter((pod) => !busy?.has(pod));
+    await gate?.before({ ...plan, remove }, podWriter, signal);
+    await podWriter.remove(set, remove, signal);
     const byName = new Map(plan.boards.map((board) => [board.name, board]));
     const lacking = plan.create.flatMap((name) => byName.get(name) ?? []);
     const podOf = ({ name: board, target }: BoardView, name: string) => {

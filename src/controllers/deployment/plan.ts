@@ -6,6 +6,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
 import { shortestWaitMs } from "../earliest.ts";
+import { keepBusyPods } from "./busy-pods.ts";
 import type { DeploymentGate } from "./deployment-gate.ts";
 import { newReplicaSet } from "./new-replica-set.ts";
 import { observeOldPods } from "./old-pods.ts";
@@ -31,6 +32,8 @@ export interface DeploymentSnapshot {
   readonly gate?: DeploymentGate | undefined;
   /** Whether the old pods must stay, because their successors could not start yet. */
   readonly keepsOldPods?: boolean;
+  /** Old pods that must stay, because their containers have not agreed to stop. */
+  readonly busyPods?: readonly Pod[];
 }
 
 export interface DeploymentPlan {
@@ -48,7 +51,7 @@ export interface DeploymentPlan {
 }
 
 export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
-  const { deployment, sets, nowMs, gate, keepsOldPods = false } = snapshot;
+  const { deployment, sets, nowMs, gate, keepsOldPods = false, busyPods = [] } = snapshot;
   const stalledMs = gate?.suspendsDeadline ? 0 : snapshot.stalledMs;
   const { paused: isPaused = false, strategy } = deployment.spec;
   const { current, old } = splitCurrentAndOldSets(deployment, sets);
@@ -66,9 +69,10 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
     : isRolling
       ? rollingSizes(deployment, draft, inEmptyingOrder)
       : recreatedSizes(deployment, draft, old, isClear);
-  const sizes = keepsOldPods
+  const allowed = keepsOldPods
     ? waitingSizes(deployment, draft, old)
     : (gate?.limit({ current: draft, old, sizes: wanted, isRescaling: isRescaled(deployment, sets) }) ?? wanted);
+  const sizes = keepBusyPods(allowed, draft, busyPods);
   const isNew = current === undefined && !standsStill && (isClear || keepsOldPods);
   const create = isNew ? withSizeAndAnnotations(deployment, draft, old, sizes.get(draft) ?? 0) : undefined;
   const change = planReplicaSetChanges(

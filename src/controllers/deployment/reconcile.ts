@@ -23,9 +23,11 @@ import type { ControllerHooks } from "../controller-hooks.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import { indexByControllerUid, orphansByNamespace } from "../indexes.ts";
 import { LastingEvents } from "../lasting-events.ts";
+import { sortForDeletion } from "../replica-set/deletion-order.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { reportSuccessorWait, successorRecheckMs } from "../successors.ts";
 import { withoutAnnotations } from "./annotations.ts";
+import { listPlannedStops } from "./busy-pods.ts";
 import { type DeploymentPlan, type DeploymentSnapshot, planDeployment } from "./plan.ts";
 import { selectsReplicaSet, watchForRecreate } from "./recreate-watches.ts";
 import { listReplacements } from "./replacements.ts";
@@ -105,13 +107,27 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
     const replacements = listReplacements(snapshot, wanted, ownPods);
     const isUnknown = replacements === "unknown";
     const waits = await gates.successors.prepare(deployment, ownPods, isUnknown ? [] : replacements, signal);
-    const wait = reportSuccessorWait(deployment, waits, lasting);
-    const plan = isUnknown || wait !== undefined ? planDeployment({ ...snapshot, keepsOldPods: true }) : wanted;
+    const checked = isUnknown || waits.size > 0 ? planDeployment({ ...snapshot, keepsOldPods: true }) : wanted;
+    const stops = listPlannedStops(snapshot, checked, ownPods, sortPods);
+    const busy = await gates.stops.ask(deployment, stops, signal);
+    const wait = reportSuccessorWait(deployment, waits.size > 0 ? waits : busy, lasting);
+    const staying = stops.due.filter((pod) => busy.has(pod));
+    const plan = busy.size === 0 || checked !== wanted ? checked : planWithBusyPods(snapshot, staying);
     return {
       ...plan,
       status: withSuccessorWait(plan.status, wait, formatTime(snapshot.nowMs)),
       recheckMs: shortestWaitMs([plan.recheckMs, wait && successorRecheckMs]),
     };
+  }
+
+  function sortPods(set: ReplicaSet, own: readonly Pod[]): readonly Pod[] {
+    const boards = {
+      away: notReadyBoardNames(nodes.cache.values()),
+      siblings: new Map(),
+      emptiesFirst: gates?.replicaSet(set)?.emptiesFirst,
+      rankForDeletion: gates?.stops.rankForDeletion,
+    };
+    return sortForDeletion(own, boards, epochMs(clock.now()));
   }
 
   /** Creates the ReplicaSet. Returns the reconcile's outcome only if the API refuses the ReplicaSet. */
@@ -172,6 +188,12 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
     ],
     reconcile,
   });
+}
+
+/** The wait for a busy pod does not count towards the progress deadline. */
+function planWithBusyPods(snapshot: DeploymentSnapshot, busyPods: readonly Pod[]): DeploymentPlan {
+  const keepsOldPods = busyPods.length > 0 && snapshot.deployment.spec.strategy.type === "Recreate";
+  return { ...planDeployment({ ...snapshot, stalledMs: 0, keepsOldPods, busyPods }), isMoving: true };
 }
 
 function withRecreateStrategy(deployment: Deployment): Deployment {

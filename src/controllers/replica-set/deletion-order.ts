@@ -12,6 +12,8 @@ export interface BoardFacts {
   readonly siblings: ReadonlyMap<string, number>;
   /** Whether pods on this board are deleted before those on others. */
   readonly emptiesFirst?: ((board: string) => boolean) | undefined;
+  /** Comes before all other rules, because an update must stop the pods that it has asked. */
+  readonly rankForDeletion?: ((pod: Pod) => number) | undefined;
 }
 
 const phases = ["Pending", "Unknown", "Running"];
@@ -24,11 +26,13 @@ export function sortForDeletion(pods: readonly Pod[], boards: BoardFacts, nowMs:
 }
 
 /** Returns the pod's sort keys. The first key that differs decides, and the lower value is deleted first. */
-function deletionSortKeys(pod: Pod, { away, siblings, emptiesFirst }: BoardFacts, nowMs: number): readonly number[] {
+function deletionSortKeys(pod: Pod, boards: BoardFacts, nowMs: number): readonly number[] {
+  const { away, siblings, emptiesFirst, rankForDeletion } = boards;
   const { nodeName } = pod.spec;
   const isReady = isPodReady(pod) && !away.has(nodeName ?? "");
   const readySince = isReady ? findCondition(pod.status.conditions, "Ready")?.lastTransitionTime : undefined;
   return [
+    rankForDeletion?.(pod) ?? 0,
     nodeName === undefined ? 0 : 1,
     phases.indexOf(pod.status.phase ?? "Pending"),
     isReady ? 1 : 0,

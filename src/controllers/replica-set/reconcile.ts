@@ -147,6 +147,7 @@ function replicaController<T extends Replicated>(
       away: notReadyBoardNames(nodes.cache.values()),
       siblings,
       emptiesFirst: gates?.replicaSet(set)?.emptiesFirst,
+      rankForDeletion: gates?.stops.rankForDeletion,
     };
   }
 

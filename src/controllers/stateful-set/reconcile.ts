@@ -98,7 +98,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
       failedWaitMs: (name) => backoff.waitMs(`${uid} ${name}`, clock.monotonicMs()),
     });
     for (const { metadata } of plan.failed) backoff.recordFailure(`${uid} ${metadata.name}`, clock.monotonicMs());
-    const waits = await gates?.successors.prepare(set, podsOf(set), listReplacements(plan, kept), signal);
+    const waits = await findWaits(set, listReplacements(plan, kept), signal);
     const wait = reportSuccessorWait(set, waits, lasting);
     const writeStatus = () => {
       const { current, update } = revisions;
@@ -125,6 +125,15 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
       throw error;
     }
     return writeStatus();
+  }
+
+  /** Only a pod whose successor could start is asked whether it may stop. */
+  async function findWaits(set: StatefulSet, replacements: readonly Replacement[], signal: AbortSignal) {
+    if (gates === undefined) return undefined;
+    const own = podsOf(set);
+    const waits = await gates.successors.prepare(set, own, replacements, signal);
+    const due = replacements.map(({ old }) => old).filter((pod) => !waits.has(pod));
+    return new Map([...waits, ...(await gates.stops.ask(set, { pods: own, due }, signal))]);
   }
 
   function podsOf({ metadata }: StatefulSet): readonly Pod[] {

@@ -37,6 +37,9 @@ export class SimulatedBoard {
   /** The status of pods that do not simply run; undefined for the others. */
   statusOf: (pod: SliceObject) => Readonly<Record<string, unknown>> | undefined = () => undefined;
 
+  /** Whether a deleted pod keeps running. Call `act` when that has changed. */
+  keeps: (pod: SliceObject) => boolean = () => false;
+
   constructor(name: string, environment: Environment, isMetered = false) {
     this.cable = new BoardCable(name);
     this.#clock = environment.clock;
@@ -57,7 +60,7 @@ export class SimulatedBoard {
       fleetHeld: () => fleet.stateForHello(),
       version: "test",
       ...environment,
-      onSlice: () => this.#act(),
+      onSlice: () => this.act(),
     });
     this.reportNode();
   }
@@ -84,15 +87,14 @@ export class SimulatedBoard {
     });
   }
 
-  #act(): void {
+  act(): void {
     const wanted = new Map<string, SliceObject>();
     for (const object of this.slice.values()) {
       const { uid, deletionTimestamp, name, namespace = "" } = object.metadata;
       if (typeof uid !== "string") continue;
       if (object.kind === "Pod" && isOnOtherBoard(object, this.cable.node)) continue;
-      if (object.kind === "Pod" && deletionTimestamp === undefined) wanted.set(uid, object);
-      if (object.kind === "Pod" && deletionTimestamp !== undefined)
-        this.#session.report({ type: "podGone", namespace, name, uid });
+      if (object.kind === "Pod" && (deletionTimestamp === undefined || this.keeps(object))) wanted.set(uid, object);
+      else if (object.kind === "Pod") this.#session.report({ type: "podGone", namespace, name, uid });
       const volume = object.kind === "PersistentVolume" ? persistentVolumeSchema.parse(object) : undefined;
       const isRecycled = volume !== undefined && boardsToReclaim(volume).includes(this.cable.node);
       if (volume !== undefined && (isRecycled || deletionTimestamp !== undefined))

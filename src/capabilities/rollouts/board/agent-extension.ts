@@ -5,13 +5,14 @@ import { timeZoneAnnotation } from "../../../api/board-labels.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
+import { mayStopCondition, stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { nextVersionCondition } from "../contract/next-version.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import type { BoardRollouts, RolloutsOptions } from "./board-rollouts.ts";
 import { isStandIn } from "./stand-in-uid.ts";
 
 function isInRollout({ metadata: { annotations = {} } }: Pod): boolean {
-  return nextVersionAnnotation in annotations || trialAnnotation in annotations;
+  return nextVersionAnnotation in annotations || trialAnnotation in annotations || stopRequestAnnotation in annotations;
 }
 
 export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions): AgentExtension {
@@ -36,6 +37,7 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
   async function stop(): Promise<void> {
     hasStopped = true;
     rollouts?.nextVersions.end();
+    rollouts?.stopRequests.end();
     await rollouts?.localRollback.end();
   }
 
@@ -50,7 +52,12 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
       );
       await loadIfNeeded();
     },
-    adjustSlice: (view) => rollouts?.localRollback.withStandIns(rollouts.nextVersions.withOverduePods(view)) ?? view,
+    adjustSlice(view) {
+      if (rollouts === undefined) return view;
+      // The hours come first, so that a container is asked when they let its pod end.
+      const { nextVersions, stopRequests, localRollback } = rollouts;
+      return localRollback.withStandIns(stopRequests.withKeptPods(nextVersions.withOverduePods(view)));
+    },
     hasAdded: isStandIn,
     contextFor: (uid) => rollouts?.localRollback.contextFor(uid),
     // A fallback pod (stand-in) never overlaps with its DaemonSet's other pods: each waits for the other to end.
@@ -62,6 +69,11 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
         type: nextVersionCondition,
         isLasting: false,
         of: (pod) => rollouts?.nextVersions.nextVersionConditionFor(pod.metadata.uid ?? ""),
+      },
+      {
+        type: mayStopCondition,
+        isLasting: false,
+        of: (pod) => rollouts?.stopRequests.conditionFor(pod.metadata.uid ?? ""),
       },
     ],
     neededImages: () =>

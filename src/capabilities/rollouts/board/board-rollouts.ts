@@ -2,12 +2,14 @@
 
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
+import { StopRequests } from "./busy/stop-requests.ts";
 import { LocalRollback } from "./going-back.ts";
 import { type LocalTime, NextVersions } from "./next-versions.ts";
 import { SavedSets } from "./saved-sets.ts";
 
 export interface BoardRollouts {
   readonly nextVersions: NextVersions;
+  readonly stopRequests: StopRequests;
   readonly localRollback: LocalRollback;
 }
 
@@ -27,6 +29,7 @@ export function openRollouts(
   const isLinked = () => desired.isInStep.value && !options.lacksLeader();
   return {
     nextVersions: new NextVersions(host, options.localTime),
+    stopRequests: new StopRequests(host),
     localRollback: new LocalRollback(host, new SavedSets(sliceStore, savedRecords), isLinked),
   };
 }

@@ -1,4 +1,5 @@
 /** How far a DaemonSet's rollout is on each board, for `bramble rollout status` and the dashboard. Pure. */
+
 import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
 import type { Event } from "../../../api/kinds/event.ts";
 import type { Node } from "../../../api/kinds/node.ts";
@@ -11,6 +12,7 @@ import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/templa
 import { describeLastExit } from "../../../api/rules/pod-output.ts";
 import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
 import { announcedVersion } from "../../images/contract/announced-version.ts";
+import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { readNextVersionReadiness } from "./next-version.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
 import { explainUnreadyPod } from "./unready-pod.ts";
@@ -93,6 +95,9 @@ function stepOfNewPod(pod: Pod | undefined, events: readonly Event[]): Omit<Node
 }
 
 function stepFromPods(pods: readonly Pod[], version: string, events: readonly Event[]): Omit<NodeStep, "node"> {
+  const busy = pods.map(explainBusyPod).find((why) => why !== undefined);
+  if (busy !== undefined) return { step: "waiting", why: busy };
+  if (pods.some(hasPassedTurn)) return { step: "waiting", why: "it is no longer busy, and waits for its turn" };
   const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
   const current = live.find((pod) => versionOfPod(pod) === version);
   if (current !== undefined || live.length === 0)

@@ -1,4 +1,5 @@
 /** The boards that a DaemonSet's rollout has gone past, each with its reason. Pure. */
+
 import type { z } from "zod";
 import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
 import type { RefusedBoard } from "../../../api/kinds/apps/daemon-set-boards.ts";
@@ -12,6 +13,7 @@ import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { isFailing } from "../../../api/rules/pod-health.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
+import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { type Readiness, readNextVersionReadiness } from "./next-version.ts";
 import { isNoticePod } from "./notice-pod.ts";
 
@@ -22,6 +24,7 @@ const reasonWords = {
   LacksValue: "lacks a value",
   Refused: "its new pod is refused",
   CannotFetch: "cannot fetch",
+  Busy: "busy",
   Offline: "offline",
 } as const;
 export type LeftBehindReason = keyof typeof reasonWords;
@@ -69,7 +72,7 @@ interface Failure {
 export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway }: LeftBehindFacts): LeftBehind[] {
   const version = templateHash(set);
   const byBoard = Map.groupBy(
-    pods.filter((pod) => isPodActive(pod) && !isNoticePod(pod)),
+    pods.filter((pod) => (isPodActive(pod) || hasPassedTurn(pod)) && !isNoticePod(pod)),
     boardOfPod,
   );
   const broken = new Set(set.status.boards?.broken);
@@ -112,7 +115,9 @@ export function findTurnObstacle(
     return { reason: refusal.reason === "ValuesMissing" ? "LacksValue" : "Refused", message: refusal.message };
   const answer = readNextVersionReadiness(old, version);
   const reason = answer && passingAnswers[answer.reason];
-  return reason && { reason, message: answer?.message };
+  if (reason !== undefined) return { reason, message: answer?.message };
+  const busy = explainBusyPod(old);
+  return busy === undefined ? undefined : { reason: "Busy", message: busy };
 }
 
 /** Returns the refusals by board. Empty while the status may be about an earlier template. */

@@ -33,8 +33,11 @@ import {
   undoneAnnotation,
   valuesDifferAnnotation,
 } from "../contract/annotations.ts";
+import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
+import type { BusyPods } from "./busy/busy-pods.ts";
+import { withStopQuestions } from "./busy/daemon-set-stops.ts";
 import {
   createSameImagesCheck,
   daemonSetRules,
@@ -52,6 +55,7 @@ export function createRolloutGates(
   rollouts: RolloutReader,
   successors: SuccessorChecks,
   keeper: PinKeeper,
+  busyPods: BusyPods,
 ): UpdateGates {
   const { informers } = context;
   const nodes = informers.for(nodeResource);
@@ -64,7 +68,7 @@ export function createRolloutGates(
     limits.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 
   /** Returns the rules for updating a DaemonSet. They apply even without a policy, as boards always prefetch images. */
-  function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): DaemonSetGate | "pending" {
+  function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): Omit<DaemonSetGate, "findBusyPods"> | "pending" {
     const current = templateHash(set);
     const limits = rollouts.limitsFor(set, () => current);
     if (limits === "pending") return limits;
@@ -143,10 +147,11 @@ export function createRolloutGates(
     };
   }
 
-  /** Wakes a Deployment when a board answers an announcement. The other workloads follow their pods anyway. */
+  /** Wakes a Deployment when a board answers an announcement or a request. The other workloads follow their pods anyway. */
   const answers: Watch = watch(pods, ({ object }) => {
-    const { namespace, annotations } = object.metadata;
-    const owner = annotations?.[nextVersionAnnotation] === undefined ? undefined : podOwner(object);
+    const { namespace, annotations = {} } = object.metadata;
+    const isAsked = nextVersionAnnotation in annotations || stopRequestAnnotation in annotations;
+    const owner = isAsked ? podOwner(object) : undefined;
     return owner?.resource === "deployments" ? [`${namespace}/${owner.name}`] : [];
   });
 
@@ -161,11 +166,16 @@ export function createRolloutGates(
   }
 
   return {
-    daemonSet: daemonSetGate,
+    daemonSet(set, owned) {
+      const gate = daemonSetGate(set, owned);
+      const nodeOf = ({ spec }: Pod) => nodes.cache.get(spec.nodeName ?? "");
+      return gate === "pending" ? gate : withStopQuestions(gate, set, busyPods, nodeOf);
+    },
     deployment: deploymentGate,
     statefulSet: statefulSetGate,
     replicaSet: replicaSetGate,
     successors,
+    stops: busyPods,
     annotations: [
       valuesDifferAnnotation,
       changedValuesAnnotation,

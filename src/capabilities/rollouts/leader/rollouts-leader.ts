@@ -2,6 +2,9 @@ import type { ControllerExtension, LeaderContext } from "../../../controllers/co
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import type { FindTheft } from "../contract/values/stamped-copies.ts";
+import { BusyPods } from "./busy/busy-pods.ts";
+import { orphanedRequestsController } from "./busy/orphaned-requests.ts";
+import { createUndoCheck } from "./busy/undone-pods.ts";
 import { createPinKeeper } from "./pins/pin-keeper.ts";
 import { createRolloutGates } from "./rollout-gates.ts";
 import { rolloutControllers } from "./stages/reconcile.ts";
@@ -19,13 +22,17 @@ export function rolloutsLeader(
   const rollouts = new RolloutReader(context);
   const prepared = new PreparedBoards(context.clock);
   const successors = new SuccessorChecker(context, rollouts, prepared);
+  const busyPods = new BusyPods(context, createUndoCheck(context, rollouts));
   return {
     controllers: [
       ...rolloutControllers(context, rollouts, context.boardStreams, findTheft),
       variantController(context),
-      valuesRestartController(context, createRestartDelays(context, rollouts), successors),
+      valuesRestartController(context, createRestartDelays(context, rollouts), successors, busyPods),
+      orphanedRequestsController(context),
     ],
-    hooks: { gates: createRolloutGates(context, rollouts, successors, createPinKeeper(context, rollouts, findTheft)) },
+    hooks: {
+      gates: createRolloutGates(context, rollouts, successors, createPinKeeper(context, rollouts, findTheft), busyPods),
+    },
     scheduling: { scoreFor: (pod) => prepared.scoreFor(pod) },
   };
 }

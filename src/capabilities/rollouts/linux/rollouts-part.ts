@@ -1,11 +1,27 @@
-import { extensionPart } from "../../../platform/board/extension-part.ts";
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import { agentExtensionList } from "../../../agent/agent-services.ts";
+import { definePart } from "../../../platform/board/board-part.ts";
 import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
 import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
 import { rolloutsExtension } from "../board/agent-extension.ts";
+import { restartQuestionService } from "../contract/busy/restart-question.ts";
 
-export const rolloutsPart = extensionPart("rollouts", (host, { board, lacksLeader }) =>
-  rolloutsExtension(host, {
-    localTime: { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone, zones: boardTimeZones() },
-    lacksLeader,
-  }),
-);
+export const rolloutsPart = definePart({
+  name: "rollouts",
+  gives: { extension: agentExtensionList, openRestartQuestion: restartQuestionService },
+  start({ board, lacksLeader }) {
+    const agent = Promise.withResolvers<AgentContext>();
+    return {
+      extension(host) {
+        agent.resolve(host.context);
+        const localTime = { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone, zones: boardTimeZones() };
+        return rolloutsExtension(host, { localTime, lacksLeader });
+      },
+      async openRestartQuestion(purpose, round) {
+        const { openRestartQuestion } = await import("../board/busy/restart-question.ts");
+        return openRestartQuestion(await agent.promise, purpose, round);
+      },
+      stop() {},
+    };
+  },
+});

@@ -27,8 +27,11 @@ import { epochMs } from "../../../../../lib/dates.ts";
 import { inParallel } from "../../../../../lib/in-parallel.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
 import { wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { hasPassedTurn } from "../../../contract/busy/stop-request.ts";
 import { listValueReferences } from "../../../contract/values/value-uses.ts";
 import { restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
+import type { BusyPods } from "../../busy/busy-pods.ts";
+import { asWaitingForTurn, listBusyDelays } from "../../busy/values-delays.ts";
 import { RevisionPins } from "../../stages/revision-pins.ts";
 import { FleetValues } from "../fleet-values.ts";
 import { digestAnnotation, isRestarting, planValuesRestart, recordedValuesDigest, type ValuesPlan } from "./plan.ts";
@@ -63,6 +66,7 @@ export function valuesRestartController(
   context: ControllerContext,
   delays: RestartDelays,
   successors: SuccessorChecks,
+  busyPods: BusyPods,
 ): Controller {
   const { client, informers, clock } = context;
   const workloads = new Map<string, Informer<Workload>>([
@@ -102,7 +106,8 @@ export function valuesRestartController(
       waits.delete(key);
       return done;
     }
-    const own = listWorkloadPods(workload);
+    const listed = listWorkloadPods(workload);
+    const own = { ...listed, pods: listed.pods.map(asWaitingForTurn) };
     const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()), delays.goneBack(workload));
     const { delayed, recheckMs: delayedRecheckMs } = delays.of(workload, own.pods);
     // StatefulSets restart the pod with the highest ordinal first.
@@ -121,7 +126,7 @@ export function valuesRestartController(
         const node = nodes.cache.get(board);
         return node === undefined || !isNodeReady(node);
       },
-      delayed,
+      delayed: new Map([...listBusyDelays(workload, listed.pods, busyPods), ...delayed]),
       nowMs: epochMs(clock.now()),
     });
     await inParallel(plan.mark, writesMax, ({ pod, digest = null, isRestarting }) => {
@@ -135,13 +140,28 @@ export function valuesRestartController(
       };
       return patchPod(pod, { annotations }, undefined, signal);
     });
-    await inParallel(plan.remove, writesMax, (pod) => deletePod(pod, signal));
     const ending = rules.method === "release" ? [] : plan.restart;
     const replacements = ending.map((old) => ({ old, next: buildRestartedPod(workload, old), version: "" }));
     const refusals = await successors.findRefusals(workload, replacements, signal);
     const [refusal] = refusals.values();
-    for (const pod of ending) if (!refusals.has(pod)) await pins.handOver(pod, signal);
-    const restarted = plan.restart.filter((pod) => !refusals.has(pod));
+    const isOutdated = (pod: Pod) => rules.isAsked && recordedValuesDigest(pod) !== valuesOf(pod).digest;
+    const busy = await busyPods.ask(
+      workload,
+      {
+        cause: "values",
+        pods: [...listed.pods.filter((pod) => !hasPassedTurn(pod)), ...listed.released],
+        due: [...plan.restart.filter((pod) => !refusals.has(pod)), ...plan.remove],
+        isWaiting: (pod) => isOutdated(pod) && !delayed.has(pod.metadata.uid ?? "") && !rules.reasonToKeep(pod),
+        isExempt: () => false,
+        // A pod that leaves its ReplicaSet keeps running until it is removed.
+        isChosen: (pod) => ending.includes(pod) || plan.remove.includes(pod),
+      },
+      signal,
+    );
+    const mayGo = (pod: Pod) => !refusals.has(pod) && !busy.has(pod);
+    await inParallel(plan.remove.filter(mayGo), writesMax, (pod) => deletePod(pod, signal));
+    for (const pod of ending.filter(mayGo)) await pins.handOver(pod, signal);
+    const restarted = plan.restart.filter(mayGo);
     await inParallel(restarted, writesMax, (pod) => restartPod(workload, rules.method, pod, signal));
     const delayMs = shortestWaitMs([
       plan.recheckMs,

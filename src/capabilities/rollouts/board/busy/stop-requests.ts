@@ -1,0 +1,41 @@
+/** Answers the leader's requests to stop pods, and keeps a pod running whose container says "not now" at the last moment. */
+import type { ExtensionHost } from "../../../../agent/extension.ts";
+import type { SliceView } from "../../../../agent/slice/slice-view.ts";
+import { stopRequestAnnotation } from "../../contract/busy/annotations.ts";
+import { buildMayStopCondition, withoutStop } from "../../contract/busy/stop-request.ts";
+import { AskedPod } from "./asked-pod.ts";
+
+export class StopRequests {
+  readonly #host: ExtensionHost;
+  readonly #asked = new Map<string, AskedPod>();
+
+  constructor(host: ExtensionHost) {
+    this.#host = host;
+  }
+
+  /** Follows the pods' requests. Returns the view without the deletions that wait for a container's yes. */
+  withKeptPods(view: SliceView): SliceView {
+    for (const [uid, asked] of this.#asked) {
+      if (view.pods.has(uid)) continue;
+      asked.end();
+      this.#asked.delete(uid);
+    }
+    for (const [uid, pod] of view.pods) {
+      const isNew = pod.metadata.annotations?.[stopRequestAnnotation] !== undefined && !this.#asked.has(uid);
+      if (isNew) this.#asked.set(uid, new AskedPod(this.#host, uid));
+      this.#asked.get(uid)?.update(pod);
+    }
+    const kept = Array.from(view.pods).filter(([uid]) => this.#asked.get(uid)?.isKept);
+    if (kept.length === 0) return view;
+    return { ...view, pods: new Map([...view.pods, ...kept.map(([uid, pod]) => [uid, withoutStop(pod)] as const)]) };
+  }
+
+  conditionFor(uid: string): ReturnType<typeof buildMayStopCondition> | undefined {
+    const answer = this.#asked.get(uid)?.answer;
+    return answer && buildMayStopCondition(answer);
+  }
+
+  end(): void {
+    for (const asked of this.#asked.values()) asked.end();
+  }
+}

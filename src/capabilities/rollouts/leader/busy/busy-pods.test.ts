@@ -1,0 +1,225 @@
+/** The real controllers, with the test in the place of the boards' answers. */
+import { afterEach, describe, expect, it } from "vitest";
+import {
+  imageOf,
+  type kinds,
+  RolloutFleet,
+  web,
+} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { ownFeatures } from "../../../../api/declared-features.ts";
+import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
+import { configMapResource } from "../../../../api/kinds/config-map.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { type Pod, podResource, podSchema } from "../../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
+import { evenIfBusyAnnotation, mayStopCondition } from "../../contract/busy/annotations.ts";
+import { buildMayStopCondition, readStopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
+
+let fleet: RolloutFleet;
+afterEach(() => fleet.small.stop());
+
+/** The boards whose containers say "not now". */
+let busy: Set<string>;
+/** The boards whose containers become busy between their yes and the deletion. */
+let becomeBusy: Set<string>;
+const passedTurns = new Map<string | undefined, number | undefined>();
+const question = { "bramble.io/may-stop-command": "idle" };
+const boardOf = (pod: Pod) => pod.spec.nodeName ?? "";
+const listPods = async () => (await fleet.small.client.list(podResource)).items;
+const listBoards = async (image: string) =>
+  (await listPods()).flatMap((pod) => (imageOf(pod) === image ? boardOf(pod) : [])).sort();
+
+async function start(kind: keyof typeof kinds, more: object = {}, annotations = {}, container = {}): Promise<void> {
+  fleet = await RolloutFleet.start(kind);
+  busy = new Set();
+  becomeBusy = new Set();
+  passedTurns.clear();
+  const { client, boards } = fleet.small;
+  for (const [name, board] of boards) {
+    await client.mergePatchStatus(nodeResource, { name }, { status: { declaredFeatures: ownFeatures } });
+    board.keeps = (object) => {
+      const pod = podSchema.parse(object);
+      const { turn, passesTurn } = stopRequest.read(pod).value ?? {};
+      if (turn === undefined) return false;
+      if (becomeBusy.delete(name)) busy.add(name);
+      if (busy.has(name) && passesTurn) passedTurns.set(pod.metadata.uid, turn);
+      return busy.has(name) || passedTurns.get(pod.metadata.uid) === turn;
+    };
+  }
+  const values = { apiVersion: "v1", kind: "ConfigMap", metadata: web, data: { price: "1" } };
+  await client.create(configMapResource, configMapResource.schema.parse(values));
+  const template = {
+    metadata: { labels: { app: "web" }, annotations: question },
+    spec: { containers: [{ name: "main", image: "v1", ...container }] },
+  };
+  await fleet.create(annotations, "v1", { template, ...more });
+}
+
+/** Lets the boards answer until the fleet has come to rest. */
+async function settle(rounds = 30): Promise<void> {
+  for (let round = 0; round < rounds; round += 1) {
+    for (const board of fleet.small.boards.values()) board.act();
+    for (const pod of await listPods()) await answer(pod);
+    await fleet.small.pass(200);
+  }
+}
+
+async function answer(pod: Pod): Promise<void> {
+  const reason = busy.has(boardOf(pod)) ? "Busy" : "Free";
+  const passedTurn = passedTurns.get(pod.metadata.uid);
+  const known = readStopAnswer(pod);
+  const isAsked = stopRequest.read(pod).value !== undefined;
+  const hasCondition = findCondition(pod.status.conditions, mayStopCondition) !== undefined;
+  if (isAsked ? known?.reason === reason && known.passedTurn === passedTurn : !hasCondition) return;
+  const others = pod.status.conditions?.filter(({ type }) => type !== mayStopCondition) ?? [];
+  const conditions = isAsked ? [...others, buildMayStopCondition({ reason, message: "a sale", passedTurn })] : others;
+  await fleet.small.client.mergePatchStatus(podResource, pod.metadata, { status: { conditions } });
+}
+
+async function update(image: string): Promise<void> {
+  await fleet.setImage(image);
+  await settle();
+}
+
+describe.each([
+  ["DaemonSet", {}, ["b1"]],
+  ["DaemonSet", { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }, ["b1"]],
+  ["Deployment", {}, ["b1"]],
+  ["Deployment", { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } }, ["b1"]],
+  ["Deployment", { strategy: { type: "Recreate" } }, ["b1", "b2", "b3", "b4"]],
+] as const)("a %s with %j", (kind, strategy, waiting) => {
+  it("keeps a busy pod, and replaces it when it is free", async () => {
+    await start(kind, strategy);
+    expect((await listPods()).filter((pod) => stopRequest.read(pod).value)).toEqual([]);
+    busy.add("b1");
+    await update("v2");
+    expect(await listBoards("v1")).toEqual(waiting);
+    expect((await listPods()).filter(isTerminating)).toEqual([]);
+    busy.clear();
+    await settle();
+    expect(await listBoards("v2")).toHaveLength(4);
+    expect(await listBoards("v1")).toEqual([]);
+  });
+
+  it("asks nobody in an undo, but again when the later version returns", async () => {
+    await start(kind, strategy);
+    await update("v2");
+    busy = new Set(fleet.small.boards.keys());
+    await update("v1");
+    expect(await listBoards("v2")).toEqual([]);
+    await update("v2");
+    expect(await listBoards("v1")).toHaveLength(4);
+  });
+
+  it("obeys an override only for its own generation", async () => {
+    await start(kind, strategy);
+    busy.add("b1");
+    await update("v2");
+    const { generation = 0 } = (await fleet.small.client.get(fleet.resource, web)).metadata;
+    const held = (await listPods()).find((pod) => imageOf(pod) === "v1" && boardOf(pod) === "b1");
+    for (const [given, left] of [
+      [generation - 1, waiting],
+      [generation, []],
+    ] as const) {
+      const patch = { metadata: { annotations: { [evenIfBusyAnnotation]: `${given}` } } };
+      await fleet.small.client.mergePatch(podResource, held?.metadata ?? web, patch);
+      await settle();
+      expect(await listBoards("v1")).toEqual(left);
+    }
+  });
+});
+
+it("a StatefulSet waits for its busy pod", async () => {
+  await start("StatefulSet");
+  const first = await fleet.small.client.get(podResource, { ...web, name: "web-0" });
+  busy.add(boardOf(first));
+  await update("v2");
+  expect(await listBoards("v1")).toEqual([boardOf(first)]);
+  busy.clear();
+  await settle();
+  expect(await listBoards("v2")).toHaveLength(4);
+});
+
+it("a Deployment's deadline rests while its pod is busy", async () => {
+  await start("Deployment", { strategy: { type: "Recreate" }, progressDeadlineSeconds: 5 });
+  busy.add("b1");
+  await update("v2");
+  await fleet.small.pass(25_000);
+  const { status } = await fleet.small.client.get(deploymentResource, web);
+  expect(status.conditions?.map(({ reason }) => reason)).not.toContain("ProgressDeadlineExceeded");
+  expect(findCondition(status.conditions, "SuccessorReady")?.message).toMatch(/^web-\S+ on b1 is busy: a sale$/);
+});
+
+describe("a board that becomes busy after its yes", () => {
+  it("passes its turn on, and gets another only within the budget", async () => {
+    await start("DaemonSet");
+    becomeBusy.add("b1");
+    await update("unready@b3");
+    expect(await listBoards("v1")).toEqual(["b1", "b4"]);
+    busy.clear();
+    await settle();
+    expect(await listBoards("v1")).toEqual(["b1", "b4"]);
+    await update("v3");
+    expect(await listBoards("v3")).toEqual(["b1", "b2", "b3", "b4"]);
+  });
+
+  it("keeps its pod in an undo until it is free", async () => {
+    await start("DaemonSet");
+    becomeBusy.add("b1");
+    await update("v2");
+    await update("v1");
+    expect((await listPods()).filter(isTerminating).map(boardOf)).toEqual(["b1"]);
+    busy.clear();
+    await settle();
+    expect((await fleet.pods()).map(imageOf)).toEqual(["v1", "v1", "v1", "v1"]);
+  });
+
+  it("does not hold up the deletion of its DaemonSet", async () => {
+    await start("DaemonSet");
+    becomeBusy.add("b1");
+    await update("v2");
+    await fleet.small.client.remove(fleet.resource, await fleet.small.client.get(fleet.resource, web));
+    await settle();
+    expect(await listPods()).toEqual([]);
+  });
+});
+
+it.each([
+  ["DaemonSet", "early"],
+  ["DaemonSet", "late"],
+  ["Deployment", "early"],
+] as const)("a restart of a %s for new values goes past a pod that is busy %s", async (kind, when) => {
+  await start(kind, {}, { "bramble.io/restart-on-change": "true" }, { envFrom: [{ configMapRef: { name: "web" } }] });
+  await settle(5);
+  const before = new Set((await listPods()).map(({ metadata }) => metadata.uid));
+  const listOld = async () =>
+    (await listPods()).filter((pod) => before.has(pod.metadata.uid) && !isPodFinished(pod)).map(boardOf);
+  (when === "early" ? busy : becomeBusy).add("b1");
+  await fleet.small.client.mergePatch(configMapResource, web, { data: { price: "2" } });
+  await settle(50);
+  expect(await listOld()).toEqual(["b1"]);
+  busy.clear();
+  await settle();
+  expect(await listOld()).toEqual([]);
+});
+
+it("a board of an earlier release is not waited for, and an event says so", async () => {
+  await start("DaemonSet");
+  await fleet.small.client.mergePatchStatus(
+    nodeResource,
+    { name: "b2" },
+    { status: { declaredFeatures: ["Upgrades"] } },
+  );
+  busy.add("b2");
+  await update("v2");
+  expect(await listBoards("v1")).toEqual([]);
+  expect(await fleet.events("StoppedUnasked")).toEqual([expect.stringContaining("The pod on b2 is stopped without")]);
+});
+
+it("the API refuses a mistake, and an annotation outside the template", async () => {
+  await start("DaemonSet");
+  const limit = { metadata: { annotations: { "bramble.io/may-stop-limit": "2d" } } };
+  await expect(fleet.patch({ spec: { template: limit } })).rejects.toThrow("must be a time from 1s to 24h");
+  await expect(fleet.patch({ metadata: { annotations: question } })).rejects.toThrow("move it to spec.template");
+});

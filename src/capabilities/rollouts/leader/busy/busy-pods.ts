@@ -1,0 +1,103 @@
+/** Has the boards ask their containers before an update stops them (`docs/design/rollouts.md`). */
+import { declaresFeature } from "../../../../api/declared-features.ts";
+import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { EventRecorder } from "../../../../client/event-recorder.ts";
+import type { Informer } from "../../../../client/informer.ts";
+import { LastingEvents } from "../../../../controllers/lasting-events.ts";
+import { PodWriter } from "../../../../controllers/pod-writer.ts";
+import type { PlannedStops, StopChecks, UpdatedWorkload } from "../../../../controllers/stop-checks.ts";
+import type { SuccessorWaits } from "../../../../controllers/successors.ts";
+import { formatBoardNames } from "../../../../lib/board-names.ts";
+import { evenIfBusyAnnotation, hasStopQuestion, stopRequestAnnotation } from "../../contract/busy/annotations.ts";
+import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
+import { planStops } from "./plan.ts";
+import type { IsUndone } from "./undone-pods.ts";
+
+interface Stops extends PlannedStops {
+  /** By default, the template has changed. */
+  readonly cause?: StopRequest["cause"];
+  /** Whether a pod that is not due keeps its request. By default none does. */
+  readonly isWaiting?: (pod: Pod) => boolean;
+  /** Whether a pod is stopped without being asked. By default, those of a version that is being undone. */
+  readonly isExempt?: (pod: Pod) => boolean;
+}
+
+export function isInQuestion(pod: Pod): boolean {
+  return hasStopQuestion(pod) || stopRequest.read(pod).state !== "absent";
+}
+
+export class BusyPods implements StopChecks {
+  readonly isUndone: IsUndone;
+  readonly #nodes: Informer<Node>;
+  readonly #writer: PodWriter;
+  readonly #events: LastingEvents;
+
+  constructor(context: ControllerContext, isUndone: IsUndone) {
+    const recorder = new EventRecorder(context, "rollout-controller");
+    this.isUndone = isUndone;
+    this.#nodes = context.informers.for(nodeResource);
+    this.#writer = new PodWriter(context, recorder);
+    this.#events = new LastingEvents(recorder);
+  }
+
+  async ask(workload: UpdatedWorkload, stops: Stops, signal: AbortSignal): Promise<SuccessorWaits> {
+    const pods = stops.pods.filter(isInQuestion);
+    if (pods.length === 0) return new Map();
+    const { cause = "template", isWaiting = () => false, isChosen = () => true } = stops;
+    const { isExempt = (pod) => this.isUndone(workload, pod) } = stops;
+    const due = new Set(stops.due.map(({ metadata }) => metadata.uid));
+    const isDue = (pod: Pod) => due.has(pod.metadata.uid);
+    const { requests, waits } = planStops({
+      cause,
+      // A Deployment or StatefulSet counts a deleted pod as gone, so only a DaemonSet can give it another turn.
+      passesTurn: workload.kind === "DaemonSet" && workload.spec.updateStrategy.type === "RollingUpdate",
+      pods,
+      isAsked: (pod) =>
+        (isDue(pod) || stopRequest.read(pod).state !== "absent") && this.hasSay(workload, pod) && !isExempt(pod),
+      isDue,
+      isWaiting,
+      isAway: (pod) => {
+        const node = this.#boardOf(pod);
+        return node === undefined || !isNodeReady(node);
+      },
+      isChosen,
+    });
+    const changes = Array.from(requests, ([pod, request]) => ({
+      pod,
+      annotations: { [stopRequestAnnotation]: request === undefined ? null : stopRequest.text(request) },
+    }));
+    await this.#writer.annotate(changes, signal);
+    this.#reportOlderBoards(workload, pods.filter(isDue));
+    return waits;
+  }
+
+  /** Whether the pod has a question that its board can ask, and that nobody has overridden. */
+  hasSay({ metadata: { generation } }: UpdatedWorkload, pod: Pod): boolean {
+    const node = this.#boardOf(pod);
+    const isOverridden = pod.metadata.annotations?.[evenIfBusyAnnotation] === `${generation}`;
+    const canAsk = node !== undefined && declaresFeature(node, "StopQuestions");
+    return hasStopQuestion(pod) && canAsk && !isOverridden && !isPodFinished(pod);
+  }
+
+  rankForDeletion(pod: Pod): number {
+    const request = stopRequest.read(pod).value;
+    return request === undefined ? 0 : request.turn === undefined ? 1 : -1;
+  }
+
+  #boardOf({ spec }: Pod): Node | undefined {
+    return this.#nodes.cache.get(spec.nodeName ?? "");
+  }
+
+  #reportOlderBoards(workload: UpdatedWorkload, due: readonly Pod[]): void {
+    const older = due
+      .flatMap((pod) => this.#boardOf(pod) ?? [])
+      .filter((node) => !declaresFeature(node, "StopQuestions"));
+    if (older.length === 0) return;
+    const names = formatBoardNames(older.map(({ metadata }) => metadata.name));
+    const message = `The pod on ${names} is stopped without being asked, because that board's release cannot ask: run bramble upgrade`;
+    this.#events.report(workload, { type: "Warning", reason: "StoppedUnasked" }, message);
+  }
+}
