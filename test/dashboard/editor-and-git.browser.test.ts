@@ -177,7 +177,7 @@ describe("the editor", () => {
     });
 
     await applyService("{image: db:2}");
-    await page.getByText("secret/db-environment stays for an old pod").waitFor();
+    await page.getByText("secret/db-environment stays for the pod old").waitFor();
     expect((await fleet.get(`${place}/secrets/db-environment`)).status).toBe(200);
 
     const condition = { type: "bramble.io/ImageVolumesKept", status: "False", reason: "StartedWithoutClaims" };

@@ -1,5 +1,6 @@
 /** Finds the objects that `--prune` deletes: those that this field manager applied, and that the manifests no longer have. */
 import { chooseLeftovers } from "../../api/requests/apply-object.ts";
+import { withoutNeededValues } from "../../api/requests/find-needed-values.ts";
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { successBody } from "../../client/reply.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
@@ -46,5 +47,6 @@ export async function findObjectsToPrune(
   });
   if (hidden.size > 0)
     session.io.err(`Warning: kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`);
-  return chooseLeftovers(listed, applied, fieldManager, session.io.err);
+  const leftovers = chooseLeftovers(listed, applied, fieldManager, session.io.err);
+  return withoutNeededValues(session.request, leftovers, session.io.err, applied);
 }

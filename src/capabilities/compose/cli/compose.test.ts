@@ -102,7 +102,7 @@ it("prunes a removed Secret only when the service's old pod has gone, or with th
   changeFiles(home, file(web, "  db: {image: mistyped, volumes: [db:/db]}\n"));
   const { out, err } = await bramble("apply");
   expect(out).not.toContain(pruned);
-  expect(err).toContain("secret/db-environment stays for an old pod");
+  expect(err).toContain("secret/db-environment stays for the pod old");
   await fleet.send("DELETE", `${pods}/old`, {});
   expect((await bramble("apply")).out).toContain(pruned);
 });

@@ -1,5 +1,6 @@
 /** Applies the objects of one revision, and prunes the removed ones. A refused object does not block the others. */
 import { ApiError } from "../../../api/api-error.ts";
+import { findNeededValues } from "../../../api/requests/find-needed-values.ts";
 import {
   describeInstruction,
   findInstruction,
@@ -9,6 +10,7 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
 import { applyOrderOf, planPrune, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { unservedKindError } from "../../../api/rules/manifests/unserved-kind.ts";
+import type { SendRequest } from "../../../api/send-request.ts";
 import { parseStatusCause } from "../../../api/validation/cause.ts";
 import { pathSegment } from "../../../api/validation/names.ts";
 import type { EventDetails } from "../../../client/event-recorder.ts";
@@ -30,6 +32,8 @@ import type { Located, SourceObjects } from "./source-objects.ts";
 export interface RoundOptions {
   readonly source: ManifestSource;
   readonly objects: SourceObjects;
+  /** Reads with the leader's rights, because the source's account need not see the pods that use its objects. */
+  readonly readFleet: SendRequest;
   readonly sourceAt: (key: string) => ManifestSource | undefined;
   /** By path: each object's configuration and version after the last apply. Unchanged objects are not sent again. */
   readonly settled: Map<string, string>;
@@ -246,7 +250,7 @@ export function hasApplied(source: ManifestSource | undefined, ref: AppliedObjec
   return source?.status.objects?.some((each) => appliedObjectKey(each) === appliedObjectKey(ref)) === true;
 }
 
-/** Prunes objects that have left the manifests. Returns those that failed, to retry in the next round. */
+/** Prunes objects that have left the manifests. Returns those that failed or are still needed, for the next round. */
 async function pruneRemovedObjects(options: RoundOptions, earlier: readonly AppliedObject[], progress: Progress) {
   const { source, objects, record } = options;
   const remaining: AppliedObject[] = [];
@@ -276,7 +280,19 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
     const message = `${kindAndName(ref)} has left the manifests, and is not pruned: delete it when it is no longer needed`;
     record({ type: "Normal", reason: "NotPruned", message });
   }
-  for (const each of source.spec.prune ? plan.remove : [])
+  const going = source.spec.prune ? plan.remove : [];
+  const needed = await findNeededValues(
+    options.readFleet,
+    going.map(({ live }) => live),
+  );
+  for (const { ref, live } of going.filter((each) => needed.has(each.live))) {
+    remaining.push(ref);
+    // The reason names objects, whose names may have the values of variables.
+    const reason = source.spec.replaceVariables === true ? "for a pod or a revision" : needed.get(live);
+    const message = `${kindAndName(ref)} has left the manifests, and stays ${reason}`;
+    if (!options.isRepair) record({ type: "Normal", reason: "NotPrunedYet", message });
+  }
+  for (const each of going.filter(({ live }) => !needed.has(live)))
     await attempt(each.ref, async () => {
       await objects.remove(each, each.live);
       record({

@@ -1,5 +1,6 @@
 /** One ManifestSource on the leader: reads its manifests, applies them, and writes its status. */
 
+import type { ApiRequest } from "../../../api/exchange.ts";
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
@@ -15,6 +16,7 @@ import { done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { type EventDetails, EventRecorder } from "../../../client/event-recorder.ts";
 import { objectKey } from "../../../client/object-cache.ts";
+import { successBody } from "../../../client/reply.ts";
 import { delay } from "../../../lib/clock.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
@@ -174,13 +176,14 @@ export class SourceSync {
   }
 
   #applySnapshot(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
-    const { clock, informers } = this.#context;
+    const { client, clock, informers } = this.#context;
     const { namespace = "" } = source.metadata;
     const author = source.spec.git ? `commit ${shortRevision(snapshot.revision)}` : `source ${source.metadata.name}`;
     let pausedMs = clock.monotonicMs();
     const options = {
       source,
       objects: this.#actAsAccount(source, author, signal),
+      readFleet: async (request: ApiRequest) => successBody(await client.transport.request(request, signal)),
       sourceAt: (key: string) => informers.for(manifestSourceResource).cache.get(key),
       settled: this.#settled,
       variables: snapshot.variables ?? [],

@@ -1,18 +1,15 @@
 /** Finds the objects of services that have left a project's file. */
 
 import { resourceOfKind } from "../../../../api/api-path.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import { referencesOf } from "../../../../api/pod-references.ts";
 import { chooseLeftovers } from "../../../../api/requests/apply-object.ts";
-import { formatPlainName } from "../../../../api/requests/plain-objects.ts";
+import { withoutNeededValues } from "../../../../api/requests/find-needed-values.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { podOwner } from "../../../../api/rules/pod-owner.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { projectKinds } from "../is-compose.ts";
-import { ignoreForbidden, listKind, listVisiblePods } from "./live-objects.ts";
+import { ignoreForbidden, listKind } from "./live-objects.ts";
 
-/** Leaves out the Secrets and ConfigMaps that old pods of the project use: an update may wait, or be undone. */
+/** Leaves out the Secrets and ConfigMaps that pods or previous revisions use: an update may wait, or be undone. */
 export async function findLeftovers(
   session: RequestSession,
   { namespace, selector, objects }: Converted,
@@ -23,15 +20,7 @@ export async function findLeftovers(
     objects.some(({ object }) => isNamed(live, object.kind, object.metadata.name)),
   );
   const leftovers = chooseLeftovers(listed, present, fieldManager, session.io.err);
-  if (!leftovers.some(({ kind }) => kind === "Secret" || kind === "ConfigMap")) return leftovers;
-  const workloads = objects.map(({ object }) => `${resourceOfKind(object.kind)}/${object.metadata.name}`);
-  const references = (await listVisiblePods(session, namespace)).filter(isPodActive).flatMap((pod) => {
-    const owner = podOwner(pod);
-    return workloads.includes(`${owner?.resource}/${owner?.name}`) ? referencesOf(pod) : [];
-  });
-  const used = leftovers.filter((live) => references.some(({ kind, name }) => isNamed(live, kind, name)));
-  for (const live of used) session.io.err(`${formatPlainName(live)} stays for an old pod: a later apply prunes it\n`);
-  return leftovers.filter((live) => !used.includes(live));
+  return withoutNeededValues(session.request, leftovers, session.io.err);
 }
 
 /** Skips the kinds that the user may not list, with a warning. */
