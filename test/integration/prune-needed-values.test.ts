@@ -123,7 +123,7 @@ it("a source keeps a ConfigMap for a pod, says so, and prunes it in a later roun
   await fleet.round();
   await fleet.create("/api/v1/namespaces/default/pods", { metadata: { name: "old" }, spec: podSpec("one") });
   changeFiles(fleet.home, { "config.json": JSON.stringify(configMap("two")) });
-  expect(await fleet.round()).toMatch(/^Synced/);
+  expect(await fleet.round()).toMatch(/^Synced: .* 1 object$/);
   await fleet.round();
   expect(Object.keys(await fleet.values())).toEqual(["one", "two"]);
   expect(await fleet.events()).toContain(

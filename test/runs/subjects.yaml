@@ -66,7 +66,7 @@ agent:
   - test/lab/{board-loss,faults,healing,podman,streams}.*
 api:
   - src/{api,api-machinery,apiserver,cli,client,controllers,scheduler}/**
-  - test/integration/{commands-*,helm,namespace-share,operator,references,typed-files-commands}.*
+  - test/integration/{commands-*,helm,namespace-share,operator,prune-needed-values,references,removal-while-away,typed-files-commands}.*
   - test/lab/{client-libraries,daemon-set,kubectl*,namespace-owner,watch-resume}.*
 consensus:
   - src/{platform/mqtt,raft,replication,store}/**

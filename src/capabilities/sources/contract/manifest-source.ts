@@ -2,7 +2,7 @@ import { z } from "zod";
 import { defineResource } from "../../../api/define-resource.ts";
 import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
 import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, mapList, requiredText, text } from "../../../api/meta/schema.ts";
+import { define, definitionPrefix, flag, mapList, requiredText, text } from "../../../api/meta/schema.ts";
 import { time } from "../../../api/meta/time.ts";
 import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
@@ -21,11 +21,20 @@ export const undoneReason = "Undone";
 const appliedObjectSchema = define(
   `${prefix}.AppliedObject`,
   "An object that a source manages.",
-  { apiVersion: requiredText, kind: requiredText, namespace: text, name: requiredText, uid: text, file: text },
+  {
+    apiVersion: requiredText,
+    kind: requiredText,
+    namespace: text,
+    name: requiredText,
+    uid: text,
+    file: text,
+    leftOver: flag,
+  },
   {
     name: "The name as it is written, without the values of its variables.",
     uid: "Present if the name has variables.",
     file: "The file that the object comes from.",
+    leftOver: "The object has left the manifests, and stays while a pod or a revision needs it.",
   },
 );
 export type AppliedObject = z.infer<typeof appliedObjectSchema>;

@@ -286,11 +286,11 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
     going.map(({ live }) => live),
   );
   for (const { ref, live } of going.filter((each) => needed.has(each.live))) {
-    remaining.push(ref);
+    remaining.push({ ...ref, leftOver: true });
     // The reason names objects, whose names may have the values of variables.
     const reason = source.spec.replaceVariables === true ? "for a pod or a revision" : needed.get(live);
     const message = `${kindAndName(ref)} has left the manifests, and stays ${reason}`;
-    if (!options.isRepair) record({ type: "Normal", reason: "NotPrunedYet", message });
+    if (ref.leftOver !== true) record({ type: "Normal", reason: "NotPrunedYet", message });
   }
   for (const each of going.filter(({ live }) => !needed.has(live)))
     await attempt(each.ref, async () => {

@@ -50,7 +50,9 @@ function listMissingObjects(snapshot: Snapshot, { metadata, status }: ManifestSo
         (namespace === undefined || namespace === (object.metadata.namespace || metadata.namespace)),
     );
   // Claims are never pruned, and those of Compose projects may have been applied under another name.
-  return (status.objects ?? []).filter((each) => each.kind !== "PersistentVolumeClaim" && !isPresent(each));
+  return (status.objects ?? []).filter(
+    (each) => each.kind !== "PersistentVolumeClaim" && !each.leftOver && !isPresent(each),
+  );
 }
 
 /**

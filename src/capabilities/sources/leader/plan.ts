@@ -50,9 +50,10 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
   const risk = describeFileRisk(snapshot, source);
   if (risk !== undefined)
     return new SourceError("InvalidManifest", `${shown} is not applied, because ${risk}: ${accept}`);
-  if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
+  const hasObjects = status.objects?.some(({ leftOver }) => !leftOver) === true;
+  if (revision === status.revision && (objects.length > 0 || !hasObjects)) return undefined;
   if (objects.length === 0) {
-    const remedy = status.objects === undefined ? "" : `. To remove all objects of this source, run: ${accept}`;
+    const remedy = !hasObjects ? "" : `. To remove all objects of this source, run: ${accept}`;
     const place = spec.folder ?? spec.git?.path ?? "the repository";
     return new SourceError(
       "Empty",
@@ -199,7 +200,8 @@ export function roundToCondition(shown: string, round: Round, passedOver: readon
       reason: undoneReason,
       message: `${shown} is applied, except for ${summarizeMessages(undone)}. Push a fix: the workload is left alone until its pod template or its values change`,
     };
-  const count = `${objects.length} ${objects.length === 1 ? "object" : "objects"}`;
+  const applied = objects.filter(({ leftOver }) => !leftOver).length;
+  const count = `${applied} ${applied === 1 ? "object" : "objects"}`;
   const noted =
     notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${summarizeMessages(notes)}`;
   const remarked = remarks.length === 0 ? "" : `. ${summarizeMessages(remarks, 400)}`;
