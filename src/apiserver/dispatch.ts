@@ -4,6 +4,7 @@ import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, Identity } from "../api/exchange.ts";
 import type { AnyResource } from "../api/resource.ts";
 import { unreachable } from "../lib/assert.ts";
+import { describeEndingNamespace } from "./admission/warn-of-removals.ts";
 import type { WebhookAnswers } from "./admission/webhooks/admission-review.ts";
 import type { AggregatedApis } from "./aggregation/aggregated-apis.ts";
 import { requestToken } from "./authentication/request-token.ts";
@@ -182,6 +183,11 @@ async function handleCollection(context: ServerContext, request: VerbRequest, me
 async function handleObject(context: ServerContext, request: ObjectRequest, method: Method): Promise<ApiReply> {
   switch (method) {
     case "GET": {
+      // `kubectl apply` only reads an object that is unchanged.
+      if (request.userAgent?.startsWith("kubectl")) {
+        const ending = await describeEndingNamespace(context.fleet, request.namespace);
+        if (ending !== undefined) request.warn(ending);
+      }
       // Warnings go into headers, which are sent first, so a kind with read warnings cannot be streamed as text.
       const isText = request.asText && request.resource.readWarnings === undefined;
       return { status: 200, body: await (isText ? getObjectText : getObject)(context, request) };

@@ -22,6 +22,7 @@ import { createDefaultAccount, setServiceAccount } from "./service-account.ts";
 import { protectServedPorts, requireExternalIpRight } from "./service-addresses.ts";
 import { warnOfIgnoredFields } from "./warn-of-effects.ts";
 import { warnOfMissingNames } from "./warn-of-missing-names.ts";
+import { warnOfEndingObject, warnOfUnheardBoards } from "./warn-of-removals.ts";
 
 /** Each mutating step sees the object as the steps before it left it. */
 export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext["steps"] {
@@ -32,6 +33,7 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       protectFleetReports(plugins.flatMap(({ fleetReports = [] }) => fleetReports)),
       ...added.flatMap(({ beforeDefaults = [] }) => beforeDefaults),
       warnOfMissingNames,
+      warnOfEndingObject,
       checkOlderReleases(plugins.flatMap(({ features = [] }) => features)),
       setRequester,
       addNamespaceFinalizer,
@@ -54,6 +56,7 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       protectServedPorts,
       ...added.flatMap(({ authorize = [] }) => authorize),
       protectNamespaces,
+      warnOfUnheardBoards,
       createDefaultAccount,
       checkOneDefault,
       checkPodSecurity,

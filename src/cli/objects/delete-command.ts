@@ -4,11 +4,10 @@ import { type ApiPlace, groupOf } from "../../api/api-path.ts";
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { poll } from "../../lib/poll.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
-import type { ServedKind } from "./served-kinds.ts";
 import { parseTargets } from "./targets.ts";
+import { type DeletedTarget, type DeletionTarget, followPods, waitUntilGone } from "./wait-until-gone.ts";
 
 export interface DeleteFlags {
   readonly selector?: string;
@@ -21,14 +20,7 @@ export interface DeleteFlags {
   readonly dryRun: boolean;
 }
 
-interface DeletionTarget {
-  readonly kind: ServedKind;
-  readonly name: string;
-  readonly namespace: string | undefined;
-}
-
 const policies = { background: "Background", foreground: "Foreground", orphan: "Orphan" } as const;
-const askEveryMs = 250;
 
 export async function deleteObjects(
   session: ObjectSession,
@@ -45,14 +37,17 @@ export async function deleteObjects(
     .filter(({ kind }) => kind.group === groupOf(kind.plural))
     .map(({ kind, name, namespace }) => ({ resource: kind.plural, name, namespace }));
   if (!flags.dryRun) await beforeDeletion?.(session, places);
-  const deleted: (DeletionTarget & { readonly uid: string | undefined })[] = [];
+  const endsPods = flags.cascade !== "orphan";
+  const ending = flags.wait && !flags.dryRun ? await followPods(session, endsPods ? targets : []) : undefined;
+  const deleted: DeletedTarget[] = [];
   for (const target of targets) {
     const uid = await deleteOne(session, target, flags);
     if (uid !== "absent") deleted.push({ ...target, uid });
   }
   if (targets.length === 0) session.io.out("No resources found\n");
-  if (!flags.wait || flags.dryRun) return;
-  for (const target of deleted) await waitUntilGone(session, target);
+  if (ending === undefined) return;
+  for (const target of deleted) await waitUntilGone(session, target, ending);
+  await ending.finish();
 }
 
 /** Deletes one object. Returns its uid if the response has one, or "absent" for an ignored 404. */
@@ -81,20 +76,6 @@ async function deleteOne(
   return typeof body === "object" && body !== null && "metadata" in body && "kind" in body && body.kind !== "Status"
     ? parsePlainObject(body).metadata.uid
     : undefined;
-}
-
-/** Waits until the object is gone, or replaced by a new object with the same name. */
-async function waitUntilGone(
-  session: ObjectSession,
-  target: DeletionTarget & { readonly uid: string | undefined },
-): Promise<void> {
-  const path = session.pathOf(target, target.namespace);
-  await poll(session.io, { everyMs: askEveryMs }, async () => {
-    const reply = await session.reply({ method: "GET", path });
-    if (reply.status === 404) return true;
-    const { uid } = parsePlainObject(successBody(reply)).metadata;
-    return target.uid !== undefined && uid !== target.uid;
-  });
 }
 
 async function targetsOfArguments(

@@ -66,14 +66,20 @@ function isDeletingForeground({ metadata }: Collectable): boolean {
 }
 
 /** The finalizer to remove from the owner once no dependent blocks its deletion. */
-export function findFinalizerToRemove(owner: Collectable, dependents: readonly Collectable[]): string | undefined {
+export function findFinalizerToRemove(
+  owner: Collectable,
+  dependents: readonly Collectable[],
+  isBeyondReach: (dependent: Collectable) => boolean = () => false,
+): string | undefined {
   const { deletionTimestamp, finalizers = [], uid } = owner.metadata;
   if (deletionTimestamp === undefined) return undefined;
   if (finalizers.includes(orphanFinalizer)) return dependents.length === 0 ? orphanFinalizer : undefined;
   if (!finalizers.includes(foregroundFinalizer)) return undefined;
-  const isBlocked = dependents.some(({ metadata }) =>
-    metadata.ownerReferences?.some((reference) => reference.uid === uid && reference.blockOwnerDeletion === true),
-  );
+  const isBlocked = dependents
+    .filter((dependent) => !isBeyondReach(dependent))
+    .some(({ metadata }) =>
+      metadata.ownerReferences?.some((reference) => reference.uid === uid && reference.blockOwnerDeletion === true),
+    );
   return isBlocked ? undefined : foregroundFinalizer;
 }
 

@@ -5,6 +5,8 @@
 
 import type { KindTable } from "../../api/kind-table.ts";
 import { apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { podResource } from "../../api/kinds/pod.ts";
 import type { ApiObject, OwnerReference } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import type { ApiClient } from "../../client/api-client.ts";
@@ -14,9 +16,12 @@ import type { Change } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { waitForDeletion } from "../../client/wait-for-deletion.ts";
 import { discoverAggregatedKinds, isAggregated } from "../aggregated-kinds.ts";
+import { indexByNodeName } from "../indexes.ts";
+import { endsOnAwayBoard } from "../pod-gc/plan.ts";
 import { type GraphObject, graphKey, ObjectGraph } from "./object-graph.ts";
 import {
   awaitsDependents,
+  type Collectable,
   type DependentPlan,
   findFinalizerToRemove,
   type OwnerState,
@@ -38,6 +43,16 @@ export function garbageCollectorController(context: ControllerContext, builtInKi
   });
 
   const apiServices = informers.for(apiServiceResource);
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
+  const podsByNode = pods.cache.indexBy(indexByNodeName);
+
+  /** Such a pod blocks no owner. It stays, so that its successors know that it may still run. */
+  function isBeyondReach(dependent: Collectable): boolean {
+    const pod = pods.cache.get(objectKey(dependent));
+    if (pod === undefined || pod.metadata.uid !== dependent.metadata.uid) return false;
+    return endsOnAwayBoard(pod, nodes.cache.get(pod.spec.nodeName ?? ""));
+  }
 
   /** Watches the kinds of aggregated APIs. Skips an API that does not answer, so that it blocks no deletion. */
   async function watchAggregatedKinds(signal: AbortSignal): Promise<Outcome> {
@@ -53,7 +68,7 @@ export function garbageCollectorController(context: ControllerContext, builtInKi
     const found = graph.get(key);
     if (found === undefined) return done;
     const dependents = graph.dependentsOf(found.object.metadata.uid).map(({ object }) => object);
-    const finalizer = findFinalizerToRemove(found.object, dependents);
+    const finalizer = findFinalizerToRemove(found.object, dependents, isBeyondReach);
     // The owner may have dependents that are not listed yet.
     if (finalizer !== undefined && !graph.isComplete(clock.monotonicMs()))
       return { kind: "retry", why: "a kind is being listed" };
@@ -67,6 +82,10 @@ export function garbageCollectorController(context: ControllerContext, builtInKi
   const controller: Controller = new Controller({ ...context, name: "garbage-collector", reconcile, concurrency: 16 });
   apiServices.onChange(({ object }) => {
     if (isAggregated(object)) controller.enqueue(extensions);
+  });
+  nodes.onChange(({ key: board, object: node }) => {
+    for (const object of podsByNode.get(board).filter((pod) => endsOnAwayBoard(pod, node)))
+      for (const key of awaitingOwnerKeys(graph, object)) controller.enqueue(key);
   });
   return controller;
 }
@@ -82,12 +101,15 @@ function affectedObjectKeys(graph: ObjectGraph, resource: AnyResource, change: C
   // Wake the dependents of an object that is gone or being deleted.
   if (isGone || deletionTimestamp !== undefined)
     for (const dependent of graph.dependentsOf(uid)) keys.push(graphKey(dependent.resource, dependent.object));
-  const before = change.type === "updated" ? change.old : object;
-  for (const reference of before.metadata.ownerReferences ?? []) {
-    const owner = graph.knownOwner(reference, before);
-    if (owner !== undefined && awaitsDependents(owner.object)) keys.push(graphKey(owner.resource, owner.object));
-  }
-  return keys;
+  return [...keys, ...awaitingOwnerKeys(graph, change.type === "updated" ? change.old : object)];
+}
+
+/** The keys of the object's owners whose deletion waits for their dependents. */
+function awaitingOwnerKeys(graph: ObjectGraph, object: ApiObject): string[] {
+  return (object.metadata.ownerReferences ?? []).flatMap((reference) => {
+    const owner = graph.knownOwner(reference, object);
+    return owner !== undefined && awaitsDependents(owner.object) ? graphKey(owner.resource, owner.object) : [];
+  });
 }
 
 async function readOwnerStates(

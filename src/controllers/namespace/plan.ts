@@ -1,6 +1,11 @@
 /** Decides the next step in deleting a namespace: first its pods, then its other objects, then the namespace. Pure. */
+
+import { isPod } from "../../api/kinds/kind-guards.ts";
 import type { Namespace } from "../../api/kinds/namespace.ts";
+import type { Node } from "../../api/kinds/node.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { describeWaitForWriters, listBoardsOfPods } from "../../api/rules/unheard-boards.ts";
+import { endsOnAwayBoard } from "../pod-gc/plan.ts";
 
 export interface NamespaceContent<Kind> {
   readonly kind: Kind;
@@ -45,6 +50,7 @@ export function planNamespace<Kind>(
   namespace: Namespace,
   content: readonly NamespaceContent<Kind>[],
   failures: UnknownContent = { discovery: [], content: [] },
+  findNode: (name: string) => Node | undefined = () => undefined,
 ): NamespaceStep<Kind> {
   if (!awaitsNamespaceCleanup(namespace)) return { step: "none" };
   const left = content.filter(({ objects }) => objects.length > 0);
@@ -52,11 +58,21 @@ export function planNamespace<Kind>(
   if (left.length === 0 && isKnown) return { step: "finalize" };
   // Delete pods first, because a running pod needs its ConfigMaps, Secrets, volumes, quotas and limits.
   const pods = left.filter(({ plural }) => plural === podsPlural);
-  const remove = (pods.length > 0 ? pods : left).flatMap(({ kind, objects }) =>
+  const allPods = pods.flatMap(({ objects }) => objects);
+  // A board that is away keeps what its pods need.
+  const away = allPods.filter(isPod).filter((pod) => endsOnAwayBoard(pod, findNode(pod.spec.nodeName ?? "")));
+  const remove = (allPods.length > away.length ? pods : left).flatMap(({ kind, objects }) =>
     objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map((object) => ({ kind, object })),
   );
   return remove.length === 0
-    ? { step: "wait", conditions: waitingConditions(left, failures) }
+    ? {
+        step: "wait",
+        conditions: waitingConditions(
+          left,
+          failures,
+          listBoardsOfPods(away.filter(({ metadata }) => metadata.deletionGracePeriodSeconds !== 0)),
+        ),
+      }
     : { step: "empty", remove };
 }
 
@@ -64,6 +80,7 @@ export function planNamespace<Kind>(
 function waitingConditions(
   left: readonly NamespaceContent<unknown>[],
   { discovery, content }: UnknownContent,
+  awayBoards: readonly string[],
 ): WaitingCondition[] {
   return [
     discoveryCondition(discovery),
@@ -74,7 +91,7 @@ function waitingConditions(
       message: "All legacy kube types successfully parsed",
     },
     contentCondition(content),
-    remainingCondition(left),
+    remainingCondition(left, awayBoards),
     finalizersCondition(left.flatMap(({ objects }) => objects)),
   ];
 }
@@ -100,11 +117,15 @@ function contentCondition(failures: readonly string[]): WaitingCondition {
   return { type, status: "True", reason: "ContentDeletionFailed", message };
 }
 
-function remainingCondition(left: readonly NamespaceContent<unknown>[]): WaitingCondition {
+function remainingCondition(
+  left: readonly NamespaceContent<unknown>[],
+  awayBoards: readonly string[],
+): WaitingCondition {
   const type = "NamespaceContentRemaining";
   if (left.length === 0)
     return { type, status: "False", reason: "ContentRemoved", message: "All content successfully removed" };
-  const message = `Some resources are remaining: ${describeRemainingObjects(left)}`;
+  const cause = awayBoards.length === 0 ? "" : `. They stay because ${describeWaitForWriters(awayBoards)}`;
+  const message = `Some resources are remaining: ${describeRemainingObjects(left)}${cause}`;
   return { type, status: "True", reason: "SomeResourcesRemain", message };
 }
 

@@ -4,6 +4,7 @@ import type { KindTable } from "../../api/kind-table.ts";
 import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import { apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
 import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
+import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
@@ -22,6 +23,7 @@ const writesMax = 16;
 export function namespaceController(context: ControllerContext, builtInKinds: KindTable): Controller {
   const { client, informers } = context;
   const namespaces = informers.for(namespaceResource);
+  const nodes = informers.for(nodeResource);
   const definitions = informers.for(customResourceDefinitionResource);
   const apiServices = informers.for(apiServiceResource);
   /** Returns all namespaced kinds. One version of each is enough, because it lists the objects of all versions. */
@@ -47,7 +49,7 @@ export function namespaceController(context: ControllerContext, builtInKinds: Ki
     const failures = listed.flatMap((list) => (list.status === "rejected" ? [messageOf(list.reason)] : []));
     const further = listed.flatMap((list) => (list.status === "fulfilled" ? [list.value] : []));
     const unknown = { discovery: extensions.failures, content: failures };
-    const plan = planNamespace(namespace, [...content, ...further], unknown);
+    const plan = planNamespace(namespace, [...content, ...further], unknown, (board) => nodes.cache.get(board));
     switch (plan.step) {
       case "none":
         return done;
@@ -98,6 +100,14 @@ export function namespaceController(context: ControllerContext, builtInKinds: Ki
         const isAwaited = namespaces.cache.get(namespace)?.metadata.deletionTimestamp !== undefined;
         return type === "deleted" && isAwaited ? [namespace] : [];
       }),
+      watch(nodes, (change) =>
+        change.type === "updated" && isNodeReady(change.old) !== isNodeReady(change.object)
+          ? namespaces.cache
+              .list()
+              .filter(awaitsNamespaceCleanup)
+              .map(({ metadata }) => metadata.name)
+          : [],
+      ),
     ],
     reconcile,
   });

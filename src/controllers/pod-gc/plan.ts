@@ -1,6 +1,12 @@
 /** Finds pods that nobody else removes. */
 import { isNodeReady, type Node } from "../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
+import { claimsOfPod } from "../../api/pod-claims.ts";
+import { listWrittenData } from "../../api/rules/one-writer.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 
 /** Kubernetes' taint with which an administrator marks a node as shut down. */
 const outOfServiceTaint = "node.kubernetes.io/out-of-service";
@@ -18,6 +24,34 @@ export function isOnDeadBoard(pod: Pod, node: Node | undefined): boolean {
 export function isOutOfService(node: Node): boolean {
   const isTainted = node.spec.taints?.some(({ key }) => key === outOfServiceTaint) === true;
   return isTainted && !isNodeReady(node);
+}
+
+/** Whether the pod was deleted, but its board is away and cannot confirm its end. */
+export function endsOnAwayBoard(pod: Pod, node: Node | undefined): boolean {
+  return isTerminating(pod) && !isPodFinished(pod) && node !== undefined && !isNodeReady(node);
+}
+
+/** What surrounds a pod for which `endsOnAwayBoard` holds. */
+export interface RemovalFacts {
+  readonly isNamespaceEnding: boolean;
+  /** Whether a StatefulSet would create a second pod of this name. */
+  readonly hasStatefulSet: boolean;
+  readonly claim: (name: string) => PersistentVolumeClaim | undefined;
+  readonly volume: (name: string) => PersistentVolume | undefined;
+}
+
+/**
+ * Whether the pod is removed without its board's report, because the deletion of its namespace or of a claim waits for
+ * it. At its return, the board ends the pod before it starts another writer, or moves a volume to the trash. But it
+ * cannot keep other boards from a server's export, so a pod that writes to one stays.
+ */
+export function mayGoUnconfirmed(pod: Pod, facts: RemovalFacts): boolean {
+  const holdsClaim = claimsOfPod(pod).some(({ name }) => facts.claim(name)?.metadata.deletionTimestamp !== undefined);
+  if (!facts.isNamespaceEnding && (!holdsClaim || facts.hasStatefulSet)) return false;
+  return listWrittenData(pod).every(({ nfs, persistentVolumeClaim }) => {
+    const volume = persistentVolumeClaim && volumeOfClaim(facts.claim(persistentVolumeClaim.claimName), facts.volume);
+    return nfs === undefined && volume?.spec.nfs === undefined;
+  });
 }
 
 /** The oldest finished pods beyond `keptMax`. The others are kept for their logs and exit codes. */

@@ -1,11 +1,15 @@
 /** Deletes an application in two steps: a plan that the user sees, and then exactly the objects of that plan. */
-import { apiPath, pathOfObject } from "../../../api/api-path.ts";
+
+import { apiPath } from "../../../api/api-path.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { EndingPods, findUnheardBoards } from "../../../api/requests/ending-pods.ts";
 import { deleteObject, findObject, listObjects } from "../../../api/requests/plain-objects.ts";
 import { workloadResourceNames } from "../../../api/rules/applications/application-ref.ts";
 import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { describeUnheardBoards } from "../../../api/rules/unheard-boards.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
 import { askEveryMs, find, type RequestSession, withoutServerWarnings } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -27,7 +31,9 @@ export interface DeletionPlan extends Removals {
   /** The namespace that the project has made, if nothing else is in it. It stays if data stays. */
   readonly namespace: PlainObject | undefined;
   readonly warnings: readonly string[];
-  readonly pods: readonly PlainObject[];
+  readonly pods: readonly Pod[];
+  /** The boards with such pods that are away. */
+  readonly unheardBoards: readonly string[];
 }
 
 /** Without these lists, it is unknown which workloads and data the application has, and what else uses its objects. */
@@ -68,11 +74,15 @@ export async function planDeletion(session: RequestSession, application: ReadApp
   const home =
     key && (await findObject(send, apiPath({ resource: "namespaces", name: namespace })).catch(unlessForbidden));
   const isOwnHome = home && readProjectLabel(home) === key && (await isNamespaceEmpty(send, namespace, going));
+  const pods = asPods(listPodsOf(application, workloads));
+  const unheardBoards = await findUnheardBoards(session, pods);
   return {
     ...removals,
     namespace: isOwnHome && (await mayDelete(send, home)) ? home : undefined,
-    pods: listPodsOf(application, workloads),
+    pods,
+    unheardBoards,
     warnings: [
+      ...(unheardBoards.length > 0 ? [`${describeUnheardBoards(unheardBoards)}.`] : []),
       ...unreadable.map((resource) => `Its ${resource} stay, if it has any, because you may not list them.`),
       ...going
         .filter(({ metadata }) => metadata.annotations?.[sharedWithAnnotation] !== undefined)
@@ -152,24 +162,30 @@ export async function deleteApplication(
   const first = ["Ingress", "Service"].flatMap((kind) => going.filter((object) => object.kind === kind));
   const last = going.filter(({ kind }) => kind === "NetworkPolicy");
   for (const object of new Set([...first, ...going])) if (!last.includes(object)) await deleteObject(send, object);
-  await waitForPods(session, plan.pods);
+  await waitForPods(session, plan);
   for (const object of last) await deleteObject(send, object);
   const { namespace } = plan;
   if (namespace === undefined || (data === "keep" && plan.data.length > 0)) return;
   const quiet = withoutServerWarnings(session).request;
-  if (await isNamespaceEmpty(quiet, namespace.metadata.name ?? "", going)) await deleteObject(send, namespace);
+  if (await isNamespaceEmpty(quiet, namespace.metadata.name ?? "", going)) await deleteObject(quiet, namespace);
 }
 
-async function waitForPods(session: RequestSession, pods: readonly PlainObject[]): Promise<void> {
-  const left = [...pods];
-  await poll(session.io, { everyMs: askEveryMs, timeoutMs: podsEndMsMax }, async (isLate) => {
-    for (const pod of [...left]) {
-      const live = await findObject(session.request, pathOfObject(pod));
-      if (live?.metadata.uid === pod.metadata.uid) return isLate();
-      left.shift();
-    }
-    return true;
+async function waitForPods(session: RequestSession, { pods, unheardBoards }: DeletionPlan): Promise<void> {
+  const [first] = pods;
+  if (first === undefined) return;
+  const uids = new Set(pods.map(({ metadata }) => metadata.uid));
+  const ending = new EndingPods(session, pods, unheardBoards);
+  const [late] = await poll(session.io, { everyMs: askEveryMs, timeoutMs: podsEndMsMax }, async (isLate) => {
+    const listed = await listObjects(session.request, { resource: "pods", namespace: first.metadata.namespace });
+    const awaited = await ending.listAwaited(asPods(listed).filter(({ metadata }) => uids.has(metadata.uid)));
+    return (awaited.length === 0 || isLate()) && awaited;
   });
-  if (left[0] !== undefined)
-    session.io.err(`Warning: the pod ${left[0].metadata.name} has not ended yet. It ends when its board is online.\n`);
+  await ending.finish();
+  if (late !== undefined)
+    session.io.err(`Warning: the pod ${late.metadata.name} has not ended yet. It ends when its board is online.\n`);
+}
+
+/** Pods are not parsed, because their schema is too large for the dashboard. */
+function asPods(objects: readonly unknown[]): readonly Pod[] {
+  return objects as readonly Pod[];
 }

@@ -2,6 +2,8 @@
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isPodActive, isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
+import { EndingPods, findUnheardBoards } from "../../../../api/requests/ending-pods.ts";
+import { describeUnheardBoards } from "../../../../api/rules/unheard-boards.ts";
 import { askEveryMs } from "../../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../../client/api-client.ts";
@@ -37,7 +39,10 @@ export async function listPodsToEnd(session: ObjectSession, workloads: readonly 
   return pods.filter((pod) => !isPodFinished(pod));
 }
 
-/** Waits until the pods have ended. Throws `UsageError` if that takes much longer than their grace periods. */
+/**
+ * Waits until the pods have ended, except on boards that are away. Throws `UsageError` if that takes much longer than
+ * their grace periods.
+ */
 export async function waitUntilEnded(
   session: ObjectSession,
   workloads: readonly DataWorkload[],
@@ -47,7 +52,10 @@ export async function waitUntilEnded(
   const client = new ApiClient(session.api);
   // Zero would delete the pod without waiting for its board, and its successor could then run beside it.
   const gracePeriodSeconds = timeout === undefined ? undefined : Math.max(1, timeout);
-  let left = pods;
+  const away = await findUnheardBoards(session, pods);
+  if (away.length > 0) session.io.err(`Warning: ${describeUnheardBoards(away)}\n`);
+  const ending = new EndingPods(session, pods, away);
+  let left = await ending.listAwaited(pods);
   while (left.length > 0) {
     const before = left;
     const graceSeconds = Math.max(...before.map(({ spec }) => spec.terminationGracePeriodSeconds ?? 0));
@@ -57,12 +65,15 @@ export async function waitUntilEnded(
       );
     const polling = { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError };
     left = await poll(session.io, polling, async () => {
-      const running = (await listPods(session, workloads)).filter(
-        (pod) => !isPodFinished(pod) && before.some(({ metadata }) => metadata.uid === pod.metadata.uid),
+      const running = await ending.listAwaited(
+        (await listPods(session, workloads)).filter((pod) =>
+          before.some(({ metadata }) => metadata.uid === pod.metadata.uid),
+        ),
       );
       if (gracePeriodSeconds !== undefined)
         for (const pod of running.filter(isTerminating)) await client.remove(podResource, pod, { gracePeriodSeconds });
       return running.length < before.length && running;
     });
   }
+  await ending.finish();
 }

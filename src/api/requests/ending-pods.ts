@@ -1,0 +1,74 @@
+/** Follows the pods that a command or page has ended. It waits for no board that is away, but names each. */
+import { formatBoardNames } from "../../lib/board-names.ts";
+import type { Node } from "../kinds/node.ts";
+import type { Pod } from "../kinds/pod.ts";
+import { isPodFinished } from "../kinds/pod-state.ts";
+import { findCondition } from "../meta/condition.ts";
+import { boardUnreachable } from "../rules/scheduling/board-taints.ts";
+import { describeUnheardBoards, listBoardsOfPods, listUnheardBoards } from "../rules/unheard-boards.ts";
+import { httpStatus, ignoreStatus } from "../send-request.ts";
+import type { RequestSession } from "../typed-requests.ts";
+import { listObjects } from "./plain-objects.ts";
+
+export const checkBoardsEveryMs = 3_000;
+
+/** Lists the boards of these pods that are away. For a user who may not list boards, only pods that were Ready tell. */
+export async function findUnheardBoards(session: RequestSession, pods: readonly Pod[]): Promise<readonly string[]> {
+  if (listBoardsOfPods(pods).length === 0) return [];
+  const nodes: readonly unknown[] | undefined = await listObjects(session.request, { resource: "nodes" }).catch(
+    ignoreStatus(httpStatus.forbidden),
+  );
+  if (nodes === undefined)
+    return listBoardsOfPods(
+      pods.filter(({ status }) => findCondition(status.conditions, "Ready")?.reason === boardUnreachable),
+    );
+  const byName = new Map((nodes as readonly Node[]).map((node) => [node.metadata.name, node]));
+  return listUnheardBoards(pods, (name) => byName.get(name));
+}
+
+export class EndingPods {
+  readonly #session: RequestSession;
+  /** The pods at the last check. The fleet may since have given up those of a board that went away. */
+  #checked: readonly Pod[];
+  #checkedMs: number;
+  #away: readonly string[];
+  readonly #named: Set<string>;
+  #hasExplained = false;
+
+  /** `away` is the result of `findUnheardBoards`, of which the caller has told the user. */
+  constructor(session: RequestSession, pods: readonly Pod[], away: readonly string[]) {
+    this.#session = session;
+    this.#checked = pods;
+    this.#checkedMs = session.io.nowMs();
+    this.#away = away;
+    this.#named = new Set(away);
+  }
+
+  /** Returns those of the `remaining` pods that are worth waiting for. Says so once the wait is no longer short. */
+  async listAwaited(remaining: readonly Pod[]): Promise<readonly Pod[]> {
+    const isDue = this.#session.io.nowMs() - this.#checkedMs >= checkBoardsEveryMs;
+    if (isDue) await this.#check(remaining);
+    const awaited = remaining.filter((pod) => !isPodFinished(pod) && !this.#away.includes(pod.spec.nodeName ?? ""));
+    const boards = listBoardsOfPods(awaited);
+    if (isDue && boards.length > 0 && !this.#hasExplained) {
+      const what = awaited.length === 1 ? `the pod ${awaited[0]?.metadata.name}` : `${awaited.length} pods`;
+      this.#session.io.err(`Waiting for ${what} on ${formatBoardNames(boards)} to end\n`);
+      this.#hasExplained = true;
+    }
+    return awaited;
+  }
+
+  /** Names the boards that have gone away since the last check. */
+  finish(): Promise<void> {
+    return this.#check([]);
+  }
+
+  async #check(remaining: readonly Pod[]): Promise<void> {
+    this.#away = await findUnheardBoards(this.#session, [...this.#checked, ...remaining]);
+    this.#checked = remaining;
+    this.#checkedMs = this.#session.io.nowMs();
+    const unnamed = this.#away.filter((board) => !this.#named.has(board));
+    if (unnamed.length > 0) this.#session.io.err(`Warning: ${describeUnheardBoards(unnamed)}\n`);
+    for (const board of unnamed) this.#named.add(board);
+  }
+}
