@@ -103,6 +103,18 @@ describe("bramble apply --prune", () => {
     expect(await apply(version("three"))).toContain("configmap/one pruned");
   });
 
+  it("keeps the values of a pinned revision that no pod runs", async () => {
+    const version = (config: string) => [configMap(config), workload("DaemonSet", config)];
+    await apply(version("one"));
+    await runsWith("one");
+    await apply(version("two"));
+    await runsWith("two");
+    fleet.boards.get("b1")?.cable.unplug();
+    await fleet.pass(20_000);
+    await bramble("rollout pin daemonset/till --board b1 --revision 1");
+    expect(await apply(version("three"))).toContain("configmap/one stays for revision 1 of daemonset/till");
+  });
+
   it("keeps the values of the last good version while others are tried", async () => {
     const goesBack = { "bramble.io/auto-rollback": "true" };
     const version = (config: string) => [configMap(config), workload("DaemonSet", config, goesBack)];

@@ -2,10 +2,8 @@
 import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
 import { timeValue } from "../../../../api/meta/time.ts";
+import { pinnedBoardsAnnotation } from "../../../../api/rules/manifests/kept-versions.ts";
 import { memoize } from "../../../../lib/memoize.ts";
-
-/** On a DaemonSet: the boards that stay on a revision, as `bramble rollout pin` writes them. */
-const pinnedBoardsAnnotation = "bramble.io/pinned-boards";
 
 export const pinnedBoardsMax = 1_000;
 
