@@ -52,6 +52,8 @@ export interface AgentExtension extends PodHooks<AgentContext> {
   mayStart?(pod: Pod): boolean | undefined;
   /** Names or ids of images that the disk's clean-up must keep. */
   neededImages?(): readonly string[];
+  /** Names of images that no pod needs now, but a workload will. The clean-up removes them last. */
+  restingImages?(): readonly string[];
   /** Frees disk space before unused images are removed. */
   dropCache?(): Promise<void>;
   sliceChanged?(view: SliceView): void;

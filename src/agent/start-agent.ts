@@ -208,6 +208,7 @@ function setUpImageUpkeep(context: BoardContext, options: AgentOptions, agent: B
         unfinished().flatMap((pod) => namesOfBuilds(pod, agent.context)),
         agent.extensions.flatMap((extension) => extension.neededImages?.() ?? []),
       ),
+    restingImages: () => agent.extensions.flatMap((extension) => extension.restingImages?.() ?? []),
     hasEnded(uid) {
       const pod = agent.slice.pods.get(uid);
       return pod !== undefined && isPodFinished(pod);

@@ -256,7 +256,7 @@ const bounded = {
   },
   images: {
     what: "unused images",
-    how: "Removed when the disk is {fullPercent} full, or `--image-gc-high-threshold`. An unfinished download goes after {unfinishedMs}.",
+    how: "Removed when the disk is {fullPercent} full, or `--image-gc-high-threshold`. Those of CronJobs and stopped workloads go last. An unfinished download goes after {unfinishedMs}.",
     fullPercent: 85,
     unfinishedMs: dayMs,
   },

@@ -131,6 +131,7 @@ it("keeps the room for the undo of a version that does not fit", async () => {
   await startWorkload("DaemonSet", "till", memory);
   await createRival(memory);
   await change("DaemonSet", "till", { resources: { requests: { memory: "2Gi" } } });
+  await fleet.test.send("DELETE", `${pods}/${(await podOf("till"))?.metadata.name}`);
   await fleet.pass(5_000);
   expect(await whyWaits("rival")).toContain("reserved for its successor");
   await change("DaemonSet", "till", memory);

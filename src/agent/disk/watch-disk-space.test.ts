@@ -4,6 +4,7 @@ import { eventually } from "../../../test/support/lib/eventually.ts";
 import { passTime } from "../../../test/support/lib/pass-time.ts";
 import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
 import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
+import { restingImages } from "../../capabilities/images/contract/resting-images.ts";
 import { kernelDate } from "../../lib/dates.ts";
 import { FleetClock } from "../../lib/fleet-clock.ts";
 import { silentLogger } from "../../lib/logger.ts";
@@ -104,6 +105,32 @@ it("an engine that records no origins loses what the agent has pulled, also afte
   await eventually("the pulled image is gone", async () => (await engine.image("busybox:test")) === undefined);
   await board.remove();
   expect(await engine.image("loaded:1")).toBeDefined();
+});
+
+it.each([
+  { story: "goes after a newer one that no workload names", otherBytes: 720, kept: ["report:1"] },
+  { story: "stays on a disk that something else has filled", otherBytes: 860, kept: ["report:1"] },
+  { story: "goes if that ends the shortage", otherBytes: 790, kept: [] },
+  { story: "goes from a disk that is almost full", otherBytes: 900, kept: [] },
+  { story: "stays if only a digest names it", otherBytes: 860, kept: [`report@sha256:${"0".repeat(64)}`] },
+])("the image of a CronJob $story", async ({ otherBytes, kept }) => {
+  const clock = new VirtualClock();
+  const imageBytes = (name: string) => (name === pauseImage ? 0 : 70);
+  const disk = { sizeBytes: 1_000, otherBytes: () => otherBytes, imageBytes };
+  const engine = new SimulatedRuntime({ clock, images: [kept[0] ?? "report:1", "other:1"], disk });
+  clock.advance(3_600_000);
+  const board = await TestBoard.make(engine, clock);
+  const annotations = restingImages.entry(["report:1"]);
+  board.voter.put({ ...nodeObject, metadata: { ...nodeObject.metadata, annotations } });
+  await board.startAgent();
+  board.voter.connect();
+  await eventually("the other image is gone", async () => {
+    await passTime(clock, 60_000, 60_000);
+    return (await engine.image("other:1")) === undefined;
+  });
+  await board.remove();
+  const names = (await engine.images()).flatMap((image) => image.names);
+  expect(names.filter((name) => name !== pauseImage)).toEqual(kept);
 });
 
 describe("images that can go", () => {

@@ -1,5 +1,5 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
-import { repositoryOf } from "../../api/rules/images/image-name.ts";
+import { fullImageName, readBuildTag, repositoryOf } from "../../api/rules/images/image-name.ts";
 import { type Clock, kernelNow } from "../../lib/clock.ts";
 import { type KernelDate, kernelDate, laterOf, msBetween } from "../../lib/dates.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -22,6 +22,7 @@ const ageMsMin = 120_000;
 const arrivalShare = 0.01;
 /** How long the logs of a finished pod are kept, unless a full disk would cause evictions. */
 const logMsMin = 3_600_000;
+const almostFullMarks: Marks = { percentMin: 5, percentEnough: 5 };
 
 export interface DiskSpaceOptions {
   readonly runtime: Runtime;
@@ -32,6 +33,8 @@ export interface DiskSpaceOptions {
   readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
   /** Images of all pods that the board is to run and that have not ended; undefined while these are unknown. */
   readonly neededImages: () => readonly string[] | undefined;
+  /** Names of the images that CronJobs and stopped workloads will need. */
+  readonly restingImages?: () => readonly string[];
   /** Whether the pod has ended permanently, so that its containers are kept only for their logs. */
   readonly hasEnded?: (uid: string) => boolean;
   /** Removes the logs of deleted pods. */
@@ -91,8 +94,8 @@ export interface SpaceRequest {
 }
 
 /**
- * Removes unused images if the disk is filling up, then the containers of ended pods with their images, and last spare
- * data, which cannot be restored. Returns the free space afterwards.
+ * Removes unused images if the disk is filling up, then the containers of ended pods with their images, then the images
+ * of resting workloads, and last spare data, which cannot be restored. Returns the free space afterwards.
  */
 export async function makeSpace(
   options: DiskSpaceOptions,
@@ -146,8 +149,12 @@ async function removeImages(
   if (!needsSpace(after, true, marks)) return after;
   const hadEnded = await removeEndedContainers(options, signal, keepsLogs ? logMsMin : 0);
   if (!keepsLogs) await options.dropKeptLogs?.();
-  if (!hadEnded) return keepsLogs ? after : options.imageSpace();
-  return removeUnusedImages(options, await options.imageSpace(), signal, isUrgent);
+  const left = hadEnded || !keepsLogs ? await options.imageSpace() : after;
+  return removeRestingImages(
+    options,
+    hadEnded ? await removeUnusedImages(options, left, signal, isUrgent) : left,
+    signal,
+  );
 }
 
 async function removeUnusedImages(
@@ -156,28 +163,73 @@ async function removeUnusedImages(
   signal: AbortSignal,
   isUrgent: boolean,
 ): Promise<DiskSpace> {
-  const { runtime, clock, log, neededImages, onRemoved, marks, history = runtime } = options;
   let room = before;
+  const { older, previous } = await listRemovableImages(options);
+  for (const image of [...older, ...previous]) {
+    // An application's previous image is removed only while the disk is too full, not to gain extra free space.
+    const wantsMargin = isUrgent || options.isPressed() || older.includes(image);
+    if (signal.aborted || !needsSpace(room, wantsMargin, options.marks)) break;
+    room = await removeImage(options, image);
+  }
+  return room;
+}
+
+/**
+ * Removes images that a workload will need again, but only if that ends the shortage or the disk is almost full. So a
+ * CronJob still runs without a registry on a disk that something else has filled.
+ */
+async function removeRestingImages(options: RemovalOptions, before: DiskSpace, signal: AbortSignal) {
+  const isShort = (space: DiskSpace) => needsSpace(space, options.isPressed(), options.marks);
+  if (!isShort(before) || !options.restingImages?.().length) return before;
+  const { resting } = await listRemovableImages(options);
+  const freeBytes = resting.reduce((sum, { sizeBytes }) => sum + sizeBytes, before.freeBytes);
+  const isWorthIt = isShort({ ...before, freeBytes }) ? isAlmostFull : isShort;
+  let room = before;
+  for (const image of resting) if (!signal.aborted && isWorthIt(room)) room = await removeImage(options, image);
+  return room;
+}
+
+function isAlmostFull(space: DiskSpace): boolean {
+  return needsSpace(space, false, almostFullMarks);
+}
+
+/** Returns the free space afterwards. */
+async function removeImage(
+  { runtime, log, onRemoved, imageSpace }: RemovalOptions,
+  image: StoredImage,
+): Promise<DiskSpace> {
+  await runtime.removeImage(image);
+  onRemoved?.();
+  log.info("removed an unused image because the disk is filling up", { image: image.names[0] ?? image.id });
+  return imageSpace();
+}
+
+async function listRemovableImages(options: RemovalOptions): Promise<RemovableImages> {
+  const { runtime, clock, neededImages, restingImages, history = runtime } = options;
   // Lists the images before reading which are needed, so that an image pulled meanwhile is not removed.
   const stored = await history.images();
   const names = neededImages();
-  if (names === undefined) return room;
+  if (names === undefined) return { older: [], previous: [], resting: [] };
   const needed = new Set<string>();
   for (const name of new Set([...names, pauseImage])) {
     const image = await runtime.image(name);
     if (image !== undefined) needed.add(image.id);
   }
-  const { older, previous } = findRemovableImages(stored, needed, kernelNow(clock));
-  for (const image of [...older, ...previous]) {
-    // An application's previous image is removed only while the disk is too full, not to gain extra free space.
-    const wantsMargin = isUrgent || options.isPressed() || older.includes(image);
-    if (signal.aborted || !needsSpace(room, wantsMargin, marks)) break;
-    await runtime.removeImage(image);
-    onRemoved?.();
-    room = await options.imageSpace();
-    log.info("removed an unused image because the disk is filling up", { image: image.names[0] ?? image.id });
-  }
-  return room;
+  const resting = (restingImages?.() ?? []).flatMap((name) => findImagesOfName(stored, name));
+  return findRemovableImages(stored, needed, kernelNow(clock), new Set(resting));
+}
+
+/** Finds the image with this name, and the last used one of its repository if only a digest names that. */
+function findImagesOfName(stored: readonly StoredImage[], reference: string): readonly StoredImage[] {
+  const name = fullImageName(reference);
+  const isBuild = (each: string) => each.includes("@") || readBuildTag(each) !== undefined;
+  const ofRepository = stored.filter(({ names }) =>
+    names.some((each) => repositoryOf(fullImageName(each)) === repositoryOf(name)),
+  );
+  const last = ofRepository.toSorted((a, b) => msBetween(lastNeeded(a), lastNeeded(b)))[0];
+  return ofRepository.filter(
+    (image) => image.names.map(fullImageName).includes(name) || (image === last && image.names.every(isBuild)),
+  );
 }
 
 /** Removes the containers of finished pods. Returns whether there were any. */
@@ -201,23 +253,32 @@ async function removeEndedContainers(
   return ended.length > 0;
 }
 
+interface RemovableImages {
+  readonly older: readonly StoredImage[];
+  /** The last used version of an application that runs or rests here: a rollout may go back to it. */
+  readonly previous: readonly StoredImage[];
+  readonly resting: readonly StoredImage[];
+}
+
 /**
  * Images that can be removed, the least recently used first. An image that did not come from a registry is kept, because
  * it could not be pulled again. Pure.
- *
- * The last used version of an application that runs here is `previous`: a rollout may go back to it.
  */
 export function findRemovableImages(
   stored: readonly StoredImage[],
   needed: ReadonlySet<string>,
   now: KernelDate,
-): { readonly older: readonly StoredImage[]; readonly previous: readonly StoredImage[] } {
-  const unused = stored
+  resting: ReadonlySet<StoredImage> = new Set(),
+): RemovableImages {
+  const removable = stored
     .filter(({ id, isUsed }) => !isUsed && !needed.has(id))
     .filter(({ names, isFromRegistry }) => isFromRegistry || names.length === 0)
     .filter(({ taggedAtMs }) => Math.abs(msBetween(taggedAtMs, now)) >= ageMsMin)
     .sort((a, b) => msBetween(lastNeeded(b), lastNeeded(a)) || (a.builtAtMs ?? 0) - (b.builtAtMs ?? 0));
-  const running = new Set(stored.filter(({ id, isUsed }) => isUsed || needed.has(id)).flatMap(repositoriesOf));
+  const unused = removable.filter((image) => !resting.has(image));
+  const running = new Set(
+    stored.filter((image) => image.isUsed || needed.has(image.id) || resting.has(image)).flatMap(repositoriesOf),
+  );
   const previous = new Map(
     unused.flatMap((image) =>
       repositoriesOf(image)
@@ -226,7 +287,11 @@ export function findRemovableImages(
     ),
   );
   const last = new Set(previous.values());
-  return { older: unused.filter((image) => !last.has(image)), previous: unused.filter((image) => last.has(image)) };
+  return {
+    older: unused.filter((image) => !last.has(image)),
+    previous: unused.filter((image) => last.has(image)),
+    resting: removable.filter((image) => resting.has(image)),
+  };
 }
 
 function lastNeeded({ taggedAtMs, usedAtMs = taggedAtMs }: StoredImage): KernelDate {

@@ -341,7 +341,8 @@ export class SimulatedRuntime implements Runtime {
     const isFromRegistry = this.#options.recordsOrigins !== false;
     return Array.from(this.#images, ([name, taggedAtMs]) => {
       const id = `sha256:${name}`;
-      return { id, names: [name], sizeBytes: 0, isUsed: used.has(id), isFromRegistry, taggedAtMs };
+      const sizeBytes = this.#options.disk?.imageBytes(name) ?? 0;
+      return { id, names: [name], sizeBytes, isUsed: used.has(id), isFromRegistry, taggedAtMs };
     });
   }
 

@@ -10,6 +10,7 @@ import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
 import { acceptsAnyArchitecture } from "../contract/architectures.ts";
+import { restingImages } from "../contract/resting-images.ts";
 import { findBuildInSlice, findLoadedImage, shouldAskVoter } from "./choose-build.ts";
 import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
 import type { FetchImage, ImageRequest } from "./ports.ts";
@@ -35,6 +36,10 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
   const downloads = new Downloads({ ...context, telemetry });
   return {
     dropCache,
+    restingImages() {
+      const node = context.slice().node(context.node);
+      return (node && restingImages.read(node).value) ?? [];
+    },
     buildOf: findBuildInSlice,
     isDownloading: (pod) => downloads.isUnderWay(pod),
     fingerprint: (pod, slice) =>

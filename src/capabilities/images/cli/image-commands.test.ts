@@ -30,18 +30,21 @@ it("lists the message about an image's copies without its control characters", a
   expect(out + err).toMatch(/^shop:1 .* 1 of 2: b2 is full$/m);
 });
 
-it("warns when it removes an image that a pod still runs", async () => {
+it("warns when it removes an image that a pod still runs, or a CronJob names", async () => {
   const { spec, ...pod } = makePod("till", { spec: { nodeName: "b1" } });
   const running = { ...pod, spec: { ...spec, containers: [{ name: "main", image: "shop:1" }] } };
+  const jobTemplate = { spec: { template: { metadata: {}, spec: running.spec } } };
+  const report = { metadata: { name: "report", namespace: "default" }, spec: { schedule: "@daily", jobTemplate } };
+  const itemsAt = (path: string) => (path.endsWith("/pods") ? [running] : path.endsWith("/cronjobs") ? [report] : []);
   const api: ApiTransport = {
     request: async ({ path }) => ({
       status: 200,
-      body: path.endsWith("/pods") ? { metadata: { resourceVersion: "1" }, items: [running] } : image,
+      body: path.includes("/loadedimages/") ? image : { metadata: { resourceVersion: "1" }, items: itemsAt(path) },
     }),
     async *watch() {},
   };
   const actions = { connect: async () => connectionTo(api) };
   const { out, err } = await brambleCommand("image remove shop:1", { actions });
-  expect(err).toContain("Warning: shop:1 is in use. It is used by default/till on 1 board.");
+  expect(err).toContain("Warning: shop:1 is in use. It is used by default/till on 1 board, default/report.");
   expect(out).toBe("shop:1 is removed\n");
 });

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { fullImageName, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { imageUsesOf, loadedImageName } from "../../../api/rules/images/pod-images.ts";
@@ -21,6 +21,7 @@ import { untilAborted } from "../../../lib/until-aborted.ts";
 import { buildImageRows, type ImageRow } from "../contract/image-rows.ts";
 import { describeRemovalRisk, type ImageUser, listLoadedNames } from "../contract/image-use.ts";
 import { copiesMax, defaultCopies, type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
+import { restingSpecOf, workloadResources } from "../contract/resting-workloads.ts";
 import type { ImageActions } from "./image-actions.ts";
 import { type LoadFlags, loadImage } from "./load-images.ts";
 import { storeLogin } from "./store-login.ts";
@@ -102,13 +103,23 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
 /** The pods that use the image, also those on offline boards. Empty for a user who may not list pods. */
 async function listUsers(client: ApiClient, loaded: LoadedImage): Promise<readonly ImageUser[]> {
   const names = listLoadedNames(loaded);
-  const pods = await client.list(podResource).catch(ignoreStatus(httpStatus.forbidden));
-  return (pods?.items ?? [])
-    .filter((pod) => !isPodFinished(pod) && imageUsesOf(pod).some(({ image }) => names.includes(fullImageName(image))))
-    .map((pod) => ({
-      name: `${pod.metadata.namespace}/${(podOwner(pod) ?? pod.metadata).name}`,
-      board: pod.spec.nodeName,
-    }));
+  const usesImage = (spec: Pod["spec"] | undefined) =>
+    spec !== undefined && imageUsesOf({ spec }).some(({ image }) => names.includes(fullImageName(image)));
+  const unlessForbidden = ignoreStatus(httpStatus.forbidden);
+  const pods = await client.list(podResource).catch(unlessForbidden);
+  const workloads = await Promise.all(workloadResources.map((kind) => client.list(kind).catch(unlessForbidden)));
+  return [
+    ...(pods?.items ?? [])
+      .filter((pod) => !isPodFinished(pod) && usesImage(pod.spec))
+      .map((pod) => ({
+        name: `${pod.metadata.namespace}/${(podOwner(pod) ?? pod.metadata).name}`,
+        board: pod.spec.nodeName,
+      })),
+    ...workloads
+      .flatMap((list) => list?.items ?? [])
+      .filter((workload) => usesImage(restingSpecOf(workload)))
+      .map(({ metadata }) => ({ name: `${metadata.namespace}/${metadata.name}` })),
+  ];
 }
 
 function parseCopies(text: string): number {

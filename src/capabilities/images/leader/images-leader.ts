@@ -8,6 +8,8 @@ import { imageFilter, imagesToLookUp } from "./image-filter.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 import { loadedImageController } from "./loaded-image/reconcile.ts";
+import { restingImagesController } from "./resting-images/reconcile.ts";
+
 export function imagesLeader(
   context: ControllerContext,
   lookUpImage: LookUpImage,
@@ -15,7 +17,7 @@ export function imagesLeader(
   const nodes = context.informers.for(nodeResource);
   const pinner = new ImagePinner({ ...context, lookUpImage });
   return {
-    controllers: [loadedImageController(context), imagePinController(context)],
+    controllers: [loadedImageController(context), imagePinController(context), restingImagesController(context)],
     scheduling: {
       retriesOn: [loadedImageResource, imagePinResource],
       // Resolves the tags before scheduling. If a registry does not answer, the pod's board tries again later.
