@@ -32,7 +32,7 @@ export interface SuccessorChecks {
 /** Returns the wait that the workload's status shows, and records an event if it is a fault. */
 export function reportSuccessorWait(
   workload: DaemonSet | Deployment | StatefulSet,
-  waits: SuccessorWaits | undefined,
+  waits: ReadonlyMap<unknown, SuccessorWait> | undefined,
   events: LastingEvents,
 ): SuccessorWait | undefined {
   const all = Array.from(waits?.values() ?? []).sort((one, other) => one.message.localeCompare(other.message));

@@ -19,6 +19,8 @@ export interface Place {
   readonly isAway: boolean;
   /** Whether the update waits for it, although it is away. */
   readonly isAwaited: boolean;
+  /** Whether it did not work before the update. Its new pod then says nothing against the version. */
+  readonly wasBroken?: boolean;
 }
 
 export interface UnreadyChoice<T> {
@@ -43,7 +45,10 @@ export function chooseUnready<T extends Place>(
   const failedAway = listFailedAway(places, nowMs);
   const counted = places.filter((place) => !place.isAway || place.isAwaited || failedAway.includes(place));
   const begun = counted.filter(({ isProven, old }) => !isProven && old === undefined);
-  const listAhead = (place: T) => begun.filter((other) => isAheadOf(other, place));
+  const proven = new Set(places.filter(({ isProven }) => isProven).map(({ version }) => version));
+  // Pods that have not worked yet may only be slow. They take turns among themselves until the version works somewhere.
+  const holdsUp = (other: Place, place: T) => !other.wasBroken || (place.wasBroken && !proven.has(place.version));
+  const listAhead = (place: T) => begun.filter((other) => holdsUp(other, place) && isAheadOf(other, place));
   const readWaitMs = ({ old }: T) => old && brokenInMs(old, nowMs);
   const broken = unready.filter((each) => readWaitMs(each) === 0 && !isVersionFailing(listAhead(each), places, nowMs));
   const inTurn: T[] = [];
@@ -58,7 +63,7 @@ export function chooseUnready<T extends Place>(
 
 /** Lists the places that went away with a failing version. Their power cut must not free a turn for it. */
 export function listFailedAway<T extends Place>(places: readonly T[], nowMs: number): T[] {
-  const failed = places.filter(({ isAway, updated }) => isAway && updated !== undefined && isFailing(updated, nowMs));
+  const failed = places.filter((place) => place.isAway && hasFailed(place, nowMs));
   return failed.filter(
     (place) =>
       places.some((other) => other.old !== undefined && isAheadOf(place, other)) &&
@@ -70,6 +75,17 @@ export function listFailedAway<T extends Place>(places: readonly T[], nowMs: num
   );
 }
 
+/** Returns how many places may be in their update at once: none while the version fails in one that worked before. */
+export function countTurns(limit: number, places: readonly Place[], nowMs: number): number {
+  const failing = places.filter((place) => !place.isAway && hasFailed(place, nowMs));
+  const holdsOthers = (place: Place) => places.some((other) => other.old !== undefined && isAheadOf(place, other));
+  return failing.some(holdsOthers) || listFailedAway(places, nowMs).length > 0 ? 0 : limit;
+}
+
+function hasFailed({ updated, wasBroken }: Place, nowMs: number): boolean {
+  return updated !== undefined && !wasBroken && isFailing(updated, nowMs);
+}
+
 /** Whether `one` has got the version that `other` waits for. A pod from before `other`'s is what an undo returns to. */
 function isAheadOf(one: Place, other: Place): boolean {
   const createdAt = (pod: Pod | undefined) => pod?.metadata.creationTimestamp ?? "";
@@ -78,7 +94,7 @@ function isAheadOf(one: Place, other: Place): boolean {
 
 /** Whether the version of `tried` fails in at least as many of them as it works in `places`. */
 function isVersionFailing(tried: readonly Place[], places: readonly Place[], nowMs: number): boolean {
-  const failing = tried.filter(({ updated }) => updated !== undefined && isFailing(updated, nowMs));
+  const failing = tried.filter((place) => hasFailed(place, nowMs));
   const [first] = failing;
   if (first === undefined) return false;
   return failing.length >= places.filter(({ version, isProven }) => isProven && version === first.version).length;

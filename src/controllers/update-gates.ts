@@ -4,6 +4,7 @@
  */
 
 import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
+import type { DaemonSetStatus } from "../api/kinds/apps/daemon-set-spec.ts";
 import type { Deployment } from "../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../api/kinds/apps/replica-set.ts";
 import type { StatefulSet } from "../api/kinds/apps/stateful-set.ts";
@@ -47,6 +48,8 @@ export interface DaemonSetGate extends WorkloadGate, DaemonSetRules {
   completePod(pod: Pod): Pod;
   /** Returns the pods that the plan removes, but that must stay until their containers have agreed. */
   findBusyPods(plan: DaemonSetPlan, signal: AbortSignal): Promise<ReadonlySet<Pod>>;
+  /** Adds the boards that were left behind to the status, and records an event for them. */
+  completeStatus(status: DaemonSetStatus, events: LastingEvents): DaemonSetStatus;
   /** Runs before the controller deletes and creates pods. */
   before(plan: DaemonSetPlan, writer: PodWriter, signal: AbortSignal): Promise<void>;
   /** Runs when the plan has been carried out. */

@@ -1,6 +1,7 @@
 /** Tells a pod that is broken from one that is only starting, as after a power cut. Pure. */
 import type { Pod } from "../kinds/pod.ts";
 import { boardRestarted, boardRestartsOf } from "../kinds/pod-disruption.ts";
+import { isPodReady } from "../kinds/pod-state.ts";
 import type { ContainerStatus } from "../kinds/pod-status.ts";
 import { findCondition } from "../meta/condition.ts";
 import { parseTime } from "../meta/time.ts";
@@ -8,6 +9,10 @@ import { findSteadyMs, type RestartFailure, restartFailure, restartsMin } from "
 
 /** A pod that is not Ready for so long is no longer starting. */
 const startMsMax = 600_000;
+/** A condition that has changed within this time after the pod's start is still that of the board's first report. */
+const firstReportMs = 1_000;
+/** How long a container without a probe must run before that means anything. */
+const firstRunMs = 5_000;
 
 /** Whether a container of the pod keeps crashing, or could never start. */
 export function isFailing(pod: Pod, nowMs: number): boolean {
@@ -31,13 +36,43 @@ export function brokenInMs(pod: Pod, nowMs: number): number | undefined {
   const containers = containerStatusesOf(pod);
   const ready = findCondition(pod.status.conditions, "ContainersReady");
   // No board has begun to run it, so nothing is lost with it.
-  const isUnreported = ready === undefined && containers.length === 0;
-  if (isUnreported || isFailing(pod, nowMs)) return 0;
+  if (isUnreported(pod) || isFailing(pod, nowMs)) return 0;
   // The condition `Ready` would not do: it is false for as long as the board is away.
   if (ready?.status === "True") return undefined;
   const times = [ready?.lastTransitionTime, ...containers.map(({ state }) => state.running?.startedAt)];
   const timesMs = times.flatMap((time) => parseTime(time ?? "") ?? []);
   return timesMs.length === 0 ? undefined : Math.max(0, Math.max(...timesMs) + startMsMax - nowMs);
+}
+
+export function isUnreported(pod: Pod): boolean {
+  return findCondition(pod.status.conditions, "ContainersReady") === undefined && containerStatusesOf(pod).length === 0;
+}
+
+/** Whether the pod's containers have not been ready since its start. False if a restart of the board may hide that. */
+export function hasNeverWorked(pod: Pod): boolean {
+  const { conditions, startTime = "" } = pod.status;
+  const ready = findCondition(conditions, "ContainersReady");
+  if (ready?.status === "True" || isPodReady(pod) || boardRestartsOf(pod) > 0) return false;
+  if (ready === undefined) return true;
+  const changedMs = parseTime(ready.lastTransitionTime ?? "");
+  const startedMs = parseTime(startTime);
+  return changedMs !== undefined && startedMs !== undefined && changedMs - startedMs <= firstReportMs;
+}
+
+/**
+ * Time until a Ready pod has shown that it does not crash at once. Without a probe, a container is ready as soon as it
+ * starts. One that has crashed before must run steadily.
+ */
+export function settledInMs(pod: Pod, nowMs: number): number {
+  const waitsMs = (pod.status.containerStatuses ?? []).map((container) => {
+    if (container.restartCount > boardRestartsOf(pod)) return (findSteadyMs(container, nowMs) ?? nowMs) - nowMs;
+    const { readinessProbe, startupProbe } = pod.spec.containers.find(({ name }) => name === container.name) ?? {};
+    const startedMs = parseTime(container.state.running?.startedAt ?? "");
+    if (readinessProbe !== undefined || startupProbe !== undefined || startedMs === undefined) return 0;
+    // The board's clock may be ahead or behind.
+    return Math.abs(nowMs - startedMs) < firstRunMs ? startedMs + firstRunMs - nowMs : 0;
+  });
+  return Math.max(0, ...waitsMs);
 }
 
 function listCrashes(pod: Pod, nowMs: number): RestartFailure[] {

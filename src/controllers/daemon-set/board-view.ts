@@ -65,8 +65,12 @@ export interface DaemonSetRules {
   readonly maxUnavailable?: IntOrString | undefined;
   /** Whether the old pods of this outdated board may be replaced now. */
   mayReplace(board: BoardView): boolean;
+  /** Whether this outdated board cannot take its turn, which then goes to the next. */
+  passesTurn(board: BoardView): boolean;
+  /** Whether a staged rollout has begun with this version, and has not found it good. */
+  isUnderTest(version: string): boolean;
   /** Whether a pod that has ended must stay for now. */
-  keepsFinished(board: BoardView, pod: Pod): boolean;
+  keepsFinished(board: BoardView, pod: Pod, wasBroken: boolean): boolean;
 }
 
 export interface Times {

@@ -8,7 +8,9 @@ import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import { endsWritersFirst } from "../../api/rules/one-writer.ts";
+import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
 import { unreachable } from "../../lib/assert.ts";
+import { judgePasts, listBrokenBefore, type Pasts, withTurnsBegun } from "./board-pasts.ts";
 import {
   type BoardView,
   buildBoardViews,
@@ -16,8 +18,8 @@ import {
   type DaemonSetRules,
   type Times,
 } from "./board-view.ts";
-import { canSurge, isSurging, planRollout, withoutSurge } from "./rollout.ts";
-import { daemonSetStatus } from "./status.ts";
+import { canSurge, isOutdated, isSurging, planRollout, withoutSurge } from "./rollout.ts";
+import { daemonSetStatus, withBoardRecords } from "./status.ts";
 
 export interface DaemonSetSnapshot extends Times {
   readonly set: DaemonSet;
@@ -26,6 +28,10 @@ export interface DaemonSetSnapshot extends Times {
   readonly pods: readonly Pod[];
   /** The remaining back-off of each board before its failed pod is replaced, to avoid recreating it in a tight loop. */
   readonly failedPodsWaitMs: ReadonlyMap<string, number>;
+  /** The pasts in this leader's last plan. Without them, those in the status apply, whose writes may lag. */
+  readonly pasts?: Pasts | undefined;
+  /** The boards on which the successor could not start, by name. */
+  readonly refusals?: ReadonlyMap<string, SuccessorWait>;
   readonly gate?: DaemonSetRules | undefined;
   /** Returns the pod template of an earlier version, for boards that a staged rollout keeps on that version. */
   readonly templateOf?: (version: string) => PodTemplateSpec | undefined;
@@ -34,11 +40,12 @@ export interface DaemonSetSnapshot extends Times {
 export interface DaemonSetPlan {
   readonly hash: string;
   readonly boards: readonly BoardView[];
+  readonly pasts: Pasts;
+  /** Boards whose update begins with this plan. */
+  readonly turns: readonly BoardView[];
   /** Boards that need a pod. */
   readonly create: readonly string[];
   readonly remove: readonly Pod[];
-  /** Pods in `remove` that end before their successors start. */
-  readonly replaced: readonly Pod[];
   /** Boards on which one of the removed pods had failed. */
   readonly failed: readonly string[];
   readonly status: DaemonSetStatus;
@@ -47,7 +54,7 @@ export interface DaemonSetPlan {
 }
 
 export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
-  const { nodes, pods, gate, templateOf } = snapshot;
+  const { nodes, pods, gate, templateOf, refusals = new Map(), nowMs } = snapshot;
   const hash = templateHash(snapshot.set);
   const { boards, withoutBoard } = buildBoardViews(
     createTargetSelector(snapshot.set, hash, gate, templateOf),
@@ -58,21 +65,37 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   // A board where a version has failed returns to the good one, whatever the template says.
   const versions = [...pods, ...new Set(boards.map(({ target }) => target.set.spec.template))];
   const set = endsWritersFirst(snapshot.set, versions) ? withoutSurge(snapshot.set) : snapshot.set;
+  const passesTurn = (board: BoardView) => refusals.has(board.name) || gate?.passesTurn(board) === true;
+  const judged = judgePasts(boards, {
+    status: set.status,
+    remembered: snapshot.pasts,
+    waiting: boards.filter((board) => isOutdated(board) && !board.away && !passesTurn(board)),
+    current: hash,
+    isUnderTest: (version) => gate?.isUnderTest(version) === true,
+    nowMs,
+  });
+  const brokenBefore = listBrokenBefore(judged.pasts);
   const create: string[] = [];
   const failed: string[] = [];
   // The pod garbage collector removes bound pods of boards that no longer exist.
   const remove = withoutBoard.filter((pod) => pod.spec.nodeName === undefined);
   const waitsMs = boards
     .flatMap((board) => [board.availableInMs ?? 0, board.updatedAvailableInMs ?? 0])
-    .filter((ms) => ms > 0);
+    .filter((ms) => ms > 0)
+    .concat(judged.waitsMs);
 
   for (const board of boards) {
     switch (board.placement) {
       case "run": {
         if (board.pods.length === 0 && !board.away) create.push(board.name);
-        remove.push(...board.live.filter((pod) => !choosePodsToKeep(board, canSurge(set)).includes(pod)));
+        // An old pod that does not work is of no use beside its successor.
+        const isSpent = brokenBefore.has(board.name) && board.updated !== undefined;
+        const kept = isSpent ? [board.updated] : choosePodsToKeep(board, canSurge(set));
+        remove.push(...board.live.filter((pod) => !kept.includes(pod)));
         const waitMs = snapshot.failedPodsWaitMs.get(board.name) ?? 0;
-        const finished = finishedPods(board).filter((pod) => !gate?.keepsFinished(board, pod));
+        const finished = finishedPods(board).filter(
+          (pod) => !gate?.keepsFinished(board, pod, brokenBefore.has(board.name)),
+        );
         if (finished.length > 0 && waitMs > 0) waitsMs.push(waitMs);
         else if (finished.length > 0) {
           failed.push(board.name);
@@ -91,18 +114,22 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
         unreachable(board.placement);
     }
   }
-  const rollout = planRollout(set, boards, gate, snapshot.nowMs);
+  const mayReplace = (board: BoardView) => gate?.mayReplace(board) ?? true;
+  const rules = { brokenBefore, passesTurn, mayReplace, maxUnavailable: gate?.maxUnavailable };
+  const rollout = planRollout(set, boards, rules, nowMs);
+  const pasts = withTurnsBegun(judged.pasts, rollout.turns, nowMs);
   remove.push(...rollout.replace);
   create.push(...rollout.surge);
   if (rollout.recheckMs !== undefined) waitsMs.push(rollout.recheckMs);
   return {
     hash,
     boards,
+    pasts,
+    turns: rollout.turns,
     create,
     remove: Array.from(new Set(remove)).filter((pod) => !isTerminating(pod)),
-    replaced: rollout.replace,
     failed,
-    status: daemonSetStatus(set, boards, rollout, snapshot.nowMs),
+    status: withBoardRecords(daemonSetStatus(set, boards, rollout, nowMs), pasts, refusals),
     recheckMs: waitsMs.length === 0 ? undefined : Math.min(...waitsMs),
   };
 }

@@ -33,6 +33,8 @@ function isMereProgress(stored: DaemonSetStatus, next: DaemonSetStatus): boolean
     status.desiredNumberScheduled,
     status.collisionCount,
     status.conditions,
+    status.boards?.broken,
+    status.boards?.refused,
   ];
   return isUnderWay(stored) && isUnderWay(next) && sameJson(news(stored), news(next));
 }

@@ -16,6 +16,7 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { epochMs } from "../../lib/dates.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { writeOwnerChanges } from "../claim-writer.ts";
 import { planOwnerChanges } from "../claims.ts";
@@ -30,8 +31,10 @@ import { RevisionKeeper } from "../revision-keeper.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { reportSuccessorWait, successorRecheckMs } from "../successors.ts";
 import type { DaemonSetGate } from "../update-gates.ts";
+import { type Pasts, withWorkedWith } from "./board-pasts.ts";
 import type { BoardView } from "./board-view.ts";
-import { type DaemonSetPlan, planDaemonSet } from "./plan.ts";
+import { planCheckedTurns } from "./pass-turns.ts";
+import { type DaemonSetPlan, type DaemonSetSnapshot, planDaemonSet } from "./plan.ts";
 import { podForBoard } from "./pod-for-board.ts";
 import { ProgressPace } from "./progress-pace.ts";
 
@@ -63,10 +66,15 @@ export function daemonSetController(
   const backoff = new KeyedBackoff(failedPodBackoff);
   const away = new AwayBoards();
   const pace = new ProgressPace();
+  /** The pasts in each set's last plan, by the set's key. */
+  const lastPasts = new Map<string, { readonly uid: string; readonly pasts: Pasts }>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const set = sets.cache.get(key);
-    if (set === undefined) pace.forget(key);
+    if (set === undefined) {
+      pace.forget(key);
+      lastPasts.delete(key);
+    }
     // The garbage collector deletes the dependents of a deleted set.
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return done;
     await adoptAndRelease(set, signal);
@@ -76,7 +84,8 @@ export function daemonSetController(
     if (gate === "pending") return done;
     const boards = nodes.cache.list();
     const waitMs = (board: string) => backoff.waitMs(`${uid} ${board}`, clock.monotonicMs());
-    const wanted = planDaemonSet({
+    const last = lastPasts.get(key);
+    const snapshot: DaemonSetSnapshot = {
       set,
       nodes: boards,
       pods: gate?.pods ?? owned,
@@ -85,16 +94,28 @@ export function daemonSetController(
       awayMs: away.awayMs(clock.monotonicMs()),
       gate,
       templateOf: (version) => revisions.find(set, version)?.template,
-    });
-    // The gate has let the boards fetch the images already, all at once.
-    const waits = await gates?.successors.findRefusals(set, listReplacements(wanted, gate), signal);
-    const wait = reportSuccessorWait(set, waits, lasting);
-    const plan: DaemonSetPlan = {
-      ...wanted,
-      remove: wanted.remove.filter((pod) => !waits?.has(pod)),
-      status: withSuccessorWait(wanted.status, wait, formatTime(epochMs(clock.now()))),
-      recheckMs: shortestWaitMs([wanted.recheckMs, wait && successorRecheckMs]),
+      pasts: last?.uid === uid ? last.pasts : undefined,
     };
+    const complete = (each: Replacement) => ({ ...each, next: gate?.completePod(each.next) ?? each.next });
+    const { plan: checked, refusals } = await planCheckedTurns(
+      {
+        plan: (refusals) => planDaemonSet({ ...snapshot, refusals }),
+        // The gate has let the boards fetch the images already, all at once.
+        check: async (replacements) => gates?.successors.findRefusals(set, replacements.map(complete), signal),
+      },
+      new Set(set.status.boards?.refused?.map(({ name }) => name)),
+    );
+    const wait = reportSuccessorWait(set, refusals, lasting);
+    const counted = withSuccessorWait(checked.status, wait, formatTime(snapshot.nowMs));
+    const plan: DaemonSetPlan = {
+      ...checked,
+      status: gate?.completeStatus(counted, lasting) ?? counted,
+      recheckMs: shortestWaitMs([checked.recheckMs, wait && successorRecheckMs]),
+    };
+    lastPasts.set(key, { uid, pasts: plan.pasts });
+    // Record which boards are broken before their pods go, which are the only other evidence.
+    if (plan.turns.length > 0 && !sameJson(plan.status.boards?.broken, set.status.boards?.broken))
+      return statusWriter.write(set, plan.status, 0, signal);
     for (const board of plan.failed) backoff.recordFailure(`${uid} ${board}`, clock.monotonicMs());
     let collisionCount = {};
     try {
@@ -128,7 +149,7 @@ export function daemonSetController(
     const byName = new Map(plan.boards.map((board) => [board.name, board]));
     const lacking = plan.create.flatMap((name) => byName.get(name) ?? []);
     const podOf = ({ name: board, target }: BoardView, name: string) => {
-      const pod = podForBoard(target.set, board, target.hash, name);
+      const pod = withWorkedWith(podForBoard(target.set, board, target.hash, name), plan.pasts.get(board));
       return gate?.completePod(pod) ?? pod;
     };
     await podWriter.create(set, lacking, podOf, signal);
@@ -178,18 +199,5 @@ export function daemonSetController(
       ),
     ],
     reconcile,
-  });
-}
-
-function listReplacements(
-  { boards, replaced }: DaemonSetPlan,
-  gate: DaemonSetGate | undefined,
-): readonly Replacement[] {
-  return replaced.flatMap((old) => {
-    const board = boards.find(({ name }) => name === old.spec.nodeName);
-    if (board === undefined) return [];
-    const { set, hash } = board.target;
-    const next = podForBoard(set, board.name, hash, old.metadata.name);
-    return { old, next: gate?.completePod(next) ?? next, version: hash };
   });
 }

@@ -8,13 +8,29 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
 import { type IntOrString, resolvePercent } from "../../api/meta/int-or-string.ts";
 import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
+import { settledInMs } from "../../api/rules/pod-health.ts";
 import { isZeroAmount } from "../../api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { shortestWaitMs } from "../earliest.ts";
-import { chooseUnready, listFailedAway, type Place } from "../unready-pods.ts";
+import { chooseUnready, countTurns, listFailedAway, type Place } from "../unready-pods.ts";
+import { steadyInMs } from "./board-pasts.ts";
 import type { BoardView, DaemonSetRules } from "./board-view.ts";
 
+/** How long the pod of a broken board must be Ready until it is taken for a working one, which needs a turn. */
+const repairedMs = 10_000;
+
+export interface TurnRules extends Pick<DaemonSetRules, "maxUnavailable"> {
+  /** The names of the boards that did not work before the update. */
+  readonly brokenBefore: ReadonlySet<string>;
+  /** Whether this outdated board cannot take its turn, so that the next one gets it. */
+  passesTurn(board: BoardView): boolean;
+  /** Whether the old pods of this outdated board may be replaced now. */
+  mayReplace(board: BoardView): boolean;
+}
+
 export interface Rollout {
+  /** The boards whose update begins now. */
+  readonly turns: readonly BoardView[];
   /** Pods of older templates to delete now. */
   readonly replace: readonly Pod[];
   /** Boards that get a new pod beside the old one. The old pod is deleted once the new one is available. */
@@ -25,7 +41,7 @@ export interface Rollout {
   readonly failedAway: readonly BoardView[];
   /** How long the rollout waits for each offline board, counted from when the board went offline. */
   readonly timeoutMs: number;
-  /** Time until the rollout stops waiting for an offline board, or for an old pod that is starting. */
+  /** Time until the rollout stops waiting for an offline board, or for a pod that is starting. */
   readonly recheckMs: number | undefined;
 }
 
@@ -33,47 +49,71 @@ export interface Rollout {
  * Chooses the boards to update now. Boards that were already offline are skipped, and updated when they return. A board
  * that went offline during its update counts as unavailable for `rolloutTimeoutMs`.
  */
-export function planRollout(
-  set: DaemonSet,
-  boards: readonly BoardView[],
-  gate: DaemonSetRules | undefined,
-  nowMs: number,
-): Rollout {
+export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules: TurnRules, nowMs: number): Rollout {
+  const wasBroken = ({ name }: BoardView) => rules.brokenBefore.has(name);
   const wanted = boards.filter((board) => board.placement === "run");
-  const vanished = wanted.filter((board) => board.vanishedDuringUpdate);
+  const vanished = wanted.filter((board) => board.vanishedDuringUpdate && !wasBroken(board));
   const timeoutMs = rolloutTimeoutMs(vanished.length);
-  const nothing = { replace: [], surge: [], awaited: [], failedAway: [], timeoutMs, recheckMs: undefined };
+  const nothing = { turns: [], replace: [], surge: [], awaited: [], failedAway: [], timeoutMs, recheckMs: undefined };
   if (set.spec.updateStrategy.type !== "RollingUpdate") return nothing;
 
   const reachable = wanted.filter((board) => !board.away);
-  const outdated = new Set(reachable.filter((board) => isOutdated(board) && (gate?.mayReplace(board) ?? true)));
+  const able = reachable.filter((board) => !isOutdated(board) || !rules.passesTurn(board));
+  const outdated = new Set(able.filter((board) => isOutdated(board) && rules.mayReplace(board)));
   if (outdated.size === 0) return nothing;
   const awaited = vanished.filter((board) => board.awayMs < timeoutMs);
-  const places = wanted.map((board) => toPlace(board, awaited.includes(board)));
+  const places = wanted.map((board) => toPlace(board, awaited.includes(board), wasBroken(board)));
   const failedAway = listFailedAway(places, nowMs).map(({ board }) => board);
-  const limit = maxConcurrentUpdates(set, gate, reachable.length);
+  const limit = countTurns(maxConcurrentUpdates(set, rules, reachable.length), places, nowMs);
   const unready = places.filter(({ board }) => outdated.has(board) && !board.live.some(isPodReady));
   const { broken, inTurn, recheckMs } = chooseUnready(unready, places, limit, nowMs);
 
   const surges = wanted.every(({ target }) => canSurge(target.set)) && canSurge(set);
-  const working = Array.from(outdated).filter((board) => board.live.some(isPodReady));
+  const ready = Array.from(outdated).filter((board) => board.live.some(isPodReady));
+  const undecidedMs = (board: BoardView) => (wasBroken(board) ? repairedInMs(board, nowMs) : 0);
+  const working = new Set(ready.filter((board) => undecidedMs(board) === 0));
   // Pods that wait for `minReadySeconds` go first, so that no more boards are unavailable than the limit allows.
-  const queue = surges ? working : working.toSorted((one, other) => Number(one.available) - Number(other.available));
+  const queue = surges
+    ? [...working]
+    : [...working].sort((one, other) => Number(one.available) - Number(other.available));
+  const counted = able.filter((board) => !wasBroken(board));
+  const arriving = new Set(Array.from(outdated, ({ target }) => target.hash));
+  const unsettledMs = listUnsettledMs(counted, arriving, nowMs);
   const busy = surges
-    ? reachable.filter(isSurging).length + inTurn.length
-    : listUnavailable(reachable, Array.from(outdated)).filter((board) => !working.includes(board)).length;
-  const budget = Math.max(0, limit - busy - new Set([...awaited, ...failedAway]).size);
+    ? counted.filter(isSurging).length + inTurn.filter((place) => !place.wasBroken).length
+    : listUnavailable(counted, arriving).filter((board) => !working.has(board)).length;
+  const budget = Math.max(0, limit - busy - unsettledMs.length - new Set([...awaited, ...failedAway]).size);
   const next = [...[...broken, ...inTurn].map(({ board }) => board), ...queue.slice(0, budget)];
+  // A failed new pod is replaced only after its back-off.
+  const turns = surges ? next.filter(({ pods, live }) => pods.length === live.length) : next;
   const begun = surges
-    ? // A failed new pod is replaced only after its back-off.
-      { surge: next.filter(({ pods, live }) => pods.length === live.length).map(({ name }) => name) }
-    : { replace: next.flatMap((board) => board.live) };
+    ? { turns, surge: turns.map(({ name }) => name) }
+    : { turns, replace: turns.flatMap(({ live }) => live) };
   if (next.length === outdated.size) return { ...nothing, ...begun };
-  const waitsMs = awaited.map((board) => timeoutMs - board.awayMs);
+  const waitsMs = [
+    ...awaited.map((board) => timeoutMs - board.awayMs),
+    ...ready.map(undecidedMs).filter((ms) => ms > 0),
+    ...unsettledMs,
+  ];
   return { ...nothing, ...begun, awaited, failedAway, recheckMs: shortestWaitMs([recheckMs, ...waitsMs]) };
 }
 
-function toPlace(board: BoardView, isAwaited: boolean): Place & { readonly board: BoardView } {
+/** Time until it is known whether the Ready pod of a broken board works, or is only between two crashes. */
+function repairedInMs({ live }: BoardView, nowMs: number): number {
+  return Math.min(...live.flatMap((pod) => steadyInMs(pod, repairedMs, nowMs) ?? []));
+}
+
+/** The first pods of a version keep their turns until one of them has settled. Returns the time left for each. */
+function listUnsettledMs(boards: readonly BoardView[], arriving: ReadonlySet<string>, nowMs: number): number[] {
+  return Array.from(arriving).flatMap((hash) => {
+    const waitsMs = boards.flatMap(({ target, updated, updatedAvailableInMs }) =>
+      target.hash === hash && updated !== undefined && updatedAvailableInMs === 0 ? settledInMs(updated, nowMs) : [],
+    );
+    return waitsMs.includes(0) ? [] : waitsMs;
+  });
+}
+
+function toPlace(board: BoardView, isAwaited: boolean, wasBroken: boolean): Place & { readonly board: BoardView } {
   const { target, updated, updatedAvailableInMs, pods, live, away } = board;
   // With `maxSurge`, a new pod may have failed beside the old one.
   const hasBegun = pods.some((pod) => versionOfPod(pod) === target.hash);
@@ -85,6 +125,7 @@ function toPlace(board: BoardView, isAwaited: boolean): Place & { readonly board
     isProven: updatedAvailableInMs === 0,
     isAway: away,
     isAwaited,
+    wasBroken,
   };
 }
 
@@ -92,8 +133,7 @@ function toPlace(board: BoardView, isAwaited: boolean): Place & { readonly board
  * Lists the boards that count against `maxUnavailable`. A broken pod that waits for a later stage does not count: it
  * would block the first stage for ever, also if the new version repairs it.
  */
-function listUnavailable(boards: readonly BoardView[], outdated: readonly BoardView[]): readonly BoardView[] {
-  const arriving = new Set(outdated.map(({ target }) => target.hash));
+function listUnavailable(boards: readonly BoardView[], arriving: ReadonlySet<string>): readonly BoardView[] {
   return boards.filter(({ available, updated, updatedAvailableInMs, target }) =>
     updated === undefined ? !available : updatedAvailableInMs !== 0 && arriving.has(target.hash),
   );
@@ -131,12 +171,12 @@ export function isSurging({ updated, updatedAvailableInMs, live }: BoardView): b
 }
 
 /** How many boards may be updated at the same time: at least one, even if both limits are 0 or cannot be used. */
-function maxConcurrentUpdates(set: DaemonSet, gate: DaemonSetRules | undefined, boardCount: number): number {
+function maxConcurrentUpdates(set: DaemonSet, rules: TurnRules, boardCount: number): number {
   const { maxSurge = 0, maxUnavailable = 1 } = set.spec.updateStrategy.rollingUpdate ?? {};
   const own = canSurge(set) ? maxSurge : maxUnavailable;
   const resolve = (share: IntOrString) => Math.max(1, resolvePercent(share, boardCount, "up") ?? 1);
-  if (gate?.maxUnavailable === undefined) return resolve(own);
+  if (rules.maxUnavailable === undefined) return resolve(own);
   // The API fills in the default, so a limit of 1 does not show that anybody has chosen it.
   const isDefault = own === 1 && !canSurge(set);
-  return isDefault ? resolve(gate.maxUnavailable) : Math.min(resolve(own), resolve(gate.maxUnavailable));
+  return isDefault ? resolve(rules.maxUnavailable) : Math.min(resolve(own), resolve(rules.maxUnavailable));
 }

@@ -2,9 +2,14 @@
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
+import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
 import { withBoardsReachedCondition } from "../boards-reached.ts";
+import { type Pasts, recordPasts } from "./board-pasts.ts";
 import type { BoardView } from "./board-view.ts";
 import { isSurging, type Rollout } from "./rollout.ts";
+
+/** The refused boards whose cause is recorded in full. */
+const messagesMax = 20;
 
 /**
  * Computes the DaemonSet's status. It counts only Ready boards, so that offline boards do not block the end of a
@@ -33,6 +38,19 @@ export function daemonSetStatus(
     ...(collisionCount !== undefined && { collisionCount }),
     ...(conditions !== undefined && { conditions }),
   };
+}
+
+/** Adds the boards that a rollout treats differently. A DaemonSet whose boards all work has no such record. */
+export function withBoardRecords(
+  status: DaemonSetStatus,
+  pasts: Pasts,
+  refusals: ReadonlyMap<string, SuccessorWait>,
+): DaemonSetStatus {
+  const refused = Array.from(refusals)
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([name, { reason, message }], index) => ({ name, reason, ...(index < messagesMax && { message }) }));
+  const boards = { ...recordPasts(pasts), ...(refused.length > 0 && { refused }) };
+  return Object.keys(boards).length === 0 ? status : { ...status, boards };
 }
 
 function computeConditions(

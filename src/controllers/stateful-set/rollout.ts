@@ -4,7 +4,7 @@ import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { resolvePercent } from "../../api/meta/int-or-string.ts";
-import { chooseUnready, listFailedAway, type Place } from "../unready-pods.ts";
+import { chooseUnready, countTurns, listFailedAway, type Place } from "../unready-pods.ts";
 import { type Revision, revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";
 
@@ -60,11 +60,12 @@ export function planRollout(set: StatefulSet, staging: Staging, members: Members
   );
   const isOrdered = set.spec.podManagementPolicy === "OrderedReady";
   const unready = due.filter(({ member }) => !isPodReady(member.pod));
+  const limit = countTurns(maxUnavailable(set), places, nowMs);
   // An ordered set replaces its lowest pod that is not Ready first, and the missing ones wait for that.
   const { broken, inTurn, recheckMs } = chooseUnready(
     isOrdered ? unready : unready.toReversed(),
     places.filter(({ member }) => !isOrdered || member !== undefined),
-    maxUnavailable(set),
+    limit,
     nowMs,
   );
   const givenUp = due.filter(({ member }) => blocksOthers(member) && staging.isGivenUp(member.pod));
@@ -83,7 +84,7 @@ export function planRollout(set: StatefulSet, staging: Staging, members: Members
   });
   return {
     unready: [...broken, ...inTurn, ...givenUp].map(({ member }) => member.pod),
-    working: queue.slice(0, Math.max(0, maxUnavailable(set) - busy.length)).map(({ pod }) => pod),
+    working: queue.slice(0, Math.max(0, limit - busy.length)).map(({ pod }) => pod),
     recheckMs,
   };
 }

@@ -10,6 +10,7 @@ import { announcedVersion } from "../../images/contract/announced-version.ts";
 import {
   crashesMax,
   findCrashedContainer,
+  linkReturnedWords,
   readTrialSettings,
   wentBackInVainReason,
   wentBackReason,
@@ -159,7 +160,7 @@ function updateRollback(verdict: Verdict, { pods, link, backMs }: SetFacts): Ver
     return {
       ...verdict,
       reason: wentBackReason,
-      cause: `${cause}, and the link returned after the pod was stopped, twice`,
+      cause: `${cause}, and ${linkReturnedWords}, twice`,
     };
   if (backMs < linkBackMs) return verdict;
   return {

@@ -7,6 +7,7 @@ import {
   define,
   definitionPrefix,
   flag,
+  int32,
   int64,
   requiredText,
   text,
@@ -16,6 +17,7 @@ import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
 import type { Resource } from "../../../api/resource.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { leftBehindSchema } from "./left-behind.ts";
 
 const prefix = definitionPrefix.bramble;
 
@@ -31,11 +33,13 @@ const failureSchema = define(
     log: text,
     returnsTo: text,
     unfetched: textList,
+    wasBroken: flag,
   },
   {
     member: "A DaemonSet's board, a StatefulSet's pod, or the number of a Deployment's replica.",
     log: "The last lines of the container's log.",
     returnsTo: "The version that runs there instead.",
+    wasBroken: "The board did not work before either, but this version has broken its link.",
     unfetched: "The version's images, if it has failed only because one of them could not be downloaded.",
   },
 );
@@ -44,8 +48,18 @@ export type RolloutFailure = z.infer<typeof failureSchema>;
 const stageSchema = define(
   `${prefix}.RolloutStageStatus`,
   "A stage that has begun.",
-  { name: requiredText, members: textList, nodeSelector: labelSelectorSchema.optional(), passed: flag },
-  { members: "The members that may get the version." },
+  {
+    name: requiredText,
+    members: textList,
+    passedOver: textList,
+    nodeSelector: labelSelectorSchema.optional(),
+    passed: flag,
+  },
+  {
+    members: "The members that may get the version.",
+    passedOver:
+      "Those of them that could not take their turn. They keep their pods until the stage has passed, or has a place for them.",
+  },
 );
 export type StageStatus = z.infer<typeof stageSchema>;
 
@@ -65,6 +79,8 @@ const statusSchema = define(
     needsAttention: flag,
     approval: text,
     failures: z.array(failureSchema).optional(),
+    leftBehind: z.array(leftBehindSchema).optional(),
+    leftBehindCount: int32,
   },
   {
     version: "The hash of the workload's template.",
@@ -76,6 +92,8 @@ const statusSchema = define(
     stages: "The stages that have begun; the last one is current.",
     message: "What the rollout waits for, or why it has failed.",
     undoing: "While the workload returns to the good version: why the other one was given up.",
+    leftBehind: "The first boards of a DaemonSet on which the version does not run, each with its reason.",
+    leftBehindCount: "How many such boards there are in all.",
     needsAttention: "The rollout cannot go on until a person changes something.",
     approval: "While a stage waits for a person: the value for the workload's `bramble.io/rollout-approved`.",
   },

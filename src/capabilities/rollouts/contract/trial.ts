@@ -34,6 +34,17 @@ export const wentBackReason = "WentBack";
 /** `status.reason` of a pod that its board stopped during an outage, without proof that the pod was the cause. */
 export const wentBackInVainReason = "WentBackInVain";
 
+/** In the message of a pod that has broken its board's link. */
+export const linkReturnedWords = "the link returned after the pod was stopped";
+
+/**
+ * Whether the board has gone back from this pod for a cause that counts against the version. On a board that did not
+ * work before, only a broken link does.
+ */
+export function isVerdictOfBoard({ status }: Pod, wasBroken: boolean): boolean {
+  return status.reason === wentBackReason && (!wasBroken || status.message?.includes(linkReturnedWords) === true);
+}
+
 export const crashesMax = 3;
 
 /** The container that has exited `crashesMax` times, with its last exit code. Exits caused by a reboot do not count. */

@@ -6,7 +6,7 @@ import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { announcedVersion } from "../../../images/contract/announced-version.ts";
 import { readNextVersionReadiness } from "../next-version.ts";
-import { crashesMax, findCrashedContainer, wentBackReason } from "../trial.ts";
+import { crashesMax, findCrashedContainer, isVerdictOfBoard } from "../trial.ts";
 import { explainUnreadyPod } from "../unready-pod.ts";
 
 export interface Member {
@@ -24,6 +24,12 @@ export interface Member {
   readonly refusal?: string | undefined;
   /** Whether the new version excludes this board, although the last good version runs on it. */
   readonly isLeft: boolean;
+  /** Whether the board did not work before this version. It says nothing against the version then. */
+  readonly wasBroken?: boolean;
+  /** Whether the board cannot take its turn, and keeps its old pod. */
+  readonly passesTurn?: boolean;
+  /** Whether the stage waits for such a board all the same, because no other has taken the version. */
+  readonly holdsStage?: boolean;
 }
 
 export interface Cause {
@@ -36,24 +42,24 @@ export interface Cause {
 }
 
 /** Returns the cause if the member's pod was rolled back by its board, or has crashed too often. */
-export function findMemberFailure({ pod }: Member): Cause | undefined {
+export function findMemberFailure({ pod, wasBroken = false }: Member): Cause | undefined {
   if (pod === undefined) return undefined;
-  if (pod.status.reason === wentBackReason) {
+  if (isVerdictOfBoard(pod, wasBroken)) {
     const [words = "", ...lines] = (pod.status.message ?? "").split("\n");
     return { words: words || "its board went back by itself", log: lines.join("\n") || undefined };
   }
   const crashed = isConditionTrue(pod.status.conditions, "ContainersReady") ? undefined : findCrashedContainer(pod);
-  if (crashed === undefined) return undefined;
+  if (crashed === undefined || wasBroken) return undefined;
   const words = `the container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
   return { words, container: crashed.name };
 }
 
 /** Returns why the member is not Ready, if that counts towards the deadline. Downloads and waits do not count. */
 export function findNotReadyCause(
-  { pod, old, isAway, isMissing, refusal }: Member,
+  { pod, old, isAway, isMissing, refusal, passesTurn, holdsStage }: Member,
   version: string,
 ): Cause | undefined {
-  if (isAway) return undefined;
+  if (isAway || (passesTurn && !holdsStage)) return undefined;
   if (pod !== undefined) return isPodReady(pod) ? undefined : explainUnreadyPod(pod);
   const answer = old && readNextVersionReadiness(old, version);
   if (answer?.reason === "FetchFailed") return { words: answer.message };
@@ -72,6 +78,12 @@ export function findUnfetchedImages({ pod, old }: Member, version: string): stri
   const hasFailed = reasons.includes("ErrImagePull") || reasons.includes("ImagePullBackOff");
   if (!hasFailed || countRestarts(pod) > 0) return undefined;
   return [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].flatMap(({ image }) => image ?? []);
+}
+
+/** Whether the member can show that a version works, if it is online. */
+export function canTest({ wasBroken, passesTurn, pod, old }: Member): boolean {
+  // A pod that works again is judged like any other once its turn has come.
+  return !passesTurn && (!wasBroken || (pod === undefined && old !== undefined && isPodReady(old)));
 }
 
 export function countRestarts({ status }: Pod): number {

@@ -5,7 +5,7 @@ import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { resolvePercent } from "../../../../api/meta/int-or-string.ts";
 import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
 import { defaultWaitSeconds, type RolloutStage } from "../rollout-policy.ts";
-import type { Member } from "./member.ts";
+import { canTest, type Member } from "./member.ts";
 
 export interface Choice {
   /** The members that are in no earlier stage, in the order in which they are chosen. */
@@ -13,13 +13,18 @@ export interface Choice {
   readonly total: number;
   /** The names of the boards or pods that were already chosen for this stage. */
   readonly chosen: ReadonlySet<string>;
+  /** Those of `chosen` that have given their place to another. */
+  readonly passedOver?: readonly string[] | undefined;
   readonly hasPassed: boolean;
 }
 
-/** Chooses the boards or pods of a stage. With a `count`, a board that goes offline before its update is replaced. */
+/**
+ * Chooses the boards or pods of a stage. With a `count`, a board that goes offline before its update is replaced. A
+ * board that cannot test the version takes up no place, but stays in the stage that has chosen it.
+ */
 export function chooseStageMembers(
   { nodeSelector, count }: RolloutStage,
-  { free, total, chosen, hasPassed }: Choice,
+  { free, total, chosen, passedOver, hasPassed }: Choice,
 ): readonly Member[] {
   const matching = free.filter(
     ({ name, node, pod }) =>
@@ -30,15 +35,17 @@ export function chooseStageMembers(
   );
   if (count === undefined || count === "100%") return matching;
   if (hasPassed) return matching.filter(({ name }) => chosen.has(name));
+  const placed = chosen.difference(new Set(passedOver));
   const rank = (member: Member): number => {
-    if (chosen.has(member.name) && (!member.isAway || hasStartedUpdating(member))) return 0;
+    if (placed.has(member.name) && (!member.isAway || hasStartedUpdating(member))) return 0;
     if (member.pod !== undefined) return 1;
     return member.isAway ? 4 : member.isLeft ? 3 : 2;
   };
-  const taken = new Set(
-    matching.toSorted((one, other) => rank(one) - rank(other)).slice(0, resolvePercent(count, total, "up")),
-  );
-  return matching.filter((member) => taken.has(member));
+  const testers = matching.filter(canTest).sort((one, other) => rank(one) - rank(other));
+  const taken = new Set(testers.slice(0, resolvePercent(count, total, "up")));
+  // Without a board that can test it, the version may be the repair of any other.
+  const takesAll = !testers.some(({ isAway, pod }) => !isAway || pod !== undefined);
+  return matching.filter((member) => (canTest(member) ? taken.has(member) : takesAll || chosen.has(member.name)));
 }
 
 /**

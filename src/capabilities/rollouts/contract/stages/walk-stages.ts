@@ -11,14 +11,14 @@ export interface StageMember {
   /**
    * - `pending`: it is expected to become Ready with the change.
    * - `lost`: it went away with the change, perhaps because of it.
-   * - `absent`: it does not have the change, and the stage does not wait for it.
+   * - `absent`: it does not have the change, or says nothing about it. The stage does not wait for it.
    */
   readonly state: "pending" | "ready" | "lost" | "absent" | "failed";
   /** How long a `ready` member has been Ready and connected without a break. */
   readonly readyMs?: number;
   /** Like `readyMs`, but including the time before a lost link. It is enough once another member has given the proof. */
   readonly totalReadyMs?: number;
-  /** How much longer the stage waits for a `ready` or `lost` member in any case. */
+  /** How much longer the stage waits for a `ready` or `lost` member in any case. An `absent` one may change by then. */
   readonly waitMsMin?: number;
 }
 
@@ -76,7 +76,7 @@ function findObstacle(stage: Stage, next: Stage | undefined): Obstacle | undefin
   ];
   const obstacle = obstacles.find((each) => each.members.length > 0);
   if (obstacle !== undefined || !needsProof || isProved) return obstacle;
-  return { reason: "unproved", members: [...listNames(members, "lost"), ...listNames(members, "absent")] };
+  return { reason: "unproved", members: [...listNames(members, "lost"), ...listNames(members, "absent")], recheckMs };
 }
 
 /** Until the next stage begins, a stage loses its proof when the last member with the change is removed. */

@@ -35,7 +35,7 @@ export function withStopQuestions(
   return {
     ...gate,
     pods: gate.pods.map(asPlanned),
-    mayReplace: (board) => gate.mayReplace(board) && !board.live.some(holds),
+    passesTurn: (board) => gate.passesTurn(board) || board.live.some(holds),
     async findBusyPods({ boards, remove }, signal) {
       if (!gate.pods.some(isInQuestion)) return new Set();
       const byName = new Map(boards.map((board) => [board.name, board]));

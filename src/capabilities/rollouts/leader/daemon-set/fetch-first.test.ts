@@ -22,6 +22,14 @@ beforeEach(async () => {
 });
 afterEach(() => fleet.small.stop());
 
+const boards = ["b1", "b2", "b3", "b4"];
+const askAllBoards = () =>
+  fleet.small.client.mergePatch(
+    nodeResource,
+    { name: "b4" },
+    { metadata: { annotations: { [timeZoneAnnotation]: "UTC" } } },
+  );
+
 async function answer(board: string, reason: Readiness["reason"]): Promise<void> {
   const pod = (await fleet.pods()).find(({ spec }) => spec.nodeName === board);
   const next = pod && announcedVersion(pod);
@@ -98,14 +106,46 @@ it("shows an image that cannot be fetched on one pod that never runs, and restar
 
 it("undoes a version whose image does not exist, but not one whose download is delayed", async () => {
   await fleet.setPolicy({ deadlineSeconds: 10 });
+  await askAllBoards();
   await fleet.create({ "bramble.io/rollout-policy": "careful" });
   await fleet.setImage("v2");
-  await answer("b1", "FetchDelayed");
+  for (const board of boards) await answer(board, "FetchDelayed");
   await fleet.small.pass(15_000);
   expect(await fleet.status()).toMatchObject({ phase: "Progressing" });
-  await answer("b1", "FetchFailed");
+  for (const board of boards) await answer(board, "FetchFailed");
   await fleet.is("Undone");
-  expect((await fleet.status())?.message).toBe("revision 2 failed on b1: not Ready after 10 s: no such image");
+  expect((await fleet.status())?.message).toMatch(/^revision 2 failed on b1.*: not Ready after 10 s: no such image$/);
+});
+
+it("gives the one place of a stage to the next board if the first cannot fetch, and updates that one later", async () => {
+  await fleet.setPolicy({
+    deadlineSeconds: 10,
+    stages: [{ name: "one", count: 1, waitSeconds: 15 }, { name: "rest" }],
+  });
+  await askAllBoards();
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  await fleet.setImage("v2");
+  await answer("b1", "FetchFailed");
+  await answer("b2", "Ready");
+  await fleet.small.until("the last stage begins", async () => (await fleet.status())?.stages?.length === 2);
+  await fleet.small.pass(500);
+  for (const board of ["b3", "b4"]) await answer(board, "Ready");
+  await fleet.is("Complete");
+  expect((await fleet.status())?.leftBehind).toEqual([
+    { board: "b1", reason: "CannotFetch", message: "no such image" },
+  ]);
+  await answer("b1", "Ready");
+  await fleet.runs(["v2", "v2", "v2", "v2"]);
+});
+
+it("gives a board that can fetch again no second place in a stage", async () => {
+  await fleet.setPolicy({ stages: [{ name: "one", count: 1, waitSeconds: 60 }, { name: "rest" }] });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  await fleet.setImage("v2");
+  await answer("b1", "FetchFailed");
+  await answer("b2", "Ready");
+  await answer("b1", "Ready");
+  expect(fleet.reached.get("v2")).toEqual(new Set(["b2"]));
 });
 
 describe("a new template with the same images", () => {

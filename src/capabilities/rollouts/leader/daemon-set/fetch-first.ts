@@ -9,6 +9,7 @@ import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { fullImageName, withDigest } from "../../../../api/rules/images/image-name.ts";
 import { imageUsesOf, loadedImageName, namespacePinName } from "../../../../api/rules/images/pod-images.ts";
+import { workedWithAnnotation } from "../../../../controllers/daemon-set/board-pasts.ts";
 import type { BoardView, DaemonSetRules, Target } from "../../../../controllers/daemon-set/board-view.ts";
 import type { DaemonSetPlan } from "../../../../controllers/daemon-set/plan.ts";
 import { isOutdated } from "../../../../controllers/daemon-set/rollout.ts";
@@ -20,7 +21,7 @@ import type { ImagePin } from "../../../images/contract/image-pin.ts";
 import type { LoadedImage } from "../../../images/contract/loaded-image.ts";
 import { readNextVersionReadiness, supportsImagePrefetch } from "../../contract/next-version.ts";
 import type { BoardPins } from "../../contract/pins/board-pins.ts";
-import { trialAnnotation, trialOrder, wentBackReason } from "../../contract/trial.ts";
+import { isVerdictOfBoard, trialAnnotation, trialOrder } from "../../contract/trial.ts";
 import type { TimedLimits } from "../stages/rollout-limits.ts";
 
 interface AnnotationChange {
@@ -65,10 +66,10 @@ export function daemonSetRules(
     },
     maxUnavailable: limits?.maxUnavailable,
     mayReplace: (board) => mayReplaceOldPods(board, limits, keepsImages),
-    keepsFinished: ({ name, target }, pod) =>
-      !target.isPinned &&
-      pod.status.reason === wentBackReason &&
-      limits?.awaitsVerdict(name, versionOfPod(pod)) === true,
+    passesTurn: (board) => findFetchError(board) !== undefined || limits?.isPassedOver(board.name) === true,
+    isUnderTest: (version) => limits?.isUnderTest(version) === true,
+    keepsFinished: ({ name, target }, pod, wasBroken) =>
+      !target.isPinned && isVerdictOfBoard(pod, wasBroken) && limits?.awaitsVerdict(name, versionOfPod(pod)) === true,
   };
 }
 
@@ -107,7 +108,10 @@ function planBoardAnnotations(
       ? present[trialAnnotation]
       : trialAnnotationValue(limits, pod, board.target.isPinned);
     if (present[nextVersionAnnotation] === next && present[trialAnnotation] === trial) return [];
-    const changed = Object.entries({ [nextVersionAnnotation]: next, [trialAnnotation]: trial })
+    // Once its trial is over, a pod's later trouble is its board's own.
+    const passed = present[trialAnnotation] !== trial &&
+      trial === trialOrder.text({}) && { [workedWithAnnotation]: undefined };
+    const changed = Object.entries({ [nextVersionAnnotation]: next, [trialAnnotation]: trial, ...passed })
       .filter(([key, value]) => present[key] !== value)
       .map(([key, value]) => [key, value ?? null] as const);
     const isNews = pod === announced && present[nextVersionAnnotation] === undefined;

@@ -5,7 +5,7 @@ import { changedValuesAnnotation } from "../../../../api/rules/changed-values.ts
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
 import { isPinnedPod } from "../../contract/pins/pins-in-force.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
-import { countRestarts, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
+import { canTest, countRestarts, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { MemberTimes, type Moment, type Times } from "../../contract/stages/member-times.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
@@ -40,9 +40,10 @@ export class RolloutJudge {
     const status = { ...begun, abandoned: begun.abandoned?.filter((other) => running.has(other)) };
     // A missing pod counts against the new version only after the rollout has reached that board or pod.
     const admitted = new Set(status.stages?.flatMap(({ members = [] }) => members));
-    const members = view
+    const all = view
       .membersFor(version, status.good)
       .map((member) => (member.isMissing && !admitted.has(member.name) ? { ...member, isMissing: false } : member));
+    const members = limitExcuses(all, status, admitted);
     const times = this.#times.observe(version, members, moment);
     const plan = planRollout({
       status,
@@ -56,6 +57,23 @@ export class RolloutJudge {
     });
     return withUndoProgress(plan, members, times, view);
   }
+}
+
+/**
+ * Boards are excused only as long as the version may work on another. So a first version fails if it works nowhere,
+ * and a version that no board can take fails by the deadline.
+ */
+function limitExcuses(
+  members: readonly Member[],
+  { good }: RolloutStatus,
+  admitted: ReadonlySet<string>,
+): readonly Member[] {
+  const present = members.filter(({ isAway, isLeft }) => !isAway && !isLeft);
+  if (good === undefined && present.every(({ wasBroken }) => wasBroken))
+    return members.map((member) => ({ ...member, wasBroken: false }));
+  const hasTaken = ({ pod, wasBroken }: Member) => pod !== undefined && (!wasBroken || isPodReady(pod));
+  const isTakeable = members.some(hasTaken) || present.some((member) => admitted.has(member.name) && canTest(member));
+  return isTakeable ? members : members.map((member) => ({ ...member, holdsStage: member.passesTurn === true }));
 }
 
 interface VersionChange {
@@ -97,7 +115,8 @@ function countsAsGood({ phase, failures = [], version }: RolloutStatus, members:
   const failed = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
   const present = members.filter(({ name, isAway, isLeft }) => !isAway && !isLeft && !failed.has(name));
   const isHealthy = ({ pod }: Member) => pod !== undefined && isPodReady(pod) && countRestarts(pod) === 0;
-  return phase === "Progressing" && present.length > 0 && present.every(isHealthy);
+  const judged = present.filter((member) => isHealthy(member) || canTest(member));
+  return phase === "Progressing" && judged.length > 0 && judged.every(isHealthy);
 }
 
 /**
@@ -123,7 +142,10 @@ function withUndoProgress(
   if (status.phase !== "Progressing" || status.version !== status.good) return plan;
   const readSteadyMs = ({ name }: Member) => times.get(name)?.steadyMs ?? 0;
   const findDifference = (member: Member): string | undefined => {
-    const { pod, old, isAway, isLeft } = member;
+    const { name, pod, old, isAway, isLeft, wasBroken } = member;
+    // A board that the undone version has broken is waited for, also if the good one fails there by now.
+    if (wasBroken && !status.failures?.some((failure) => failure.member === name && !failure.wasBroken))
+      return undefined;
     if (old !== undefined && status.abandoned?.includes(versionOf(old) ?? ""))
       return isAway ? "the board is offline, and still has the failed version" : "the failed version is being replaced";
     // A pod of an even earlier version was not touched by the update.

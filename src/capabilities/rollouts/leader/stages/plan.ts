@@ -10,7 +10,7 @@ import {
   type Member,
 } from "../../contract/stages/member.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
-import { wentBackReason } from "../../contract/trial.ts";
+import { isVerdictOfBoard } from "../../contract/trial.ts";
 import { evaluateStages, type RolloutSnapshot } from "./workload-stages.ts";
 
 export interface RolloutPlan {
@@ -40,7 +40,9 @@ export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
 /** Handles failures that a board reports late, even by days. Each board keeps the version that it now runs. */
 function planLateFailures(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
-  const late = snapshot.members.filter(({ pod }) => pod?.status.reason === wentBackReason);
+  const late = snapshot.members.filter(
+    ({ pod, wasBroken = false }) => pod !== undefined && isVerdictOfBoard(pod, wasBroken),
+  );
   const found = findNewFailures({ ...snapshot, members: late }, () => status.earlier);
   const failures = [...(status.failures ?? []), ...found.map(({ failure }) => failure)];
   return { status: { ...status, failures }, found, recheckMs: undefined };
@@ -83,7 +85,8 @@ export function fallbackVersionOf({ good, failures = [] }: RolloutStatus, member
 
 function findFailureCause(member: Member, { status, terms, times }: RolloutSnapshot): Cause | undefined {
   const failure = findMemberFailure(member);
-  if (failure !== undefined || (times.get(member.name)?.lateMs ?? 0) < terms.deadlineSeconds * 1000) return failure;
+  if (failure !== undefined || member.wasBroken || (times.get(member.name)?.lateMs ?? 0) < terms.deadlineSeconds * 1000)
+    return failure;
   const obstacle = findNotReadyCause(member, status.version);
   const unfetched = findUnfetchedImages(member, status.version);
   return obstacle && { ...obstacle, unfetched, words: `not Ready after ${terms.deadlineSeconds} s: ${obstacle.words}` };
@@ -107,6 +110,7 @@ function findNewFailures(
       cause: toOneLine(withChangedValues(cause.words, changedValues), causeLengthMax),
       log: cause.log,
       unfetched: cause.unfetched,
+      wasBroken: member.wasBroken || undefined,
       returnsTo: returnsTo(member.name),
     };
     return { failure, member, container: cause.container };

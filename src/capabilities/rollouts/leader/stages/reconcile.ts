@@ -17,6 +17,7 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
 import { indexByControllerUid } from "../../../../controllers/indexes.ts";
+import { epochMs } from "../../../../lib/dates.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { needsRolloutState } from "../../contract/annotations.ts";
 import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
@@ -30,7 +31,7 @@ import { readLastLogLines } from "./last-lines.ts";
 import type { NewFailure } from "./plan.ts";
 import { RevisionPins } from "./revision-pins.ts";
 import type { RolloutReader } from "./rollout-reader.ts";
-import { StateWriter } from "./state-writer.ts";
+import { StateWriter, withLeftBehind } from "./state-writer.ts";
 import {
   planFateAnnotation,
   restoreFieldOwners,
@@ -135,7 +136,8 @@ function rolloutController<T extends Workload>(
       { previous: state?.status, view, terms, closedFor: rollouts.hoursCheckFor(terms) },
       moment,
     );
-    const logged = await addFailureLogs(plan.status, plan.found, signal);
+    const behind = view.leftBehind?.(plan.status.failures, epochMs(clock.now()));
+    const logged = await addFailureLogs(withLeftBehind(plan.status, behind), plan.found, signal);
     const isNewStop = logged.phase === "Stopped" && state?.status.phase !== "Stopped";
     const status = isNewStop && stolenWith !== undefined ? withTheftNote(logged, stolenWith) : logged;
     for (const revision of view.revisions) {

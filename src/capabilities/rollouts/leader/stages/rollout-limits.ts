@@ -27,6 +27,10 @@ export interface RolloutLimits {
   isGivenUp(member: string, version: string): boolean;
   /** Whether a failure of this version on this member is not yet recorded. The pod must stay until it is. */
   awaitsVerdict(member: string, version: string): boolean;
+  /** Whether the member has given its place in the current stage to another. It is told the version, but keeps its pod. */
+  isPassedOver(member: string): boolean;
+  /** Whether a rollout has begun with this version, and has not found it good. */
+  isUnderTest(version: string): boolean;
   /** Whether working pods must not be replaced. */
   readonly isHalted: boolean;
   /** Whether a person has paused the rollout. Only that also halts the boards that move to a pin. */
@@ -45,6 +49,8 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
   const isOpen = good === undefined || good === version;
   const isHalted = terms.isPaused || (!isOpen && (phase === "Stopped" || terms.missingPolicy !== undefined));
   const admitted = new Set(stages.flatMap(({ members = [] }) => members));
+  const passedOver = new Set(stages.flatMap((stage) => stage.passedOver ?? []));
+  const isUnproved = (of: string) => (of === version && !isOpen) || abandoned.includes(of);
   const failed = new Map(failures.map((failure) => [`${failure.member} ${failure.version}`, failure]));
   const returnsTo = (member: string, from: string) => failed.get(`${member} ${from}`)?.returnsTo;
   const targetOf = (member: string, hasCurrent: boolean): string => {
@@ -62,6 +68,8 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
     isProgressing: phase === "Progressing" || (phase === "Stopped" && !isOpen && terms.goesBack),
     admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
     isHalted,
+    isPassedOver: (member) => passedOver.has(member),
+    isUnderTest: (of) => good !== undefined && isUnproved(of),
     isPaused: terms.isPaused,
     targetOf,
     fallbackOf: (member) => fallbackVersionOf(status, member) ?? version,
@@ -72,8 +80,7 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
     awaitsVerdict: (member, of) => of === version && phase !== "Stopped" && !failed.has(`${member} ${of}`),
     trialOf: (of, isPinned) => {
       if (!terms.goesBack) return undefined;
-      const isUnproved = (of === version && !isOpen) || abandoned.includes(of);
-      return isUnproved && !isPinned ? { deadlineSeconds: terms.deadlineSeconds } : {};
+      return isUnproved(of) && !isPinned ? { deadlineSeconds: terms.deadlineSeconds } : {};
     },
   };
 }

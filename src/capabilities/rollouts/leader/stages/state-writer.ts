@@ -6,11 +6,16 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import { controllerReference } from "../../../../controllers/pod-from-template.ts";
 import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import { messageOf } from "../../../../lib/errors.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { describeFailure } from "../../contract/failure-text.ts";
+import type { LeftBehind } from "../../contract/left-behind.ts";
 import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
 import { rolloutStateName } from "../../contract/rollout-state-name.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
 import type { Workload } from "./workload.ts";
+
+const leftBehindMax = 50;
+const messageLengthMax = 400;
 
 export class StateWriter {
   readonly #context: ControllerContext;
@@ -88,6 +93,14 @@ export class StateWriter {
     if (status.needsAttention) this.record(workload, "Warning", "RolloutBlocked", message);
     else if (status.approval !== undefined) this.record(workload, "Normal", "ApprovalNeeded", message);
   }
+}
+
+/** Puts the first of the boards that were left behind into the status, and their number. */
+export function withLeftBehind(status: RolloutStatus, behind: readonly LeftBehind[] = []): RolloutStatus {
+  const leftBehind = behind
+    .slice(0, leftBehindMax)
+    .map(({ message, ...board }) => ({ ...board, message: message && toOneLine(message, messageLengthMax) }));
+  return { ...status, leftBehind, leftBehindCount: behind.length || undefined };
 }
 
 /** Removes empty lists and absent fields, to match the stored form. */

@@ -6,7 +6,7 @@ import { type ReplicaSet, replicaSetResource } from "../../../../api/kinds/apps/
 import type { StatefulSet } from "../../../../api/kinds/apps/stateful-set.ts";
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { isPodActive, isPodFinished, isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
@@ -19,6 +19,8 @@ import { revisionOf } from "../../../../controllers/deployment/annotations.ts";
 import { templateVersion } from "../../../../controllers/deployment/template-text.ts";
 import { revisionHashLabel, revisionLabel, statefulPodName } from "../../../../controllers/stateful-set/identity.ts";
 import { isBelowPartition } from "../../../../controllers/stateful-set/rollout.ts";
+import { hasPassedTurn } from "../../contract/busy/stop-request.ts";
+import { findTurnObstacle, listLeftBehind, readRefusals } from "../../contract/left-behind.ts";
 import { readNextVersionReadiness } from "../../contract/next-version.ts";
 import { isNoticePod } from "../../contract/notice-pod.ts";
 import { findPinsInForce } from "../../contract/pins/pins-in-force.ts";
@@ -41,6 +43,8 @@ export function daemonSetView(
     const template = version === current ? undefined : revisions.find((each) => each.version === version)?.template();
     return template === undefined ? set : { ...set, spec: { ...set.spec, template } };
   };
+  const broken = new Set(set.status.boards?.broken);
+  const refusals = readRefusals(set);
   const membersFor = (version: string, good: string | undefined) => {
     const byBoard = Map.groupBy(pods, boardOfPod);
     const tried = daemonSetAtVersion(version);
@@ -55,15 +59,29 @@ export function daemonSetView(
       const isLeft = placement !== "run";
       if (isLeft && (placement === "keep" || decidePlacement(fallback, node) !== "run")) return [];
       const own = byBoard.get(name) ?? [];
+      const member = buildMember(name, node, own, (pod) => versionOf(pod) === version);
+      const refusal = version === current ? refusals.get(name) : undefined;
+      const staying = member.pod === undefined ? own.find((pod) => isPodActive(pod) || hasPassedTurn(pod)) : undefined;
       return {
-        ...buildMember(name, node, own, (pod) => versionOf(pod) === version),
+        ...member,
         isLeft,
-        refusal: findRefusal(set),
+        wasBroken: broken.has(name),
+        passesTurn: findTurnObstacle(staying, version, refusal) !== undefined,
+        refusal: refusal && (refusal.message ?? findRefusal(set)),
         isMissing: !isLeft && own.length === 0,
       };
     });
   };
-  return { version: current, revisions, pods, layout: { type: "boards" }, pins, versionOf, membersFor };
+  const leftBehind: WorkloadView["leftBehind"] = (failures, nowMs) =>
+    listLeftBehind({
+      set,
+      nodes: [...cached.nodes.values()],
+      pods,
+      failures,
+      nowMs,
+      isAway: (node) => !isNodeReady(node),
+    });
+  return { version: current, revisions, pods, layout: { type: "boards" }, pins, versionOf, membersFor, leftBehind };
 }
 
 export function statefulSetView(

@@ -5,7 +5,7 @@ import { shortDuration } from "../../../../api/printing.ts";
 import { formatBoardNames } from "../../../../lib/board-names.ts";
 import type { RolloutStage } from "../../contract/rollout-policy.ts";
 import type { RolloutStatus, StageStatus } from "../../contract/rollout-state.ts";
-import type { Member } from "../../contract/stages/member.ts";
+import { canTest, findMemberFailure, type Member } from "../../contract/stages/member.ts";
 import type { Times } from "../../contract/stages/member-times.ts";
 import {
   chooseStageMembers,
@@ -31,6 +31,9 @@ export interface RolloutSnapshot {
   closedFor(member: Member): string | undefined;
 }
 
+/** The shortest time for which the new pod of a broken board must be Ready to prove a version. */
+const repairedMs = 10_000;
+
 type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval">;
 
 type Outcome =
@@ -55,7 +58,7 @@ export function evaluateStages(
   if (halt !== undefined) return { type: "waits", stages: snapshot.status.stages ?? [], wait: halt };
   const { all, free } = divideIntoStages(snapshot, failed);
   const { passed, current } = walkStages(all);
-  const stages: StageStatus[] = passed.map(({ entry }) => ({ ...entry, passed: true }));
+  const stages: StageStatus[] = passed.map(({ entry }) => ({ ...entry, passedOver: undefined, passed: true }));
   if (current === undefined)
     return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: describeMissingStage(free) };
   const { stage, reason, members, recheckMs } = current;
@@ -86,7 +89,13 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
     const { name, nodeSelector, maxFailures } = rule;
     const before = status.stages?.find((stage) => stage.name === name);
     const hasPassed = before?.passed === true;
-    const choice = { free, total: members.length, chosen: new Set(before?.members), hasPassed };
+    const choice = {
+      free,
+      total: members.length,
+      chosen: new Set(before?.members),
+      passedOver: before?.passedOver,
+      hasPassed,
+    };
     const isOfReplicas = layout.type === "replicas";
     const own = isOfReplicas ? chooseStageReplicas(rule, choice, layout.hosts) : chooseStageMembers(rule, choice);
     const hosts = isOfReplicas ? nodesMatchingStage(rule, layout.hosts).map(({ metadata }) => metadata.name) : [];
@@ -99,14 +108,24 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
     const isLast = free.length === 0;
     const waitMs = (isLast ? computeLastWaitSeconds(rule, terms) : stageWaitSeconds(rule)) * 1000;
     const bar = before === undefined ? findBar(rule, snapshot) : undefined;
-    all.push({
-      entry: { name, members: [...taken], ...(isOfReplicas && { nodeSelector }) },
-      members: own.map((member) =>
+    const states = own.map(
+      (member): StageMember =>
         failed.has(member.name) ? { name: member.name, state: "failed" } : toStageMember(member, waitMs, snapshot),
-      ),
+    );
+    // A stage that has only got the boards which the earlier ones could not use does not wait for them.
+    const isLeftOver = (isLast || nodeSelector === undefined) && states.every(({ state }) => state === "absent");
+    const passedOver = rule.count === undefined ? [] : own.filter(({ passesTurn }) => passesTurn);
+    all.push({
+      entry: {
+        name,
+        members: [...taken],
+        ...(passedOver.length > 0 && { passedOver: passedOver.map((member) => member.name) }),
+        ...(isOfReplicas && { nodeSelector }),
+      },
+      members: states,
       waitMs,
       maxFailures,
-      needsProof: isFirst || own.length === 0 || own.some(({ isLeft }) => !isLeft),
+      needsProof: isFirst || own.length === 0 || (!isLeftOver && own.some(({ isLeft }) => !isLeft)),
       isBarred: bar !== undefined,
       hasBegun: before !== undefined,
       hasPassed: hasPassed && !isLast,
@@ -130,13 +149,20 @@ function findBar({ name, approval }: RolloutStage, { status, terms }: RolloutSna
 }
 
 function toStageMember(member: Member, waitMs: number, { times, terms }: RolloutSnapshot): StageMember {
-  const { name, pod, old, isAway, isLeft } = member;
+  const { name, pod, old, isAway, isLeft, passesTurn, holdsStage } = member;
   const {
     steadyMs: readyMs = 0,
     totalSteadyMs: totalReadyMs = 0,
     presenceMs = 0,
     unconfirmedMs: waitMsMin = 0,
   } = times.get(name) ?? {};
+  if (passesTurn && !holdsStage) return { name, state: "absent" };
+  if (!passesTurn && !canTest(member)) {
+    // A broken board counts once its new pod has worked for the whole wait, and so is not merely between two crashes.
+    const leftMs = Math.max(waitMs, repairedMs) - readyMs;
+    if (isAway || pod === undefined || !isPodReady(pod)) return { name, state: "absent" };
+    if (leftMs > 0) return { name, state: "absent", waitMsMin: leftMs };
+  }
   if (!isAway) {
     if (pod !== undefined && isPodReady(pod)) return { name, state: "ready", readyMs, totalReadyMs, waitMsMin };
     return { name, state: isLeft && old === undefined ? "absent" : "pending" };
@@ -163,6 +189,7 @@ const waits = {
 interface WaitFacts {
   readonly terms: RolloutSettings;
   readonly members: readonly Member[];
+  readonly times: ReadonlyMap<string, Times>;
   closedFor(member: Member): string | undefined;
 }
 
@@ -187,6 +214,8 @@ function describeStageWait(stage: string, waitMs: number, obstacle: Obstacle, fa
     case "watched":
       return { message: `${subject} waits until its pods have been Ready for ${shortDuration(waitMs)}` };
     default: {
+      const unable = members.filter((member) => !member.isAway && !canTest(member));
+      if (unable.length > 0) return describeUnableBoards(subject, unable, facts);
       const why =
         away.length > 0
           ? `its boards are away (${formatBoardNames(away)}); bring one back, or choose others`
@@ -194,6 +223,18 @@ function describeStageWait(stage: string, waitMs: number, obstacle: Obstacle, fa
       return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
     }
   }
+}
+
+/** Describes a stage that has only boards which did not work before, or which cannot take their turn. */
+function describeUnableBoards(subject: string, members: readonly Member[], { terms, times }: WaitFacts): Wait {
+  const hasFailedAgain = (member: Member) =>
+    findMemberFailure({ ...member, wasBroken: false }) !== undefined ||
+    (times.get(member.name)?.lateMs ?? 0) >= terms.deadlineSeconds * 1000;
+  const boards = formatBoardNames(boardOrMemberNames(members));
+  if (members.some((member) => !member.passesTurn && !hasFailedAgain(member)))
+    return { message: `${subject} waits until the version works on a board that did not work before: ${boards}` };
+  const why = `its boards did not work before or cannot take the version (${boards}); repair one, or choose others`;
+  return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
 }
 
 function describeMissingStage(members: readonly Member[]): Wait {

@@ -6,7 +6,9 @@ import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../../api/resource.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
 import { needsRolloutState } from "../../contract/annotations.ts";
+import type { LeftBehind } from "../../contract/left-behind.ts";
 import type { BoardPins } from "../../contract/pins/board-pins.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import type { RolloutWorkload } from "../../contract/stages/terms.ts";
 
@@ -42,6 +44,8 @@ export interface WorkloadView {
   versionOf(pod: Pod): string | undefined;
   /** Returns the boards or pods that a rollout of `version` updates. Those that it has not reached yet run `good`. */
   membersFor(version: string, good: string | undefined): readonly Member[];
+  /** Only a DaemonSet leaves boards behind. */
+  leftBehind?(failures: RolloutStatus["failures"], nowMs: number): readonly LeftBehind[];
 }
 
 /** The cached nodes and pods from which a `WorkloadView` is built. */

@@ -1,0 +1,36 @@
+/** Shows the boards that were left behind on the DaemonSet itself, which needs no RolloutState. Pure. */
+import type { DaemonSetStatus } from "../../../../api/kinds/apps/daemon-set-spec.ts";
+import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { type LeftBehind, summarizeLeftBehind } from "../../contract/left-behind.ts";
+
+/** A DaemonSet's condition, present only while boards are left behind. */
+export const leftBehindCondition = "BoardsLeftBehind";
+
+export function withLeftBehindCondition(
+  status: DaemonSetStatus,
+  behind: readonly LeftBehind[],
+  nowMs: number,
+): DaemonSetStatus {
+  const [first] = behind;
+  if (first !== undefined) {
+    const reason = behind.every((each) => each.reason === first.reason) ? first.reason : "SeveralReasons";
+    const condition = {
+      type: leftBehindCondition,
+      status: "True",
+      reason,
+      message: summarizeLeftBehind(behind),
+    } as const;
+    return { ...status, conditions: withCondition(status.conditions, condition, formatTime(nowMs)) };
+  }
+  if (findCondition(status.conditions, leftBehindCondition) === undefined) return status;
+  return { ...status, conditions: status.conditions?.filter(({ type }) => type !== leftBehindCondition) };
+}
+
+/** The text of an event, because `kubectl describe` shows no conditions of a DaemonSet. Offline boards alone are none. */
+export function describeLastingTrouble(behind: readonly LeftBehind[]): string | undefined {
+  const lasting = behind.filter(({ reason }) => reason !== "Offline");
+  return lasting.length === 0
+    ? undefined
+    : `The current version does not run everywhere: ${summarizeLeftBehind(lasting)}`;
+}

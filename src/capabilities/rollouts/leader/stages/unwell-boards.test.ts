@@ -1,0 +1,269 @@
+/** Rollouts in a fleet that is not all well, with a real API server and simulated boards. */
+import { afterEach, describe, expect, it } from "vitest";
+import {
+  imageOf,
+  RolloutFleet,
+  web,
+} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
+import { configMapResource } from "../../../../api/kinds/config-map.ts";
+import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
+import { podResource, podSchema } from "../../../../api/kinds/pod.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { linkReturnedWords, wentBackReason } from "../../contract/trial.ts";
+
+let fleet: RolloutFleet;
+afterEach(() => fleet.small.stop());
+
+const all = (image: string) => [image, image, image, image];
+const policy = { "bramble.io/rollout-policy": "careful" };
+const goesBack = { "bramble.io/auto-rollback": "true" };
+const oneFirst = { deadlineSeconds: 10, stages: [{ name: "one", count: 1, waitSeconds: 2 }, { name: "rest" }] };
+const ways = [
+  ["without a policy", {}, {}],
+  ["with maxSurge", {}, { updateStrategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } } }],
+  ["with automatic rollback", goesBack, {}],
+  ["with a policy", policy, {}],
+] as const;
+
+const container = { name: "main", image: "", imageID: "", ready: false };
+const faults = {
+  crashes: {
+    restartCount: 4,
+    state: { waiting: { reason: "CrashLoopBackOff" } },
+    lastState: { terminated: { exitCode: 1 } },
+  },
+  "is never Ready": { restartCount: 0, state: { running: {} } },
+  "lacks a device": { restartCount: 0, state: { waiting: { reason: "CreateContainerError", message: "no device" } } },
+};
+
+/** From now on, every pod on the board has this fault, except those of the image `fix`. */
+function breakBoard(name: string, fault: object = faults.crashes): void {
+  const board = fleet.small.boards.get(name);
+  if (board === undefined) throw new Error(`there is no board ${name}`);
+  const { statusOf } = board;
+  board.statusOf = (pod) => {
+    const own = statusOf(pod);
+    return imageOf(podSchema.parse(pod)) === "fix" ? own : { containerStatuses: [{ ...container, ...fault }] };
+  };
+  board.reportPods();
+}
+
+async function start(annotations: Record<string, string>, spec: object = {}, prepare = () => {}): Promise<void> {
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.setPolicy(oneFirst);
+  prepare();
+  await fleet.create(annotations, "v1", spec);
+}
+
+const reached = (image: string) => [...(fleet.reached.get(image) ?? [])].sort();
+const setStatus = async () => (await fleet.small.client.get(daemonSetResource, web)).status;
+const leftBehind = async () => findCondition((await setStatus()).conditions, "BoardsLeftBehind")?.message;
+const lists = (words: string | undefined) =>
+  fleet.small.until(`it leaves behind ${words}`, async () => (await leftBehind()) === words);
+const revision = async () => (await fleet.small.client.list(podResource)).resourceVersion;
+
+describe.each(ways)("%s", (_, annotations, spec) => {
+  it.each(Object.entries(faults))("a good version passes a board that always %s", async (_, fault) => {
+    await start(annotations, spec, () => breakBoard("b1", fault));
+    await fleet.setImage("v2");
+    await fleet.runs(all("v2"));
+    await lists("did not work before: b1");
+    await fleet.small.pass(15_000);
+    expect(await fleet.images()).toEqual(all("v2"));
+    expect(await fleet.events("VersionFailed")).toEqual([]);
+  });
+
+  it("a bad version takes one working board, whatever a broken one does", async () => {
+    await start(annotations, spec, () => breakBoard("b1"));
+    await fleet.setImage("crashes");
+    await fleet.small.pass(15_000);
+    expect(reached("crashes").filter((name) => name !== "b1")).toEqual(["b2"]);
+  });
+
+  it("a board without its value keeps its pod, and is updated once it has the value", async () => {
+    await start(annotations, spec);
+    const give = (name: string, nodes: string) => {
+      const marks = { labels: { "bramble.io/variant-of": "web" }, annotations: { "bramble.io/nodes": nodes } };
+      const metadata = { ...web, name, ...marks };
+      return fleet.small.client.create(configMapResource, {
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        metadata,
+        data: { token: "1" },
+      });
+    };
+    await fleet.small.client.create(configMapResource, { apiVersion: "v1", kind: "ConfigMap", metadata: web });
+    await give("others", "kubernetes.io/hostname!=b1");
+    const env = [{ name: "TOKEN", valueFrom: { configMapKeyRef: { name: "web", key: "token" } } }];
+    await fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", image: "v2", env }] } } } });
+    await fleet.runs(["v1", "v2", "v2", "v2"]);
+    await lists("lacks a value: b1");
+    if (annotations === policy) await fleet.is("Complete");
+    await fleet.small.pass(1_000);
+    const before = await revision();
+    await fleet.small.pass(25_000);
+    expect(await revision()).toBe(before);
+    expect(reached("v2")).toEqual(["b2", "b3", "b4"]);
+    await give("own", "kubernetes.io/hostname=b1");
+    await fleet.runs(all("v2"));
+    await lists(undefined);
+  });
+});
+
+describe("a board that did not work before", () => {
+  it("stays one through quick versions, a new leader and the loss of its pod", async () => {
+    await start({}, {}, () => breakBoard("b1"));
+    await fleet.setImage("v2");
+    await fleet.setImage("v3");
+    await fleet.small.changeLeader();
+    const pod = (await fleet.pods()).find(({ spec }) => spec.nodeName === "b1");
+    if (pod !== undefined) await fleet.small.client.delete(podResource, pod.metadata);
+    await fleet.setImage("v4");
+    await fleet.runs(all("v4"));
+    await fleet.small.pass(1_500);
+    expect((await setStatus()).boards).toEqual({ broken: ["b1"] });
+  });
+
+  it("may have broken long after its last update", async () => {
+    await start({});
+    await fleet.setImage("v2");
+    await fleet.runs(all("v2"));
+    await fleet.small.pass(130_000);
+    breakBoard("b1");
+    await fleet.small.pass(500);
+    await fleet.setImage("v3");
+    await fleet.runs(all("v3"));
+  });
+
+  it("is not one that only the previous version has broken, even if that worked elsewhere", async () => {
+    await start({});
+    await fleet.setImage("crashes@b3");
+    await fleet.small.pass(130_000);
+    await fleet.small.changeLeader();
+    await fleet.patch({ spec: { template: { metadata: { annotations: { attempt: "2" } } } } });
+    await fleet.small.pass(5_000);
+    expect(reached("crashes@b3")).toEqual(["b1", "b2", "b3"]);
+    expect(await leftBehind()).toBe("failed here: b3");
+  });
+
+  it("is judged like any other once a version has repaired it", async () => {
+    await start(policy, {}, () => breakBoard("b1"));
+    await fleet.setImage("fix");
+    await fleet.is("Complete");
+    await lists(undefined);
+    await fleet.small.pass(10_000);
+    await fleet.setImage("v3");
+    await fleet.is("Undone");
+    expect((await fleet.status())?.message).toContain("revision 3 failed on b1");
+  });
+
+  it("is no canary, holds no undo, and is listed in the RolloutState", async () => {
+    await start(policy, {}, () => breakBoard("b1"));
+    await fleet.setImage("crashes");
+    await fleet.is("Undone");
+    expect(reached("crashes")).toEqual(["b2"]);
+    expect(await fleet.status()).toMatchObject({
+      leftBehind: [{ board: "b1", reason: "DidNotWork" }],
+      leftBehindCount: 1,
+    });
+  });
+
+  it("proves nothing as the only canary, unless the version repairs it", async () => {
+    fleet = await RolloutFleet.start("DaemonSet");
+    const canary = { name: "canary", nodeSelector: { matchLabels: { ring: "canary" } }, waitSeconds: 1 };
+    await fleet.setPolicy({ deadlineSeconds: 10, stages: [canary, { name: "rest" }] });
+    breakBoard("b3");
+    await fleet.create(policy);
+    await fleet.setImage("v2");
+    await fleet.says("the stage canary has proved nothing, because its boards did not work before");
+    expect(reached("v2")).toEqual(["b3"]);
+    await fleet.setImage("fix");
+    await fleet.runs(all("fix"));
+  });
+
+  it.each([
+    ["container main crashed 3 times", "Complete"],
+    [`the board lost its link after the pod began, and ${linkReturnedWords}`, "Undone"],
+  ])("that goes back by itself because %s leaves the version %s", async (message, phase) => {
+    await start(policy, {}, () => breakBoard("b4"));
+    const board = fleet.small.boards.get("b4");
+    const crashing = board?.statusOf;
+    let hasGoneBack = false;
+    if (board !== undefined)
+      board.statusOf = (pod) => {
+        if (hasGoneBack || imageOf(podSchema.parse(pod)) !== "v2") return crashing?.(pod);
+        hasGoneBack = true;
+        return { phase: "Failed", reason: wentBackReason, message };
+      };
+    await fleet.setImage("v2");
+    await fleet.is(phase);
+    await fleet.runs(all(phase === "Complete" ? "v2" : "v1"));
+  });
+
+  it("causes no write in the RolloutState when its link flaps", async () => {
+    await start(policy, {}, () => breakBoard("b1"));
+    await fleet.setImage("v2");
+    await fleet.is("Complete");
+    const before = await fleet.status();
+    fleet.small.boards.get("b1")?.cable.unplug();
+    await fleet.small.until(
+      "b1 is away",
+      async () => !isNodeReady(await fleet.small.client.get(nodeResource, { name: "b1" })),
+    );
+    await fleet.small.pass(1_000);
+    expect(await fleet.status()).toEqual(before);
+  });
+});
+
+it("tries a version on all boards if all are broken, and says what it waits for", async () => {
+  await start(policy);
+  await fleet.is("Complete");
+  for (const name of fleet.small.boards.keys()) breakBoard(name);
+  await fleet.small.pass(500);
+  await fleet.setImage("v2");
+  await fleet.says("has proved nothing, because its boards did not work before");
+  await fleet.runs(all("v2"));
+  await fleet.setImage("fix");
+  await fleet.is("Complete");
+});
+
+it("undoes a version whose value no board has", async () => {
+  await start(policy);
+  const envFrom = [{ configMapRef: { name: "absent" } }];
+  await fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", image: "v2", envFrom }] } } } });
+  await fleet.is("Undone");
+  expect(reached("v2")).toEqual([]);
+});
+
+it("gives a failing version none of the free turns", async () => {
+  await start({}, { updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } });
+  const slow = fleet.small.boards.get("b2");
+  if (slow !== undefined) slow.healthy = false;
+  await fleet.setImage("crashes@b1");
+  if (slow !== undefined) slow.healthy = true;
+  slow?.reportPods();
+  await fleet.small.pass(5_000);
+  expect(reached("crashes@b1")).toEqual(["b1", "b2"]);
+});
+
+it("watches the first pod of a version without a probe before it goes on", async () => {
+  await start({});
+  const now = () => formatTime(fleet.small.test.clock.nowMs());
+  for (const board of fleet.small.boards.values()) {
+    const { statusOf } = board;
+    board.statusOf = (pod) => {
+      statusOf(pod);
+      return {
+        conditions: ["ContainersReady", "Ready"].map((type) => ({ type, status: "True", lastTransitionTime: now() })),
+        containerStatuses: [{ ...container, ready: true, restartCount: 0, state: { running: { startedAt: now() } } }],
+      };
+    };
+  }
+  await fleet.setImage("v2");
+  await fleet.small.pass(3_000);
+  expect(reached("v2")).toEqual(["b1"]);
+  await fleet.small.pass(3_000);
+  expect(await fleet.images()).toEqual(all("v2"));
+});
