@@ -95,10 +95,16 @@ function computeContainerState(
     if (hasEnded || !shouldRestart(restartPolicyOf(pod, container, role), newest))
       return terminatedState(newest, facts);
     if (problem !== undefined) return { waiting: problem };
+    // A reboot may take a volume away, such as a path in /run.
+    if (facts.problems.get("")?.reason === "FailedMount") return describeWaitForPod(pod, facts);
     if (restartAtMs(newest, facts.nowMs) > facts.nowMs) return { waiting: crashLoopProblem(pod, container, newest) };
     return describePastRun(newest, facts);
   }
   if (problem !== undefined) return { waiting: problem };
+  return describeWaitForPod(pod, facts);
+}
+
+function describeWaitForPod(pod: Pod, facts: ContainerFacts): ContainerState {
   const ofPod = facts.problems.get("");
   const reason = (pod.spec.initContainers ?? []).length > 0 ? "PodInitializing" : "ContainerCreating";
   return { waiting: ofPod === undefined ? { reason } : { reason, message: ofPod.message } };

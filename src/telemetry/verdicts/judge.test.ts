@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { makePod } from "../../../test/support/client/objects.ts";
 import { boardRestartsCondition } from "../../api/kinds/pod-disruption.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { describeMissingPath } from "../../api/rules/missing-path.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { type JudgedWorkload, judgeWorkload } from "./judge.ts";
@@ -22,16 +23,17 @@ interface PodFacts {
   readonly lastState?: object;
   readonly restartCount?: number;
   readonly boardRestarts?: number;
+  readonly volumes?: object[];
 }
 
-function pod({ node = "hall", ready = 600, state = running(600), boardRestarts = 0, ...rest }: PodFacts = {}) {
+function pod({ node = "hall", ready = 600, state = running(600), boardRestarts = 0, volumes, ...rest }: PodFacts = {}) {
   const container = { name: "a", image: "a", imageID: "", ready: ready > 0, restartCount: 0, state, ...rest };
   const conditions = [
     { type: "Ready", status: ready > 0 ? "True" : "False", lastTransitionTime: ago(Math.abs(ready)) },
     ...[boardRestartsCondition(boardRestarts) ?? []].flat(),
   ];
   return makePod("web", {
-    spec: { nodeName: node },
+    spec: { nodeName: node, volumes },
     status: { phase: "Running", conditions, containerStatuses: [container] },
   });
 }
@@ -61,6 +63,12 @@ function judged(
 }
 const onBoards = (...nodes: string[]) => ({ boards: nodes.map((node) => ({ node, state: "updated" as const })) });
 const crashing = pod({ ready: -20, state: waiting("CrashLoopBackOff"), lastState: ended("Error") });
+const waitingForPath = (seconds: number) =>
+  pod({
+    ready: -seconds,
+    state: { waiting: { reason: "ContainerCreating", message: `${describeMissingPath("/run/bus")}, so…` } },
+    volumes: ["/run", "/run/bus"].map((path, index) => ({ name: `v${index}`, hostPath: { path } })),
+  });
 
 describe("the verdict", () => {
   it.each<[string, ...Parameters<typeof judged>]>([
@@ -77,6 +85,8 @@ describe("the verdict", () => {
     ],
     ["Down: its image cannot be downloaded", [pod({ ready: -5, state: waiting("ErrImagePull") })]],
     ["Down: no board can take it", [unscheduled(11)]],
+    ["Down: it waits for /run/bus on hall", [waitingForPath(11)]],
+    ["Updating: starting", [waitingForPath(5)]],
     ["Down: it is not ready", [pod({ ready: -1 })]],
     ["Down: it is not ready", [pod({ ready: -121, state: running(121) })]],
     ["Down: exceeded quota", [], { complete: false, reason: "exceeded quota" }],

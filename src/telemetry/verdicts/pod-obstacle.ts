@@ -3,7 +3,9 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { findMissingPath } from "../../api/rules/missing-path.ts";
 import { boardUnreachable } from "../../api/rules/scheduling/board-taints.ts";
+import { toOneLine } from "../../lib/one-line.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { containerFailure } from "./container-failure.ts";
 
@@ -29,6 +31,8 @@ const failureWords: Readonly<Record<string, string>> = {
 
 /** How long a pod may be unscheduled before that counts, since its claim may still be waiting for a volume. */
 const unscheduledMs = 10_000;
+/** How long a pod may wait for a path before that counts, since a booting board may be about to create it. */
+const missingPathMs = 10_000;
 /** The time for a started program to become ready. A startup probe allows more. */
 const warmUpMs = 2 * 60_000;
 /** How long a pod may take to start, allowing for a large image over a slow link. */
@@ -76,7 +80,8 @@ function awaitsReadinessAfterReturn({ status: { conditions } }: Pod): boolean {
 }
 
 /** Returns the obstacle of a pod that is not ready, and the time from which that obstacle counts. */
-function pendingObstacleOf({ metadata, spec, status }: Pod): { readonly obstacle: Obstacle; readonly fromMs: number } {
+function pendingObstacleOf(pod: Pod): { readonly obstacle: Obstacle; readonly fromMs: number } {
+  const { metadata, spec, status } = pod;
   const createdMs = parseTimeOrZero(metadata.creationTimestamp);
   if (spec.nodeName === undefined)
     return { obstacle: { kind: "unscheduled", words: "no board can take it" }, fromMs: createdMs + unscheduledMs };
@@ -84,6 +89,11 @@ function pendingObstacleOf({ metadata, spec, status }: Pod): { readonly obstacle
   const unreadyMs = parseTimeOrZero(
     findCondition(status.conditions, "Ready")?.lastTransitionTime ?? metadata.creationTimestamp,
   );
+  const path = findMissingPath(pod);
+  if (path !== undefined) {
+    const words = `it waits for ${toOneLine(path, 200)} on ${spec.nodeName}`;
+    return { obstacle: { kind: "unready", words }, fromMs: unreadyMs + missingPathMs };
+  }
   if (containers.length === 0 || containers.some(({ state, started }) => !state.running || started === false))
     return { obstacle: { kind: "unready", words: "it does not start" }, fromMs: unreadyMs + startingMs };
   const startedMs = Math.max(...containers.map(({ state }) => parseTimeOrZero(state.running?.startedAt)));
