@@ -21,6 +21,10 @@ export function isSaltedTemplate(template: unknown): boolean {
   return templateSchema.safeParse(template).data?.metadata.annotations[contentAnnotation].length === saltedLength;
 }
 
+export function isSaltedWorkload(object: PlainObject): boolean {
+  return isSaltedTemplate(specSchema.safeParse(object["spec"]).data?.template);
+}
+
 export function needsSalt(objects: readonly PlainObject[]): boolean {
   return objects.some(({ kind }) => kind === "Secret");
 }

@@ -15,7 +15,8 @@ import {
   rulesAnnotation,
 } from "../../compose/contract/earlier-rules.ts";
 import { lifecycleAnnotation } from "../../compose/contract/lifecycle.ts";
-import { parseWorkloads, readProjectLabel } from "../../compose/contract/workload-data.ts";
+import { isSaltedWorkload } from "../../compose/contract/salt-content.ts";
+import { type DataWorkload, parseWorkloads, readProjectLabel } from "../../compose/contract/workload-data.ts";
 import type { EarlierProject, ManifestSource } from "../contract/manifest-source.ts";
 import { formatAcceptCommand, type Holding, isAccepted, isWorkload, toApplyConfiguration } from "./plan.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";
@@ -43,11 +44,7 @@ export function holdProjects(source: ManifestSource, snapshot: Snapshot, places:
       const own = objects.filter((object) => readProjectLabel(object) === key);
       const outdated = listOutdatedWorkloads(own, live).filter((workload) => workload.project === key);
       if (outdated.length === 0) continue;
-      // A service with a Secret gets a salted hash.
-      const restarted = outdated.filter(
-        ({ object, service }) =>
-          own.some((next) => isSecretOf(service, next)) || !own.some((next) => hasSamePods(next, object)),
-      );
+      const restarted = outdated.filter((workload) => isKnownToRestart(workload, own));
       const changes = listNewChanges(project.changes, outdated);
       const version = `${versionPrefix}${contentVersion(project.objects.map(({ object }) => object))}`;
       const isHeld = restarted.length + changes.length > 0 && isUnchanged(source, snapshot, key, version);
@@ -62,6 +59,13 @@ export function holdProjects(source: ManifestSource, snapshot: Snapshot, places:
       );
     }
   return { earlierProjects, messages, needed };
+}
+
+/** The objects of `own` have no salt yet. So for a workload that has one, only the declared changes tell of a restart. */
+function isKnownToRestart({ object, service }: DataWorkload, own: readonly PlainObject[]): boolean {
+  if (isSaltedWorkload(object)) return false;
+  // A service with a Secret gets a salted hash.
+  return own.some((next) => isSecretOf(service, next)) || !own.some((next) => hasSamePods(next, object));
 }
 
 function isSecretOf(service: string, { kind, metadata }: PlainObject): boolean {
