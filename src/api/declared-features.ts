@@ -50,6 +50,8 @@ export const firstReleases = {
   QuietTunnels: "0.9.0",
   StopQuestions: "0.9.0",
   ClaimOperations: "0.9.0",
+  ComposeHostnameTemplates: "0.9.0",
+  ComposeRequiredPaths: "0.9.0",
   KeptApplicationData: "0.9.0",
   NamedAnswers: "0.9.0",
 } as const;

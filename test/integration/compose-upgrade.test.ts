@@ -174,3 +174,35 @@ it("the commands work on the project, and say that its source takes a change bac
   );
   expect((await compose(`-f ${fleet.home}/shop down -v`)).out).toContain('persistentvolumeclaim "db" deleted');
 });
+
+/** Applies the project as release 0.8.0 did: it passed `text` on, where the file has `written`. */
+async function applyWithRules3(written: string, text: string): Promise<void> {
+  const writeFile = (id: string) =>
+    changeFiles(fleet.home, {
+      "shop/compose.yaml": `services: {web: {image: web, restart: always, environment: {ID: '${id}', PASSWORD: hunter2}}}`,
+    });
+  writeFile(text);
+  await fleet.addSource({ folder: fleet.home });
+  expect(await fleet.round()).toMatch(/^Synced/);
+  const path = `${apps}/deployments/web`;
+  const metadata = { annotations: { "bramble.io/compose-rules": "3" } };
+  await fleet.api.send("PATCH", path, { metadata }, mergePatch);
+  writeFile(written);
+  await fleet.changeLeader();
+}
+
+const readTemplate = async () => (await fleet.api.get(`${apps}/deployments/web`)).body.spec.template;
+
+it("a source holds a project of 0.8.0 whose templates now get values", async () => {
+  await applyWithRules3("{{.Node.Hostname}}", "{{`{{.Node.Hostname}}`}}");
+  expect(await fleet.round()).toContain(held);
+  expect((await readTemplate()).spec.containers[0].env).toEqual([{ name: "ID", value: "{{.Node.Hostname}}" }]);
+});
+
+it("a source neither holds nor restarts a project of 0.8.0 with secret values, if today's rules do not change it", async () => {
+  await applyWithRules3("meter", "meter");
+  const before = await readTemplate();
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
+  expect(await readRules()).toBe("4");
+  expect(await readTemplate()).toEqual(before);
+});

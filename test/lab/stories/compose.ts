@@ -1,4 +1,4 @@
-/** A Compose project runs with its files, its services find each other, and `down` ends it. */
+/** A Compose project runs with its files, its services find each other, and `down` ends it. One is written for a fleet. */
 
 import { expect } from "vitest";
 import { changeFiles } from "../../support/git-server.ts";
@@ -25,12 +25,38 @@ const project = `services:
     depends_on: [web]
     restart: always
     stop_grace_period: 1s
+  kiosk:
+    image: bramble/hello:1
+    hostname: "{{.Node.Hostname}}"
+    environment:
+      CLIENT_ID: "kiosk-{{.Node.Hostname}}"
+    command: [sh, -c, 'echo "$$CLIENT_ID at $$(busybox hostname) has" /host/run/* $$(cat /wayland-0); exec sleep 86400']
+    labels:
+      io.balena.features.dbus: "1"
+    volumes:
+      - {type: bind, source: /run/session/wayland-0, target: /wayland-0, bind: {create_host_path: false}}
+    deploy: {mode: global, placement: {constraints: [node.hostname != b1]}}
+    restart: always
+    stop_grace_period: 1s
 `;
 
 export async function composeStory(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "compose");
   changeFiles(user.folder, { "compose.yaml": project, ".env": "TOWN=Ulm\n", "hours.txt": "open until six\n" });
+  await user.bramble("compose up -d");
+  await eventually(async () => {
+    // Its exit status tells that an application is down.
+    const status = await user.bramble("status compose -n compose").catch(String);
+    expect(status).toContain("Down: it waits for /run/session/wayland-0 on b");
+  });
+  // Without -p, this fails if the board has created the folder.
+  for (const board of ["b2", "b3"])
+    await lab.on(board)(["sh", "-c", "mkdir /run/session && echo screen > /run/session/wayland-0"]);
   await user.bramble("compose up -d --wait");
+  await eventually(async () => {
+    const logs = await user.bramble("compose logs kiosk");
+    for (const board of ["b2", "b3"]) expect(logs).toContain(`kiosk-${board} at ${board} has /host/run/dbus screen`);
+  });
   await eventually(async () => expect(await user.bramble("compose logs till")).toContain("till | Ulm: open until six"));
   await user.bramble("compose down");
   expect(await user.kubectl("get pods -o name")).toBe("");

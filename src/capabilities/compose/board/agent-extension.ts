@@ -12,6 +12,7 @@ import {
   engineSettingsKey,
   fileAccessKey,
   fillAnnotation,
+  requiredPathsAnnotation,
   tmpfsOptionsKey,
   userAnnotation,
 } from "../contract/annotations.ts";
@@ -30,6 +31,10 @@ export function composeExtension({ context }: ExtensionHost): AgentExtension {
   const unkept = new Map<string, UnkeptVolumes>();
   return {
     ...lifecycle.hooks,
+    async checkVolumes(pod) {
+      if (hasAnnotation(pod, requiredPathsAnnotation))
+        await (await import("./required-paths.ts")).requirePaths(pod, context);
+    },
     async changeMounts(start) {
       const { pod, context } = start;
       // Copy before the mounts are prepared, because a mount of a single file needs that file.

@@ -1,5 +1,7 @@
 /** Applies the annotations of `contract/pod-names.ts` to the fields from which the agent writes a pod's files in /etc. */
 
+import { resolveFieldRef } from "../../../agent/pod/downward-api.ts";
+import { expandVariables } from "../../../agent/pod/expand.ts";
 import { podHostname } from "../../../agent/pod/pod-files.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { BoardService } from "../../../api/services/board-service.ts";
@@ -7,11 +9,13 @@ import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../.
 import { isAddress } from "../../../lib/resolv-conf.ts";
 import { annotationItems, listServiceAliases } from "../contract/annotations.ts";
 import { formatNetworkDomain, listMemberAddresses, listMemberNames, readMembership } from "../contract/networks.ts";
+import { hasPodField, podFieldPaths } from "../contract/pod-fields.ts";
 import {
   domainNameAnnotation,
   extraHostsAnnotation,
   hostGateway,
   hostnameAnnotation,
+  hostnameLengthMax,
   isHostname,
   isHostsName,
   nameServersAnnotation,
@@ -31,7 +35,9 @@ interface HostAlias {
 /** Returns the pod with the changed fields. Any user can write the annotations, so invalid items are left out. */
 export function changePodNames(pod: Pod, facts: NameFacts): Pod {
   const { metadata, spec } = pod;
-  const hostname = annotationItems(metadata, hostnameAnnotation).find(isHostname);
+  const hostname = annotationItems(metadata, hostnameAnnotation)
+    .map((name) => expandHostname(name, pod))
+    .find(isHostname);
   const nameservers = annotationItems(metadata, nameServersAnnotation).filter(isAddress);
   const hasOwnServers = nameservers.length > 0;
   const hostAliases = [
@@ -50,6 +56,16 @@ export function changePodNames(pod: Pod, facts: NameFacts): Pod {
       hostAliases: [...hostAliases, ...(hasOwnServers ? listServiceHosts(pod, facts, listed) : [])],
     },
   };
+}
+
+/** Puts the pod's fields into the name. Nobody could know their length, so a name that becomes too long is cut. */
+function expandHostname(name: string, pod: Pod): string {
+  if (!hasPodField(name)) return name;
+  const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };
+  const fields = Object.entries(podFieldPaths).map(
+    ([key, path]) => [key, resolveFieldRef(pod, place, path) ?? ""] as const,
+  );
+  return expandVariables(name, new Map(fields)).slice(0, hostnameLengthMax);
 }
 
 /** Lists the addresses that the pod finds for a service's name in lower case, by its search list or as its own name. */

@@ -37,6 +37,9 @@ export const fillAnnotation = "bramble.io/fill-from-image";
 /** On a pod: `settings=data`. The files of the first volume, a ConfigMap or Secret, are copied into the claim of the second. */
 export const copyAnnotation = "bramble.io/copy-files";
 
+/** On a pod: `hostPath` volumes whose paths its board never creates. The pod waits until they exist. */
+export const requiredPathsAnnotation = "bramble.io/required-paths";
+
 /** On a pod: replaces the `USER` in the image of the named container. Unlike `runAsUser`, it may be a name. */
 export function userAnnotation(container: string): string {
   return `user.bramble.io/${container}`;

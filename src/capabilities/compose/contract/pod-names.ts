@@ -1,6 +1,6 @@
 /** Annotations for the names in a pod's own files, where Kubernetes' fields cannot express Docker's behaviour. */
 
-/** On a pod: its host name, which may have upper-case letters, `_` and dots. */
+/** On a pod: its host name, which may have upper-case letters, `_`, dots, and `$(BRAMBLE_BOARD_NAME)`. */
 export const hostnameAnnotation = "bramble.io/hostname";
 
 /** On a pod: the domain that follows its host name in `/etc/hosts`. */
@@ -27,7 +27,9 @@ export function isHostsName(text: string): boolean {
   return /^\w[\w.-]{0,252}$/.test(text);
 }
 
+export const hostnameLengthMax = 64;
+
 /** Whether the kernel accepts the text as a host name. */
 export function isHostname(text: string): boolean {
-  return isHostsName(text) && text.length <= 64;
+  return isHostsName(text) && text.length <= hostnameLengthMax;
 }

@@ -2,11 +2,13 @@
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { networkRequest } from "../contract/networks.ts";
 import { containerWaitsFeature } from "./container-waits-feature.ts";
+import { fleetFilesFeatures } from "./fleet-files-features.ts";
 import { grantNetworks } from "./networks/grant-networks.ts";
 
 export const composeApiPlugin: ApiPlugin = {
   features: [
     containerWaitsFeature,
+    ...fleetFilesFeatures,
     {
       name: "services in the network of another project's container",
       needs: "ComposeForeignNetworks",

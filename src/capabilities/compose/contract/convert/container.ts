@@ -20,17 +20,19 @@ import { convertHealthCheck } from "./health-check.ts";
 import { moveSecretsToEnvironment } from "./hide-secrets.ts";
 import { convertHooksAndSignal } from "./hooks.ts";
 import { convertImage } from "./image.ts";
-import { convertMounts } from "./mounts.ts";
+import { convertMounts, listMounts } from "./mounts.ts";
 import { containerSecurityContext } from "./security.ts";
+import { takeTemplateVariables } from "./swarm-templates.ts";
 
 export function convertContainer(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+  const ofPod = takeTemplateVariables(service, listMounts(service, conversion), conversion);
   moveSecretsToEnvironment(service, conversion);
   const container = {
     name: toKubernetesName(service.key),
     ...convertImage(service, pod, conversion),
     ...convertCommand(service, conversion),
     workingDir: service.get("working_dir")?.text() || undefined,
-    ...convertEnvironment(service, pod, conversion),
+    ...convertEnvironment(service, ofPod, pod, conversion),
     volumeMounts: omitIfEmpty(convertMounts(service, pod, conversion)),
     readinessProbe: convertHealthCheck(service, pod, conversion),
     resources: convertResources(service, pod, conversion),
@@ -59,8 +61,9 @@ function convertCommand(service: Value, conversion: Conversion): Fields {
   return { command: args };
 }
 
-function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversion): Fields {
-  const env: Fields[] = [];
+/** `ofPod` are the variables that differ among the service's pods. */
+function convertEnvironment(service: Value, ofPod: readonly Fields[], pod: DraftPod, conversion: Conversion): Fields {
+  const env = [...ofPod];
   const hidden = new Map<string, string>();
   for (const [name, value] of service.get("environment")?.entries() ?? []) {
     if (value.data === null) continue;

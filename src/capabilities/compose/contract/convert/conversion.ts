@@ -11,6 +11,7 @@ import { fileAnnotation } from "../same-name.ts";
 import type { SharedVolume } from "../separate-project.ts";
 import type { Value } from "../value.ts";
 import { workloadKinds } from "../workload-data.ts";
+import type { Part } from "./swarm-syntax.ts";
 
 /** For each service whose name another project of the namespace has: the name of its objects. */
 export type ServiceNames = Readonly<Record<string, string>>;
@@ -58,6 +59,8 @@ export class Conversion {
   readonly shared = new Map<string, SharedVolume>();
   /** The host paths that services write to, each with one of its mounts. */
   readonly writtenPaths = new Map<string, Value>();
+  /** The texts that differ among a service's pods, because they have Swarm's templates. */
+  readonly templates = new Map<Value, readonly Part[]>();
   /** The differences from the conversion of earlier releases, by the first version of the rules that has them. */
   readonly #changes = new Map<number, Notes>();
   readonly #objects = new Map<string, ConvertedObject & { readonly origin: string }>();

@@ -191,7 +191,7 @@ it("names every key without an effect, with its line and a remedy", () => {
     `${service(`logging: {driver: syslog}
 x-mine: 1
 deploy:
-  update_config: {delay: 5s}
+  update_config: {monitor: 5s}
 volumes:
   - /var/run/docker.sock:/var/run/docker.sock
 networks:
@@ -199,7 +199,7 @@ networks:
   );
   expect(notes).toEqual([
     "compose.yaml:4: the logging driver syslog has no effect: boards keep the logs in files, which `bramble logs` reads",
-    expect.stringMatching(/^compose.yaml:7: deploy.update_config.delay has no effect: /),
+    expect.stringMatching(/^compose.yaml:7: deploy.update_config.monitor has no effect: /),
     expect.stringMatching(/^compose.yaml:9: Docker's socket makes this service root on its board/),
     expect.stringMatching(/^compose.yaml:11: networks.lan.ipv6_address has no effect: /),
   ]);

@@ -6,6 +6,7 @@ import type { RuleChange } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Note, Place } from "../notes.ts";
 import type { SharedVolume } from "../separate-project.ts";
+import { convertBalenaSettings } from "./balena.ts";
 import { convertContainer } from "./container.ts";
 import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
@@ -17,6 +18,7 @@ import { addNetworkPolicies } from "./network-policies.ts";
 import { placementFields, placePods } from "./placement.ts";
 import { warnOfNetworkSettings } from "./project-networks.ts";
 import { publishPorts, readPorts } from "./published-ports.ts";
+import { expandSwarmTemplates } from "./swarm-templates.ts";
 import { addIngresses, isRedundantTraefik } from "./traefik.ts";
 import { warnOfUnreadKeys } from "./without-effect.ts";
 import { addWorkloads, type PodFields } from "./workload.ts";
@@ -54,6 +56,11 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
       {},
     );
   const pods = groupServicesIntoPods(servicesWithoutTraefik(conversion), conversion);
+  for (const pod of pods)
+    for (const service of pod.services) {
+      expandSwarmTemplates(service, pod, conversion);
+      convertBalenaSettings(service, conversion);
+    }
   const hasHostNetwork = pods.some((pod) => pod.isOnHostNetwork && !pod.isGlobal);
   const drafts = pods.map((pod) => {
     if (!pod.isOnFleetNetwork) addDnsNames(pod, conversion);

@@ -1,6 +1,15 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
+import { assert } from "../../../../lib/assert.ts";
 import { isWithin } from "../../../../lib/is-within.ts";
-import { composeClaimSpec, copyAnnotation, fillAnnotation, perBoardFolder, sizeLabel } from "../annotations.ts";
+import {
+  composeClaimSpec,
+  copyAnnotation,
+  fillAnnotation,
+  perBoardFolder,
+  requiredPathsAnnotation,
+  sizeLabel,
+} from "../annotations.ts";
+import { fleetFilesRules } from "../earlier-rules.ts";
 import { baseName, relativePath, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
@@ -9,6 +18,7 @@ import { needsDecryptedCopy } from "./encrypted-mounts.ts";
 import { addFileVolume, readExternalName, secretOrConfigMount } from "./file-volumes.ts";
 import { addTmpfs, convertSharedMemory, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
 import { readSentFile, readSmallFolder } from "./sent-files.ts";
+import { type Part, toReferences } from "./swarm-syntax.ts";
 
 interface Mount {
   readonly value: Value;
@@ -40,6 +50,11 @@ export function convertMounts(service: Value, pod: DraftPod, conversion: Convers
     ),
   ];
   return [...new Map(mounts.map((mount) => [mount["mountPath"], mount])).values()];
+}
+
+/** Lists the items of the service's `volumes`, and those that it has from `volumes_from`. */
+export function listMounts(service: Value, conversion: Conversion): Value[] {
+  return collectServiceVolumes(service, conversion).map(({ value }) => value);
 }
 
 interface ServiceVolume {
@@ -214,6 +229,8 @@ function mountPerBoardFolder({ value, mountPath, readOnly, pod, conversion }: Mo
 function convertBindMount(mount: Mount, written: string): Fields {
   const source = resolvePath("/", written);
   const { value, pod, conversion } = mount;
+  const parts = conversion.templates.get(value.getRequired("source"));
+  if (parts !== undefined) return mountPathOfPod(mount, parts);
   const { folder, home } = conversion.project;
   const isOfProject =
     value.getRequired("source").isRelativePath ||
@@ -245,11 +262,6 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
     );
   if (!systemPath.test(path)) pod.dataPaths.set(path, value);
   if (!systemPath.test(path) && !readOnly && !isEngineSocket(path)) conversion.writtenPaths.set(path, value);
-  if (value.get("bind", "create_host_path")?.asBoolean() === false)
-    conversion.note(
-      value,
-      `create_host_path has no effect: ${path} is created if it is missing, so make sure that it exists`,
-    );
   const propagation = value.get("bind", "propagation")?.text() ?? "";
   const isPrivileged = pod.services.every((service) => service.get("privileged")?.asBoolean());
   if (/shared/.test(propagation) && !isPrivileged)
@@ -261,7 +273,34 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
         ? "HostToContainer"
         : undefined;
   const hostPath = { path, type: isEngineSocket(path) ? "Socket" : undefined };
-  return { name: pod.addVolume(baseName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
+  const name = pod.addVolume(baseName(path) || "root", { hostPath });
+  if (!mayCreatePath(value) && hostPath.type === undefined) {
+    pod.addToAnnotation(requiredPathsAnnotation, name);
+    conversion.noteChange(
+      value,
+      `${path} is no longer created if it is missing: the service restarts once, and waits for it. To keep it as it is, remove create_host_path`,
+      fleetFilesRules,
+    );
+  }
+  return { name, mountPath, readOnly, mountPropagation };
+}
+
+/** As with Docker Compose, the long syntax creates a missing path too, unless it says otherwise. */
+function mayCreatePath(mount: Value): boolean {
+  return mount.get("bind", "create_host_path")?.asBoolean() !== false;
+}
+
+/** Mounts a path with Swarm's templates. Its volume is the last folder that is the same for all pods. */
+function mountPathOfPod(mount: Mount, [first, ...others]: readonly Part[]): Fields {
+  assert(typeof first === "string", "an absolute path begins with a slash");
+  const folderLength = first.lastIndexOf("/") + 1;
+  const folder = resolvePath("/", first.slice(0, folderLength));
+  if (!mayCreatePath(mount.value) || mount.value.get("bind", "propagation") !== undefined)
+    mount.conversion.note(
+      mount.value,
+      `with a template in the path, the options under bind apply only to ${folder}, and the rest of the path is created: mount that folder itself`,
+    );
+  return { ...mountHostPath(mount, folder), subPathExpr: toReferences([first.slice(folderLength), ...others]) };
 }
 
 /** Warns about host paths that services write to. One note covers all paths, because there may be dozens. */
@@ -282,7 +321,7 @@ function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
   const { value, conversion } = mount;
   const type = conversion.project.reader.stat(source, value.at)?.type;
   if (type === undefined) {
-    if (/\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritableByAnyService(source, conversion))
+    if (!mayCreatePath(value) || /\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritableByAnyService(source, conversion))
       conversion.note(
         value,
         `${shown} does not exist, so an empty folder is mounted: if it should have content, create it and apply again`,

@@ -2,6 +2,7 @@
 
 import { dnsLabel, dnsSubdomain } from "../../../../api/validation/names.ts";
 import { isAddress } from "../../../../lib/resolv-conf.ts";
+import { referToPodField } from "../pod-fields.ts";
 import {
   domainNameAnnotation,
   extraHostsAnnotation,
@@ -15,6 +16,7 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { listGateways } from "./fixed-addresses.ts";
+import { type Part, toReferences } from "./swarm-syntax.ts";
 
 /** The C libraries ignore further name servers. */
 const nameServersMax = 3;
@@ -79,13 +81,16 @@ function convertHostname(pod: DraftPod, conversion: Conversion): string | undefi
   const written = pod.main.get("hostname");
   if (!written?.text()) return undefined;
   const name = written.text();
+  const parts = conversion.templates.get(written);
   if (pod.isOnHostNetwork) {
+    if (parts !== undefined && toReferences(parts) === referToPodField("BRAMBLE_BOARD_NAME")) return undefined;
     conversion.note(
       written,
       `the container's own host name is its board's: if the program needs ${name}, set that name in the program's own settings`,
     );
     return undefined;
   }
+  if (parts !== undefined) return void addHostnameOfPod(written, parts, pod, conversion);
   const [first = ""] = name.toLowerCase().replaceAll("_", "-").split(".");
   const label = dnsLabel(first) === undefined ? first : undefined;
   if (label === name) return label;
@@ -99,6 +104,17 @@ function convertHostname(pod: DraftPod, conversion: Conversion): string | undefi
   } else
     conversion.note(written, `the container's own host name is ${before}: use at most 64 letters, digits and . _ -`);
   return label;
+}
+
+/** Annotates the pod with a host name that has Swarm's templates, and that its board completes. */
+function addHostnameOfPod(written: Value, parts: readonly Part[], pod: DraftPod, conversion: Conversion): void {
+  const shortest = parts.map((part) => (typeof part === "string" ? part : "x")).join("");
+  if (isHostname(shortest)) pod.annotations.set(hostnameAnnotation, toReferences(parts));
+  else
+    conversion.note(
+      written,
+      "the container's own host name is the pod's name: beside Swarm's templates, use at most 64 letters, digits and . _ -",
+    );
 }
 
 function convertDomainName(pod: DraftPod, conversion: Conversion): void {

@@ -36,7 +36,10 @@ const remedies: readonly (readonly [string, string])[] = [
   ["pre_start", "make it a service, and depend on that with service_completed_successfully"],
   ["post_start.privileged pre_stop.privileged", "a hook has its container's privileges; give the service cap_add"],
   ["secrets configs", "the file keeps its own owner and mode, as with Docker Compose; use chown and chmod"],
-  ["deploy.update_config deploy.rollback_config", "give the converted workload a rollout policy"],
+  [
+    "deploy.update_config deploy.rollback_config",
+    "to watch each stage of an update, give the service the label bramble.io/rollout-policy: gradual; `failure_action: rollback` undoes a failed one",
+  ],
   ["deploy.restart_policy", "boards wait from 10 s to 5 min between restarts; remove the key"],
   ["build", "build the image with `docker build`, load it with `bramble image load`, and keep only the key image"],
   ["use_api_socket", "mount /var/run/docker.sock if the service must control its board's engine"],
@@ -58,6 +61,9 @@ const outerRemedies = new Map([
   ["networks", "the boards set up the network of all pods, so remove it"],
   ["version", "Docker Compose ignores it too, so remove it"],
 ]);
+
+const templateRemedy =
+  "the file's templates stay text. Put them into variables of the service, and let it fill those into the file when it starts";
 
 export function warnOfUnreadKeys(conversion: Conversion): void {
   const { model, services } = conversion.project;
@@ -84,7 +90,8 @@ export function warnOfUnreadKeys(conversion: Conversion): void {
     // A service cannot observe unused declarations, or their labels and names.
     const isDeclaration = ["services", "volumes", "secrets", "configs"].includes(section);
     if (isDeclaration && [undefined, "labels", "name"].includes(key)) continue;
-    conversion.note(value, `${path} has no effect: ${outerRemedies.get(section) ?? "remove it"}`);
+    const remedy = key === "template_driver" ? templateRemedy : outerRemedies.get(section);
+    conversion.note(value, `${path} has no effect: ${remedy ?? "remove it"}`);
   }
 }
 

@@ -90,6 +90,11 @@ it("keeps a service's credential out of its hook's annotation, and warns of the 
   expect(notes).toEqual([expect.stringContaining("can read the hook's variable TOKEN")]);
 });
 
+it("warns of the labels of Swarm's own tools, which do not see them here", () => {
+  const { notes } = convert("a: {image: a, deploy: {labels: [swarm.cronjob.enable=true]}}");
+  expect(notes).toEqual([expect.stringContaining("use that program's own settings")]);
+});
+
 it("gives a shared pod the longest grace period of its services, also if that is the default", () => {
   const { template } = convert('a: {image: a, stop_grace_period: 1s}, b: {image: a, network_mode: "service:a"}');
   expect(template("a").spec.terminationGracePeriodSeconds).toBe(10);

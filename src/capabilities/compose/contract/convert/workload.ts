@@ -9,7 +9,7 @@ import { labelKey } from "../../../../api/validation/names.ts";
 import { assert } from "../../../../lib/assert.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import { devicePrefix } from "../../../devices/contract/device-names.ts";
-import { autoRollbackAnnotation, contentAnnotation } from "../../../rollouts/contract/annotations.ts";
+import { contentAnnotation } from "../../../rollouts/contract/annotations.ts";
 import { questionAnnotations } from "../../../rollouts/contract/busy/annotations.ts";
 import { appNameLabel } from "../annotations.ts";
 import { secretByOriginRules } from "../earlier-rules.ts";
@@ -26,6 +26,7 @@ import { convertRestartPolicies, type JobPolicy } from "./restart-policy.ts";
 import { podSecurityContext } from "./security.ts";
 import { describeSharing, findWritingPartners } from "./sharing.ts";
 import { buildQuestionAnnotations } from "./stop-question.ts";
+import { convertUpdatePace, readUpdateAnnotations, warnOfJobLabels, workloadLabels } from "./update-settings.ts";
 
 export interface PodFields {
   readonly containers: readonly Fields[];
@@ -35,6 +36,9 @@ export interface PodFields {
 /** Docker's default for `stop_grace_period`. */
 const defaultGraceSeconds = 10;
 const watchtowerPrefix = "com.centurylinklabs.";
+/** The labels of programs that read them from Docker, Swarm or Podman. */
+const dockerToolLabel =
+  /^(caddy|autoheal|(homepage|diun|ofelia|wud|sablier|tsdproxy|deunhealth|docker-volume-backup|shepherd|gantry|swarm\.cronjob|com\.df|com\.docker\.lb)\.|io\.containers\.autoupdate)/;
 
 export function addWorkloads(fieldsByPod: ReadonlyMap<DraftPod, PodFields>, conversion: Conversion): void {
   const pods = [...fieldsByPod.keys()];
@@ -86,8 +90,9 @@ function addWorkload(
   conversion: Conversion,
 ): void {
   const { main, name, replicas } = pod;
+  if (job !== undefined) warnOfJobLabels(pod, conversion);
   const annotations = {
-    ...(job === undefined && asksForRollback(pod, conversion) && { [autoRollbackAnnotation]: "true" }),
+    ...(job === undefined && readUpdateAnnotations(pod, conversion)),
     ...Object.fromEntries(listSharedUpdateLimits(pod)),
     ...Object.fromEntries(
       labelsToAnnotations(main.get("deploy", "labels"), conversion).filter(
@@ -107,13 +112,9 @@ function addWorkload(
     return;
   }
   const selector = { matchLabels: { [appNameLabel]: name } };
-  if (pod.isGlobal)
-    conversion.add({ apiVersion: "apps/v1", kind: "DaemonSet", name, ...object }, { spec: { selector, template } });
-  else
-    conversion.add(
-      { apiVersion: "apps/v1", kind: "Deployment", name, ...object },
-      { spec: { replicas, strategy: deploymentStrategy(pod), selector, template } },
-    );
+  const spec = { ...convertUpdatePace(pod, conversion), selector, template };
+  if (pod.isGlobal) conversion.add({ apiVersion: "apps/v1", kind: "DaemonSet", name, ...object }, { spec });
+  else conversion.add({ apiVersion: "apps/v1", kind: "Deployment", name, ...object }, { spec: { replicas, ...spec } });
 }
 
 /** The labels that keep updates from a shared pod. In its template, another service's label may overwrite them. */
@@ -124,33 +125,6 @@ function listSharedUpdateLimits({ services }: DraftPod): [string, string][] {
     .filter(([key]) => key.startsWith(watchtowerPrefix))
     .map(([key, value]): [string, string] => [key, readLabel(key, value) ?? ""])
     .filter(([key, text]) => findInstruction({ labels: { [key]: text } }, "noUpdates", "notifyOnly") !== undefined);
-}
-
-/** Whether one of the pod's services has `failure_action: rollback`. */
-function asksForRollback({ services }: DraftPod, conversion: Conversion): boolean {
-  const actions = services.flatMap((service) => service.get("deploy", "update_config", "failure_action") ?? []);
-  for (const action of actions) {
-    if (!["rollback", "pause", "continue"].includes(action.text()))
-      throw action.error(`failure_action is ${action.quotedText()}: write rollback, pause or continue`);
-    if (action.text() === "continue")
-      conversion.note(
-        action,
-        "failure_action: continue has no effect, because an update waits for a failed pod: remove it",
-      );
-  }
-  return actions.some((action) => action.text() === "rollback");
-}
-
-/** As with Compose, the old container ends before the new one starts, unless `update_config` says otherwise. */
-function deploymentStrategy({ main, replicas }: DraftPod): Fields {
-  const update = main.get("deploy", "update_config");
-  const batch = update?.get("parallelism")?.asCount() ?? 1;
-  const count = batch === 0 ? "100%" : batch;
-  if (update?.get("order")?.text() === "start-first")
-    return { type: "RollingUpdate", rollingUpdate: { maxSurge: count, maxUnavailable: 0 } };
-  return replicas <= 1
-    ? { type: "Recreate" }
-    : { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: count } };
 }
 
 function buildPodTemplate(
@@ -173,7 +147,9 @@ function buildPodTemplate(
     .map((grace) => (grace === undefined ? defaultGraceSeconds : parseDurationSeconds(grace)));
   const annotations = {
     ...Object.fromEntries(
-      [...all("labels"), ...all("annotations")].flatMap((labels) => labelsToAnnotations(labels, conversion)),
+      [...all("labels"), ...all("annotations")]
+        .flatMap((labels) => labelsToAnnotations(labels, conversion))
+        .filter(([key]) => !workloadLabels.includes(key)),
     ),
     ...buildQuestionAnnotations(pod),
     ...Object.fromEntries(pod.annotations),
@@ -235,7 +211,7 @@ function labelsToAnnotations(labels: Value | undefined, conversion: Conversion):
       return [];
     }
     if (key.startsWith(watchtowerPrefix)) noteWatchtowerLabel(key, value.withData(text), conversion);
-    if (/^(caddy|homepage\.|diun\.|autoheal|ofelia\.|wud\.)/.test(key))
+    if (dockerToolLabel.test(key))
       conversion.note(
         labels ?? value,
         "labels become annotations of the pod, which programs that ask Docker do not see: use that program's own settings",

@@ -101,6 +101,25 @@ it.each([
   expect(fields.ports.map(({ lanPort }) => lanPort)).not.toContain("80");
 });
 
+it("never creates the path of --mount, as Docker does not", () => {
+  const line = "docker run --name kiosk --mount type=bind,src=/run/wayland-0,dst=/wayland-0,ro -v /run/a:/a kiosk";
+  const { metadata, spec } = convert(line).template("kiosk");
+  expect(metadata.annotations["bramble.io/required-paths"]).toBe("wayland-0");
+  expect(spec.containers[0].volumeMounts).toContainEqual({
+    name: "wayland-0",
+    mountPath: "/wayland-0",
+    readOnly: true,
+  });
+});
+
+it("gives Swarm's templates their values", () => {
+  const line = "docker run --name meter -h '{{.Node.Hostname}}' -e ID={{.Node.Hostname}} meter";
+  const { metadata, spec } = convert(line).template("meter");
+  expect(readDockerRun(line).notes).toEqual([]);
+  expect(metadata.annotations["bramble.io/hostname"]).toBe("$(BRAMBLE_BOARD_NAME)");
+  expect(spec.containers[0].env).toEqual([{ name: "ID", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }]);
+});
+
 it.each([
   ["", "no command that begins with docker run"],
   ["docker compose up", "no command that begins with docker run"],

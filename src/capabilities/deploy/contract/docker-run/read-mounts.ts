@@ -58,6 +58,15 @@ function readMount(option: RunOption, note: Note): ReadMount | undefined {
 
 function formatMount({ type, target, modes }: Mount, place: string): string | Keys {
   if (type === "tmpfs") return withoutEmpty({ type: "tmpfs", target: toLiteral(target) });
+  // Unlike `--volume`, `--mount` never creates a path.
+  if (type === "bind" && place.startsWith("/"))
+    return withoutEmpty({
+      type,
+      source: toLiteral(place),
+      target: toLiteral(target),
+      read_only: modes.includes("ro") || undefined,
+      bind: withoutEmpty({ create_host_path: false, propagation: modes.find((mode) => !/^r[ow]$/.test(mode)) }),
+    });
   // Boards run without SELinux, and the other modes are for other systems.
   const kept = modes.filter((mode) => !/^(rw|z|Z|U|cached|delegated|consistent|)$/.test(mode));
   return toLiteral([place, target, ...(kept.length > 0 ? [kept.join()] : [])].join(":"));
