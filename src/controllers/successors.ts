@@ -29,17 +29,22 @@ export interface SuccessorChecks {
   ): Promise<SuccessorWaits>;
 }
 
-/** Returns the wait that the workload's status shows, and records an event if it is a fault. */
+/**
+ * Returns the wait that the workload's status shows, and records an event if it is a fault. `othersGoOn`: other boards
+ * can take the version, so an undo is no remedy.
+ */
 export function reportSuccessorWait(
   workload: DaemonSet | Deployment | StatefulSet,
   waits: ReadonlyMap<unknown, SuccessorWait> | undefined,
   events: LastingEvents,
+  othersGoOn = false,
 ): SuccessorWait | undefined {
   const all = Array.from(waits?.values() ?? []).sort((one, other) => one.message.localeCompare(other.message));
   const fault = all.find(isSuccessorFault);
   const { name, namespace } = workload.metadata;
   const undo = `bramble rollout undo -n ${namespace} ${workload.kind.toLowerCase()}/${name}`;
-  const message = fault && `The old pod keeps running, because ${fault.message}. To give up the change: ${undo}`;
+  const advice = othersGoOn ? "The update goes on with the other boards." : `To give up the change: ${undo}`;
+  const message = fault && `The old pod keeps running, because ${fault.message}. ${advice}`;
   events.report(workload, { type: "Warning", reason: "SuccessorNotReady" }, message);
   return fault ?? all[0];
 }

@@ -251,7 +251,7 @@ export class Applications {
         const { template } = object.spec;
         const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
         const isStopped = template.spec.nodeSelector?.[stoppedLabel] !== undefined;
-        const own = { set: object, nodes: view.nodes, pods, isAway };
+        const own = { set: object, nodes: view.nodes, pods, isAway, nowMs: view.nowMs };
         const steps = this.#additions.find((each) => each.boardSteps)?.boardSteps?.(own);
         return { object, template, pods, isStopped, rollout: daemonSetTelemetry(own, steps) };
       }

@@ -105,7 +105,7 @@ export function daemonSetController(
       },
       new Set(set.status.boards?.refused?.map(({ name }) => name)),
     );
-    const wait = reportSuccessorWait(set, refusals, lasting);
+    const wait = reportSuccessorWait(set, refusals, lasting, refusals.size < checked.status.desiredNumberScheduled);
     const counted = withSuccessorWait(checked.status, wait, formatTime(snapshot.nowMs));
     const plan: DaemonSetPlan = {
       ...checked,

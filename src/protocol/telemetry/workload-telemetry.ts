@@ -69,6 +69,10 @@ const boardProgressSchema = z.object({
   }),
   step: z.enum(boardStepNames).optional().meta({ description: "What the board does for the rollout." }),
   why: z.string().optional().meta({ description: "What the board waits for, or why it has gone back." }),
+  leftBehind: z
+    .string()
+    .optional()
+    .meta({ description: "Why the rollout has gone past the board, such as `DidNotWork` or `LacksValue`." }),
 });
 export type BoardProgress = z.infer<typeof boardProgressSchema>;
 

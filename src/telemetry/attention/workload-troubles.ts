@@ -10,6 +10,7 @@ import { podOwner } from "../../api/rules/pod-owner.ts";
 import { findSuccessorFault } from "../../api/rules/successor-wait.ts";
 import { toOneLine } from "../../lib/one-line.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
+import { withoutBrokenBoards } from "../topics/daemon-set.ts";
 import type { Application } from "../verdicts/application.ts";
 import type { ContainerFailure } from "../verdicts/container-failure.ts";
 import type { Trouble } from "./trouble.ts";
@@ -106,14 +107,25 @@ export function verdictTrouble({ namespace, resource, kind, name, verdict }: App
 
 export function rolloutTrouble(application: Application, isOffline: (node: string) => boolean): Trouble | undefined {
   const { namespace, name, kind, resource, conditions, canUndo, rollout } = application;
-  const failed = rollout.boards?.filter(({ state }) => state === "failed").map(({ node }) => node) ?? [];
+  const judged = withoutBrokenBoards(rollout.boards ?? []);
+  const failing = judged.filter(({ state }) => state === "failed");
+  const failed = failing.map(({ node }) => node);
   const isOverdue = conditions.some(
     ({ type, status, reason }) => type === "Progressing" && status === "False" && reason === "ProgressDeadlineExceeded",
   );
   const fault = findSuccessorFault(conditions);
   if (rollout.complete || (failed.length === 0 && !isOverdue && fault === undefined)) return undefined;
   const about = { severity: "warning", namespace, kind, name, workload: { resource, name } } as const;
-  if (fault !== undefined) {
+  if (fault !== undefined && failed.length === 0 && judged.some(({ state }) => state === "updated")) {
+    const command = `bramble rollout status -n ${namespace} ${resource}/${name}`;
+    return {
+      ...about,
+      title: `The update of ${namespace}/${name} has left boards behind: ${fault.summary}`,
+      advice: `The old pod keeps running there, because ${toOneLine(fault.message, 500)}. The update follows once that is mended. See all boards: ${command}`,
+      command,
+    };
+  }
+  if (fault !== undefined && failed.length === 0) {
     const command = `bramble rollout undo -n ${namespace} ${resource}/${name}`;
     return {
       ...about,
@@ -130,11 +142,13 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
       advice: "Bring the board back, or remove it from the fleet if it is gone for good.",
     };
   }
-  const command = `bramble ${canUndo ? "rollout undo" : "describe"} -n ${namespace} ${resource}/${name}`;
+  // An undo does not help boards on which the earlier version did not work either.
+  const helps = canUndo && !failing.some(({ leftBehind }) => leftBehind === "DidNotWork");
+  const command = `bramble ${helps ? "rollout undo" : "describe"} -n ${namespace} ${resource}/${name}`;
   return {
     ...about,
     title: `The rollout of ${namespace}/${name} is stuck${failed.length === 0 ? "" : ` on ${where}`}`,
-    advice: `See the logs of its pods, or ${canUndo ? "return to the previous revision" : "its events"}: ${command}`,
+    advice: `See the logs of its pods, or ${helps ? "return to the previous revision" : "its events"}: ${command}`,
     command,
   };
 }

@@ -17,6 +17,7 @@ export interface DaemonSetView {
   readonly nodes: readonly Node[];
   /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[];
+  readonly nowMs: number;
   isAway(node: Node): boolean;
 }
 
@@ -37,12 +38,18 @@ export function daemonSetTelemetry(view: DaemonSetView, targets: TargetBoards = 
     available: status.numberAvailable ?? 0,
     complete:
       (status.observedGeneration ?? 0) >= (metadata.generation ?? 0) &&
-      reachable.every(({ state, step }) => state === "updated" || step === "gone back"),
+      withoutBrokenBoards(reachable).every(({ state, step }) => state === "updated" || step === "gone back"),
     ...(reason !== undefined && { reason }),
     images: imagesOf(spec.template.spec),
     boards,
     created: metadata.creationTimestamp ?? formatTime(0),
   };
+}
+
+/** Leaves out the boards that did not work before the update either, unless there are no others. */
+export function withoutBrokenBoards(boards: readonly BoardProgress[]): readonly BoardProgress[] {
+  const others = boards.filter(({ leftBehind }) => leftBehind !== "DidNotWork");
+  return others.length === 0 ? boards : others;
 }
 
 function targetBoards({ set, nodes }: DaemonSetView): TargetBoards {

@@ -1,12 +1,13 @@
 /** Reads the objects, other than the workload, that show a rollout's progress. */
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { type Event, eventResource } from "../../../api/kinds/event.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
 import { readRevisions } from "../../../api/requests/read-revisions.ts";
+import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { revisionResource, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -14,8 +15,9 @@ import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import type { Target } from "../../../cli/objects/targets.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { boardSteps, type NodeStep } from "../contract/board-steps.ts";
+import { boardSteps, markLeftBehind, type NodeStep } from "../contract/board-steps.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";
+import { type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { explainUnreadyPod, type UnreadyCause } from "../contract/unready-pod.ts";
@@ -29,7 +31,12 @@ export interface PodProgress {
   readonly steps: readonly NodeStep[];
   /** The pods that are not ready for a known reason. */
   readonly unready: readonly UnreadyPod[];
+  readonly leftBehind: readonly LeftBehind[];
+  /** Whether the version works on some boards, and all others were left behind or are away. */
+  readonly restIsDone: boolean;
 }
+
+const withoutBoards = { steps: [], leftBehind: [], restIsDone: false };
 
 export async function readPodProgress(
   session: ObjectSession,
@@ -37,7 +44,7 @@ export async function readPodProgress(
   status: RolloutStatus | undefined,
 ): Promise<PodProgress> {
   const pods = await readSelectedPods(session.request, workload);
-  if (pods === undefined) return { steps: [], unready: [] };
+  if (pods === undefined) return { ...withoutBoards, unready: [] };
   const client = new ApiClient(session.api);
   const waiting = pods.filter((pod) => isPodActive(pod) && !isPodReady(pod) && !isNoticePod(pod));
   const events = waiting.length === 0 ? [] : await readProbeEvents(client, workload);
@@ -46,13 +53,20 @@ export async function readPodProgress(
     return cause === undefined ? [] : { ...cause, pod };
   });
   const set = daemonSetResource.schema.safeParse(workload).data;
-  const nodes = set && (await client.list(nodeResource).catch(ignoreStatus(httpStatus.forbidden)))?.items;
-  if (set === undefined || nodes === undefined) return { steps: [], unready };
+  if (set === undefined) return { ...withoutBoards, unready };
+  const nodes = (await client.list(nodeResource).catch(ignoreStatus(httpStatus.forbidden)))?.items;
   const own = pods.filter((pod) => controllerOf(pod)?.uid === set.metadata.uid);
-  return {
-    steps: boardSteps({ set, nodes, pods: own, status, events, isAway: (node) => !isNodeReady(node) }),
-    unready,
-  };
+  const facts = { set, pods: own, isAway: (node: Node) => !isNodeReady(node) };
+  const leftBehind = listLeftBehind({ ...facts, nodes, failures: status?.failures, nowMs: session.io.nowMs() });
+  if (nodes === undefined) {
+    const version = templateHash(set);
+    const done = own.filter((pod) => isPodActive(pod) && isPodReady(pod) && versionOfPod(pod) === version).length;
+    const restIsDone = done > 0 && done + leftBehind.length >= set.status.desiredNumberScheduled;
+    return { steps: [], unready, leftBehind, restIsDone };
+  }
+  const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);
+  const rest = steps.filter(({ step, leftBehind }) => leftBehind === undefined && !["owed", "pinned"].includes(step));
+  return { steps, unready, leftBehind, restIsDone: rest.length > 0 && rest.every(({ step }) => step === "done") };
 }
 
 async function readProbeEvents(

@@ -23,7 +23,7 @@ export function formatBoardSteps(steps: readonly NodeStep[], before: readonly No
 }
 
 /** Returns one line for each cause that keeps pods from being ready, apart from those in the boards' steps. */
-export function formatUnreadyPods({ steps, unready }: PodProgress): readonly string[] {
+export function formatUnreadyPods({ steps, unready }: Pick<PodProgress, "steps" | "unready">): readonly string[] {
   const others = unready.filter(({ pod }) => !steps.some(({ node }) => node === pod.spec.nodeName));
   return Array.from(Map.groupBy(others, ({ words }) => words).values(), (pods) => `Pod ${describeUnreadyPods(pods)}`);
 }

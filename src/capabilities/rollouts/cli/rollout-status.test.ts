@@ -49,6 +49,16 @@ it("shows each board's step, and steers the stages", async () => {
   expect((await rollout("status")).out).toContain('daemonset "web" rolled out, except on boards that have gone back');
 });
 
+it("ends with the list of the boards that were left behind", async () => {
+  await fleet.create({}, "crashes@b1");
+  await fleet.patch({ spec: { template: { metadata: { annotations: { harmless: "change" } } } } });
+  await fleet.small.pass(3_000);
+  const { code, out } = await rollout("status");
+  expect(code).toBe(0);
+  expect(out).toMatch(/b1 +switching +did not work before: the container main/);
+  expect(out).toContain('daemonset "web" rolled out, except on boards that were left behind (did not work before: b1)');
+});
+
 it("fails for a version that was undone, and does not go back to that one", async () => {
   await fleet.create({ "bramble.io/auto-rollback": "true" });
   await fleet.setImage("v2");

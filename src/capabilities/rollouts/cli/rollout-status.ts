@@ -1,6 +1,7 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
 import { ApiError } from "../../../api/api-error.ts";
+import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
@@ -13,6 +14,7 @@ import { findMainFailure } from "../contract/failure-text.ts";
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
+import { findEnding } from "./remaining-boards.ts";
 import { listRevisions, readPodProgress, type UnreadyPod } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
 import {
@@ -137,6 +139,7 @@ function createProgressPrinter(
   let shownWait: string | undefined;
   let shownLine: string | undefined;
   let wasStopped = false;
+  let endingLooks = 0;
   return async (workload) => {
     const { metadata } = workload;
     const status = await readRolloutStatus(session.request, workload);
@@ -165,14 +168,14 @@ function createProgressPrinter(
     shownWait = wait;
     // The pods of a version that is being restored must not count as a successful rollout.
     if (known?.undoing !== undefined) return false;
-    // Stop waiting if only rolled-back or offline boards remain: rolled-back boards never count as updated.
-    const isSettled =
-      known?.phase !== "Stopped" &&
-      steps.some(({ step }) => step === "gone back") &&
-      steps.every(({ step }) => ["done", "gone back", "owed"].includes(step)) &&
-      !progress.done;
+    const mayEnd = isGenerationObserved(workload) && !progress.done;
+    const ending = mayEnd ? findEnding(pods, !hasEarlierRevision(target.kind.plural, metadata)) : undefined;
+    endingLooks = ending === undefined ? 0 : endingLooks + 1;
+    const isSettled = ending !== undefined && (watch ? endingLooks >= ending.looks : !ending.isFailure);
+    if (isSettled && ending.isFailure)
+      throw new UsageError(`${kind} "${name}" ${ending.words}: correct the version, or undo it`);
     if (progress.done && watch && !(await confirmYoungContainers(session, workload))) return false;
-    const line = isSettled ? `${kind} "${name}" rolled out, except on boards that have gone back` : progress.line;
+    const line = isSettled ? `${kind} "${name}" ${ending.words}` : progress.line;
     if (line !== shownLine) out(`${line}\n`);
     shownLine = line;
     return isSettled || progress.done;

@@ -13,6 +13,7 @@ import { describeLastExit } from "../../../api/rules/pod-output.ts";
 import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
 import { announcedVersion } from "../../images/contract/announced-version.ts";
 import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
+import { describeHindrance, type LeftBehind } from "./left-behind.ts";
 import { readNextVersionReadiness } from "./next-version.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
 import { explainUnreadyPod } from "./unready-pod.ts";
@@ -33,6 +34,7 @@ export interface NodeStep {
   readonly node: string;
   readonly step: BoardStep;
   readonly why?: string;
+  readonly leftBehind?: LeftBehind["reason"];
 }
 
 /** Returns the rollout step of each board that should run the pod, sorted by board name. */
@@ -73,6 +75,20 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
     })
     .map((step) => postponeDone(step, openStage?.members))
     .sort((one, other) => (one.node < other.node ? -1 : 1));
+}
+
+/** Marks the steps of the boards that were left behind, and adds the causes that their pods do not show. */
+export function markLeftBehind(steps: readonly NodeStep[], behind: readonly LeftBehind[]): readonly NodeStep[] {
+  const byBoard = new Map(behind.map((each) => [each.board, each]));
+  return steps.map((step): NodeStep => {
+    const own = byBoard.get(step.node);
+    if (own === undefined) return step;
+    const { reason } = own;
+    const marked = { ...step, leftBehind: reason };
+    if (step.step === "owed") return marked;
+    if (reason === "DidNotWork") return { ...marked, why: describeHindrance({ reason, message: step.why }) };
+    return reason === "LacksValue" || reason === "Refused" ? { ...marked, why: describeHindrance(own) } : marked;
+  });
 }
 
 /** Whether the pod's containers are ready. Ignores `Ready`, which is always false on a disconnected board. */

@@ -27,7 +27,7 @@ const reasonWords = {
   Busy: "busy",
   Offline: "offline",
 } as const;
-export type LeftBehindReason = keyof typeof reasonWords;
+type LeftBehindReason = keyof typeof reasonWords;
 
 /** The answers to an announced version with which a board passes its turn on. With the others, it is waited for. */
 const passingAnswers: Partial<Record<Readiness["reason"], LeftBehindReason>> = {
@@ -53,7 +53,8 @@ export type Hindrance = Omit<LeftBehind, "board">;
 
 export interface LeftBehindFacts {
   readonly set: DaemonSet;
-  readonly nodes: readonly Node[];
+  /** Undefined for a user who may not list them. The boards are then those with a pod, and none is known to be away. */
+  readonly nodes: readonly Node[] | undefined;
   /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[];
   /** The failures in the DaemonSet's RolloutState, if it has one. */
@@ -81,8 +82,7 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
   const causes = new Map(failures.filter((each) => each.version === version).map((each) => [each.member, each.cause]));
 
   // Lasting reasons come before `Offline`, so that a board with a weak link does not change the list.
-  function findHindrance(node: Node): Hindrance | undefined {
-    const { name } = node.metadata;
+  function findHindrance(name: string, isOffline: boolean): Hindrance | undefined {
     const own = byBoard.get(name) ?? [];
     const current = own.find((pod) => versionOfPod(pod) === version);
     const works = (pod: Pod) => isConditionTrue(pod.status.conditions, "ContainersReady") && !isFailing(pod, nowMs);
@@ -92,14 +92,18 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
     if (obstacle !== undefined) return obstacle;
     if (broken.has(name) && !own.some(works)) return { reason: "DidNotWork" };
     if (current !== undefined && changing.has(name) && isFailing(current, nowMs)) return { reason: "FailedHere" };
-    return current === undefined && isAway(node) ? { reason: "Offline" } : undefined;
+    return current === undefined && isOffline ? { reason: "Offline" } : undefined;
   }
 
-  return nodes
-    .filter((node) => decidePlacement(set, node) === "run")
-    .flatMap((node) => {
-      const hindrance = findHindrance(node);
-      return hindrance === undefined ? [] : { board: node.metadata.name, ...hindrance };
+  const boards =
+    nodes
+      ?.filter((node) => decidePlacement(set, node) === "run")
+      .map((node) => ({ board: node.metadata.name, isOffline: isAway(node) })) ??
+    Array.from(broken.union(new Set(byBoard.keys())), (board = "") => ({ board, isOffline: false }));
+  return boards
+    .flatMap(({ board, isOffline }) => {
+      const hindrance = findHindrance(board, isOffline);
+      return hindrance === undefined ? [] : { board, ...hindrance };
     })
     .sort((one, other) => (one.board < other.board ? -1 : 1));
 }

@@ -4,7 +4,8 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
 import { pausedAnnotation, readBooleanAnnotation, rollbackWarnings } from "../contract/annotations.ts";
-import { boardSteps } from "../contract/board-steps.ts";
+import { boardSteps, markLeftBehind } from "../contract/board-steps.ts";
+import { listLeftBehind } from "../contract/left-behind.ts";
 import { rolloutStateResource } from "../contract/rollout-state.ts";
 import { findRolloutState } from "./find-rollout-state.ts";
 import { findApprovalTrouble, findRolloutTrouble } from "./staging-trouble.ts";
@@ -15,7 +16,10 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
     return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...namespacedName({ ...state.metadata, name }) }];
   });
   return {
-    boardSteps: (view) => boardSteps({ ...view, status: findRolloutState(states, view.set)?.status }),
+    boardSteps(view) {
+      const status = findRolloutState(states, view.set)?.status;
+      return markLeftBehind(boardSteps({ ...view, status }), listLeftBehind({ ...view, failures: status?.failures }));
+    },
     staging(workload) {
       const status = findRolloutState(states, workload)?.status;
       if (status === undefined) return undefined;
