@@ -232,7 +232,13 @@ export interface FleetConnection {
   readonly server: string;
 }
 
-/** A command to run in a pod, connected to the terminal of this process. */
+/** Takes the standard output and standard error of a command that has no input. */
+export interface CommandOutput {
+  out(bytes: Uint8Array): void;
+  err(bytes: Uint8Array): void;
+}
+
+/** A command to run in a pod, connected to the terminal of this process unless `output` is given. */
 export interface ExecRequest {
   readonly namespace?: string;
   readonly pod: string;
@@ -240,6 +246,7 @@ export interface ExecRequest {
   readonly command: readonly string[];
   readonly stdin: boolean;
   readonly tty: boolean;
+  readonly output?: CommandOutput;
 }
 
 /** A container, and a path in it. */

@@ -3,7 +3,7 @@ import { z } from "zod";
 
 /**
  * GET, with the right to read `pods/log`. Lists the runs that `RunFilter`'s fields in the query select. With `node`, `run` and
- * `pod`, answers with the log of that run.
+ * `pod`, answers with the log of that run. With `workloads`, answers with merged logs: see `merged-log-messages.ts`.
  */
 export function logRunsPath(namespace: string): string {
   return `/bramble/v1/namespaces/${encodeURIComponent(namespace)}/logs`;

@@ -3,11 +3,17 @@ import { z } from "zod";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isMissing } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { findGroupLogs } from "./group-logs.ts";
 import { findStoredLogs, type HistoryFlags, printStoredLogs } from "./log-history.ts";
-import { findRunningPod, findTargetPods, listContainerLogs, printLogs } from "./logs-command.ts";
+import { findRunningPod, hasContainer } from "./logs-command.ts";
 import { findNamedApplication, formatWorkload, type NamedApplication } from "./named-application.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
+import type { PlainObject } from "./plain-object.ts";
+
+interface ContainerChoice {
+  readonly container?: string | undefined;
+}
 
 const containersSchema = z.object({ containers: z.array(z.object({ name: z.string() })) });
 const templateSchema = z.object({ spec: z.object({ template: z.object({ spec: containersSchema }) }) });
@@ -18,12 +24,8 @@ export async function findApplicationLogs(
   flags: HistoryFlags,
 ): Promise<() => Promise<void>> {
   const words = workloads.map(formatWorkload);
-  const lists = flags.history ? [] : await Promise.all(words.map((word) => findTargetPods(session, [word], {})));
-  const pods = lists.flat().filter((pod) => hasContainer(podResource.schema.parse(pod).spec, flags.container));
-  // A pod that has not started has no log, and must not hide those of the others. Alone, its refusal says why.
-  const started = pods.filter((pod) => hasStarted(podResource.schema.parse(pod).status));
-  const logs = listContainerLogs(session, started.length > 0 ? started : pods, flags);
-  if (logs.length > 0) return () => printLogs(logs, { ...flags, prefix: flags.prefix || logs.length > 1 }, session.io);
+  const live = flags.history ? undefined : await findGroupLogs(session, { words, isApplication: true }, flags);
+  if (live !== undefined) return live;
   const runs = (await Promise.all(words.map((word) => findStoredLogs(session, word, flags)))).flat();
   const subject = flags.container === undefined ? name : `the container ${flags.container} of ${name}`;
   if (runs.length === 0) throw new UsageError(`no board has a log of ${subject}: see \`bramble status ${name}\``);
@@ -36,10 +38,15 @@ export async function findApplicationLogs(
  * Chooses a running pod, as for a workload. Throws `UsageError` if none runs, or if the user must choose a service.
  * `choice` is the value of `-c`, for the commands that have it.
  */
-export async function chooseApplicationPod(
+export async function chooseApplicationPod(application: NamedApplication, choice?: ContainerChoice): Promise<Pod> {
+  return (await chooseService(application, choice)).pod;
+}
+
+/** Like `chooseApplicationPod`, but also returns the pod's workload. */
+export async function chooseService(
   { name, session, workloads }: NamedApplication,
-  choice?: { readonly container?: string | undefined },
-): Promise<Pod> {
+  choice?: ContainerChoice,
+): Promise<{ readonly workload: PlainObject; readonly pod: Pod }> {
   const container = choice?.container;
   const services = await Promise.all(
     workloads.map(async (workload) => ({ workload, pod: await findRunningPod(session, formatWorkload(workload)) })),
@@ -59,8 +66,8 @@ export async function chooseApplicationPod(
       : matching.map(({ workload }) => `\`${formatWorkload(workload)} -n ${session.namespace}\``);
     throw new UsageError(`${name} has several services: choose one with ${choices.join(" or ")}`);
   }
-  const pod = matching[0]?.pod;
-  if (pod !== undefined) return pod;
+  const [only] = matching;
+  if (only?.pod !== undefined) return { workload: only.workload, pod: only.pod };
   const which = container === undefined ? "" : ` with a container ${container}`;
   throw new UsageError(`${name} has no running pod${which}: see \`bramble status ${name}\``);
 }
@@ -69,19 +76,11 @@ export async function chooseApplicationPod(
 export async function findPodInstead(
   error: unknown,
   word: string,
-  flags: PlaceFlags & { readonly container?: string | undefined },
+  flags: PlaceFlags & ContainerChoice,
   open: (flags: PlaceFlags) => Promise<ObjectSession>,
 ): Promise<{ readonly namespace: string; readonly pod: string }> {
   if (!isMissing(error, podResource, word)) throw error;
   const application = await findNamedApplication(await open(flags), word, flags, error, { mayChange: true });
   const { namespace = "", name } = (await chooseApplicationPod(application, flags)).metadata;
   return { namespace, pod: name };
-}
-
-function hasContainer({ containers, initContainers = [] }: Pod["spec"], name: string | undefined): boolean {
-  return name === undefined || [...containers, ...initContainers].some((each) => each.name === name);
-}
-
-function hasStarted({ containerStatuses = [] }: Pod["status"]): boolean {
-  return containerStatuses.some(({ state, restartCount }) => state.waiting === undefined || restartCount > 0);
 }

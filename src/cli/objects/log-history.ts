@@ -2,6 +2,7 @@
 import { isNotFound } from "../../client/refusal.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type LogRun, logRunsPath, logRunsSchema, type RunFilter, runsMax } from "../../protocol/log-runs.ts";
+import { BoardColumn } from "./board-column.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { parseTarget } from "./targets.ts";
@@ -36,11 +37,13 @@ export async function findStoredLogs(
     ...timeRange(session, flags),
   };
   const answer = await session.request({ method: "GET", path: logRunsPath(namespace), query: toQuery(filter) });
-  const { runs, missing, isCut } = logRunsSchema.parse(answer);
+  const { runs, missing: allMissing, isCut } = logRunsSchema.parse(answer);
+  const isChosen = flags.onBoards ?? (() => true);
+  const missing = allMissing.filter(isChosen);
   if (missing.length > 0)
     io.err(`warning: logs on ${missing.join(", ")} are missing: offline, or of an earlier release\n`);
   if (isCut) io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
-  const wanted = runs.filter(({ container }) => flags.container === undefined || container === flags.container);
+  const wanted = runs.filter(({ container, node }) => container === (flags.container ?? container) && isChosen(node));
   if (flags.history) return wanted;
   // Without `--history`, take each container's last run in the latest pod, or with `--previous` the one before.
   const last = wanted.at(-1);
@@ -68,8 +71,13 @@ export async function printStoredLogs(
 ): Promise<void> {
   const { untilMs } = timeRange(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
-  const hasPrefix = flags.prefix || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1;
-  const prefix = formatPrefix ?? (({ pod, container }) => (hasPrefix ? `[pod/${pod}/${container}] ` : ""));
+  const column = new BoardColumn(flags.onBoards !== undefined).add(runs.map(({ node }) => node));
+  const search = flags.search?.toLowerCase();
+  const hasPrefix =
+    flags.prefix ?? (column.isShown || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1);
+  const prefix =
+    formatPrefix ??
+    (({ node, pod, container }) => (hasPrefix ? `${column.format(node)}[pod/${pod}/${container}] ` : ""));
   let out = "";
   let left = flags.limitBytes ?? Number.POSITIVE_INFINITY;
   const flush = () => {
@@ -79,7 +87,8 @@ export async function printStoredLogs(
   };
   try {
     for await (const { time, text, run } of mergeByTime(runs, (each) => readRunLines(session, each, flags))) {
-      if (time <= until) out += `${prefix(run)}${flags.timestamps ? `${time} ` : ""}${text}\n`;
+      const isWanted = time <= until && (search === undefined || text.toLowerCase().includes(search));
+      if (isWanted) out += `${prefix(run)}${flags.timestamps ? `${time} ` : ""}${text}\n`;
       if (out.length >= chunkLength) flush();
       if (left <= 0) return;
     }

@@ -19,15 +19,13 @@ export interface LogsFlags {
   readonly sinceMs?: number;
   readonly limitBytes?: number;
   readonly selector?: string;
-  readonly prefix: boolean;
+  /** Undefined leaves it to the number of logs. */
+  readonly prefix?: boolean;
+  readonly search?: string | undefined;
+  /** Whether a board is among the chosen ones; absent if the command chooses none. */
+  readonly onBoards?: (board: string) => boolean;
 }
 
-const podSchema = z.looseObject({
-  spec: z.looseObject({
-    containers: z.array(z.looseObject({ name: z.string() })),
-    initContainers: z.array(z.looseObject({ name: z.string() })).optional(),
-  }),
-});
 const labelsSchema = z.record(z.string(), z.string());
 /** A workload has its labels in `matchLabels`, and a Service directly in its selector. */
 const selectorSchema = z.object({
@@ -38,7 +36,7 @@ const selectorSchema = z.object({
 });
 const streamsMax = 20;
 /** The default `--tail` when a selector matches several containers, as in kubectl. */
-const tailOfMany = 10;
+export const tailOfMany = 10;
 
 /** The log of one container, from the fleet or from this board. */
 export interface ContainerLog {
@@ -47,24 +45,7 @@ export interface ContainerLog {
   read(flags: LogsFlags): AsyncIterable<Uint8Array>;
 }
 
-export class NoPodsError extends UsageError {}
-
-/** Finds the container logs that the command selects. Throws `NoPodsError` if there are none. */
-export async function findLogs(
-  session: ObjectSession,
-  words: readonly string[],
-  flags: LogsFlags,
-): Promise<readonly ContainerLog[]> {
-  const logs = listContainerLogs(session, await findTargetPods(session, words, flags), flags);
-  if (logs.length === 0) throw new NoPodsError("no pods match: see `bramble get pods`");
-  return logs;
-}
-
-export function listContainerLogs(
-  session: ObjectSession,
-  pods: readonly PlainObject[],
-  flags: LogsFlags,
-): ContainerLog[] {
+export function listContainerLogs(session: ObjectSession, pods: readonly Pod[], flags: LogsFlags): ContainerLog[] {
   return pods.flatMap((pod) =>
     chooseContainers(pod, flags).map((container) => remoteContainerLog(session, pod, container)),
   );
@@ -90,9 +71,11 @@ export async function chooseRunningPod(session: ObjectSession, word: string): Pr
 }
 
 export async function findRunningPod(session: ObjectSession, word: string): Promise<Pod | undefined> {
-  const running = (await findTargetPods(session, [word], {}))
-    .map((pod) => podResource.schema.parse(pod))
-    .filter((pod) => pod.status.phase === "Running" && !isTerminating(pod));
+  return chooseBestPod((await findTargetPods(session, [word], {})).map((pod) => podResource.schema.parse(pod)));
+}
+
+export function chooseBestPod(pods: readonly Pod[]): Pod | undefined {
+  const running = pods.filter((pod) => pod.status.phase === "Running" && !isTerminating(pod));
   return running.find(isPodReady) ?? running[0];
 }
 
@@ -125,19 +108,22 @@ export async function findTargetPods(
   return list(labels.map(([key, value]) => `${key}=${value}`).join(","));
 }
 
-function chooseContainers(pod: PlainObject, { container, allContainers }: LogsFlags): string[] {
-  const { containers, initContainers = [] } = podSchema.parse(pod).spec;
+export function hasContainer(spec: Pod["spec"], name: string | undefined): boolean {
+  const { containers, initContainers = [], ephemeralContainers = [] } = spec;
+  return (
+    name === undefined || [...containers, ...initContainers, ...ephemeralContainers].some((each) => each.name === name)
+  );
+}
+
+export function chooseContainers(pod: Pod, { container, allContainers }: LogsFlags): string[] {
+  const { containers, initContainers = [] } = pod.spec;
   if (container !== undefined) return [container];
   const names = containers.map(({ name }) => name);
   if (allContainers) return [...initContainers.map(({ name }) => name), ...names];
   return [pod.metadata.annotations?.["kubectl.kubernetes.io/default-container"] ?? names[0] ?? ""];
 }
 
-export function remoteContainerLog(
-  { fleet, io }: ObjectSession,
-  { metadata }: Pick<PlainObject | Pod, "metadata">,
-  container: string,
-): ContainerLog {
+function remoteContainerLog({ fleet, io }: ObjectSession, { metadata }: Pod, container: string): ContainerLog {
   const { namespace = "", name: pod = "" } = metadata;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
   return { pod, container, read: (flags) => fleet.text(path, { container, ...logQuery(flags) }, io.signal) };
@@ -154,7 +140,7 @@ function logQuery(flags: LogsFlags): Record<string, string> {
   };
 }
 
-export async function printLog(chunks: AsyncIterable<Uint8Array>, prefix: string, io: CliContext): Promise<void> {
+async function printLog(chunks: AsyncIterable<Uint8Array>, prefix: string, io: CliContext): Promise<void> {
   const decoder = new TextDecoder();
   let line = "";
   for await (const chunk of chunks) {

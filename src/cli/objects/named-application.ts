@@ -4,6 +4,8 @@ import type { Application } from "../../api/rules/applications/find-applications
 import { listApplications } from "../../api/rules/applications/read-applications.ts";
 import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { parseApplications } from "./application-words.ts";
+import { findNamed } from "./find-named-applications.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { ElsewhereError } from "./other-namespace.ts";
@@ -42,6 +44,17 @@ export async function findNamedApplication(
   const elsewhere = [...everywhere, ...everywhere.flatMap(splitIntoWorkloads)].filter((each) => each.name === name);
   if (elsewhere.length === 0) throw miss;
   throw new ElsewhereError(messageOf(miss), [...new Set(elsewhere.map(({ namespace }) => namespace))]);
+}
+
+/** Finds the application of `app/NAME`; undefined for any other word. Throws `UsageError` if there is none of that name. */
+export async function findApplicationWord(
+  session: ObjectSession,
+  word: string,
+  flags: PlaceFlags,
+): Promise<NamedApplication | undefined> {
+  const named = word.includes("/") ? parseApplications(session, [word], flags) : undefined;
+  const [found] = named === undefined ? [] : await findNamed(named);
+  return found && { ...found, session: session.inNamespace(found.namespace) };
 }
 
 const isDnsLabel = (name: string) => /^[a-z\d-]+$/.test(name);

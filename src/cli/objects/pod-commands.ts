@@ -4,18 +4,23 @@ import { type Command, Option } from "commander";
 import { podResource } from "../../api/kinds/pod.ts";
 import { isMissing, isNotFound } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { type BoardChoice, hasBoardChoice } from "../board-choice.ts";
 import type { CliActions } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
 import { durationParser } from "../option-values.ts";
+import { addGroupOptions, type GroupFlags } from "../run-on-boards.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { ExitCode } from "./exit-code.ts";
+import { addLogFilterOptions, findLogBoards } from "./log-filter-options.ts";
 import { findStoredLogs, type HistoryFlags, printStoredLogs, requireHistoryFlags } from "./log-history.ts";
-import { chooseRunningPod, findLogs, type LogsFlags, NoPodsError, printLogs } from "./logs-command.ts";
+import type { LogsFlags } from "./logs-command.ts";
 import { type Flags, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { parseWholeNumber } from "./object-values.ts";
 import { explainStoppedContainer } from "./stopped-container.ts";
+
+class NoPodsError extends UsageError {}
 
 export function addCordonCommands(program: Command, open: Open): void {
   for (const [word, schedulable, what] of [
@@ -32,6 +37,8 @@ export function addCordonCommands(program: Command, open: Open): void {
 
 export type GivenLogsFlags = LogsFlags & { readonly since?: number };
 
+type ShowFlags = Flags & HistoryFlags & BoardChoice;
+
 export interface ExecFlags {
   readonly container?: string;
   readonly stdin: boolean;
@@ -42,53 +49,74 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
   const logs = namespacedCommand(
     program.command("logs").description("show the logs of an application or a pod, also of a deleted one"),
   );
-  addLogsOptions(logs.argument("[pod]", "a pod, an application, or KIND/NAME of a workload"))
+  addLogFilterOptions(addLogsOptions(logs.argument("[pod]", "a pod, an application, or KIND/NAME of a workload")))
+    .option("--no-prefix", "do not begin the lines of several pods with their board and pod")
     .option("--history", "also earlier containers and deleted pods, from all boards, sorted by time", false)
     .addOption(
       new Option("--until <duration>", "with --history: only lines older than this")
         .argParser(durationParser("--until"))
         .implies({ history: true }),
     )
-    .action((pod: string | undefined, flags: Flags & GivenLogsFlags & HistoryFlags) =>
+    .action((pod: string | undefined, flags: ShowFlags & GivenLogsFlags) =>
       (flags.history ? showHistory : showLogs)(pod, { ...flags, ...toLogsFlags(flags) }, open, fallBack),
     );
-  addExecOptions(
-    namespacedCommand(
-      program.command("exec").description("run a command in a pod, or in one of an application or of KIND/NAME"),
-    ),
-  ).action(async (word: string, command: string[], flags: Flags & ExecFlags) => {
-    const pod = podNameOf(word) ?? (await chooseRunningPod(await open(flags), word)).metadata.name;
-    const request = { ...flags, pod, command };
-    const onBoard = async (error: unknown) => (await fallBack(error, flags)).exec(pod, request);
-    const inApplication = async (error: unknown) => {
-      const { findPodInstead } = await import("./application-pods.ts");
-      return actions.exec(flags, { ...request, ...(await findPodInstead(error, word, flags, open)) });
-    };
-    requireSuccess(
-      await actions.exec(flags, request).catch(inApplication).catch(onBoard).catch(explainStoppedContainer),
-    );
-  });
+  const exec = namespacedCommand(
+    program
+      .command("exec")
+      .description("run a command in a pod, or in an application or KIND/NAME, also on several boards"),
+  );
+  addGroupOptions(addExecOptions(exec)).action(
+    async (word: string, command: string[], flags: Flags & ExecFlags & GroupFlags) => {
+      const inPods = async () =>
+        (await import("./exec-command.ts")).execInPods(await open(flags), { word, command, flags }, actions);
+      const pod = podNameOf(word);
+      if (pod === undefined || hasBoardChoice(flags)) return requireSuccess(await inPods());
+      const request = { ...flags, pod, command };
+      const inApplication = (error: unknown) =>
+        isMissing(error, podResource, word) ? inPods() : Promise.reject(error);
+      const onBoard = async (error: unknown) => (await fallBack(error, flags)).exec(pod, request);
+      requireSuccess(
+        await actions.exec(flags, request).catch(inApplication).catch(onBoard).catch(explainStoppedContainer),
+      );
+    },
+  );
 }
 
 /** Prints a pod's logs. Falls back to the local board only before any output, so that no line is printed twice. */
-async function showLogs(pod: string | undefined, flags: Flags & HistoryFlags, open: Open, fallBack: FallBack) {
+async function showLogs(pod: string | undefined, flags: ShowFlags, open: Open, fallBack: FallBack) {
   let print: () => Promise<void>;
   try {
     const session = await open(flags);
-    print = await findLogs(session, pod === undefined ? [] : [pod], flags).then(
-      (logs) => () => printLogs(logs, flags, session.io),
-      (error: unknown) =>
-        pod !== undefined && isMissing(error, podResource, pod)
-          ? findLogsOfName(session, pod, flags, error)
-          : findDeletedPodLogs(session, pod, flags, error),
-    );
+    print = await findLogs(session, pod, { ...flags, ...(await findLogBoards(session, flags)) });
   } catch (error) {
-    // The local fallback works only for pods, because a board does not store workloads.
-    if (pod !== undefined && podNameOf(pod) === undefined) throw error;
+    // The local fallback works only for pods, because a board does not store workloads. It knows no other board.
+    if ((pod !== undefined && podNameOf(pod) === undefined) || hasBoardChoice(flags) || flags.search !== undefined)
+      throw error;
     const board = await fallBack(error, flags);
     print = () => board.logs(pod, flags);
   }
   await print();
+}
+
+async function findLogs(session: ObjectSession, word: string | undefined, flags: ShowFlags) {
+  const ofApplication = await findLogsOfApplicationWord(session, word ?? "", flags);
+  if (ofApplication !== undefined) return ofApplication;
+  try {
+    const { findGroupLogs } = await import("./group-logs.ts");
+    const print = await findGroupLogs(session, { words: word === undefined ? [] : [word] }, flags);
+    if (print === undefined) throw new NoPodsError("no pods match: see `bramble get pods`");
+    return print;
+  } catch (error) {
+    if (word !== undefined && isMissing(error, podResource, word)) return findLogsOfName(session, word, flags, error);
+    return findDeletedPodLogs(session, word, flags, error);
+  }
+}
+
+/** The logs of `app/NAME`; undefined for any other word. */
+async function findLogsOfApplicationWord(session: ObjectSession, word: string, flags: ShowFlags) {
+  if (!word.includes("/")) return undefined;
+  const application = await (await import("./named-application.ts")).findApplicationWord(session, word, flags);
+  return application && (await import("./application-pods.ts")).findApplicationLogs(application, flags);
 }
 
 /** For a name that no pod has: the logs of that application, or else those of a deleted pod. */
@@ -116,9 +144,12 @@ async function findDeletedPodLogs(
   return () => printStoredLogs(session, runs, flags);
 }
 
-async function showHistory(word: string | undefined, flags: Flags & HistoryFlags, open: Open): Promise<void> {
-  const name = requireHistoryFlags(word, flags);
-  const session = await open(flags);
+async function showHistory(word: string | undefined, given: ShowFlags, open: Open): Promise<void> {
+  const name = requireHistoryFlags(word, given);
+  const session = await open(given);
+  const flags = { ...given, ...(await findLogBoards(session, given)) };
+  const ofApplication = await findLogsOfApplicationWord(session, name, flags);
+  if (ofApplication !== undefined) return ofApplication();
   const runs = await findStoredLogs(session, name, flags);
   if (runs.length > 0) return printStoredLogs(session, runs, flags);
   const miss = new UsageError(`no board has a log of ${name} in namespace ${session.namespace} for this time`);
@@ -139,7 +170,7 @@ export function addLogsOptions(command: Command): Command {
     .addOption(new Option("--since <duration>", "show only lines newer than this, as in 10m").argParser(sinceValue))
     .addOption(new Option("--limit-bytes <bytes>", "stop after this many bytes").argParser(parseWholeNumber))
     .addOption(selectorOption())
-    .option("--prefix", "begin each line with the pod's name", false);
+    .option("--prefix", "begin each line with the pod's name");
 }
 
 export function toLogsFlags(flags: GivenLogsFlags): LogsFlags {

@@ -19,6 +19,11 @@ export async function remoteAccessStory(lab: Lab): Promise<void> {
     status: 3,
     stdout: "b2\n",
   });
+  await expect(user.bramble("ssh --board b1,b2 -F config root@ hostname")).rejects.toMatchObject({
+    status: 1,
+    stdout: "b2 | b2\n",
+    stderr: expect.stringContaining("b1 failed: its sshd was not reached"),
+  });
   const listVisits = () => user.kubectl("get events --all-namespaces --field-selector=reason=RemoteAccess");
   await eventually(async () => expect(await listVisits()).toMatch(/node\/b2 .* connected to sshd/));
   await user.leave();

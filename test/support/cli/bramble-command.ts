@@ -31,6 +31,8 @@ export interface Trial {
   readonly ask?: (question: string) => Promise<boolean>;
   /** Aborts when the person presses Ctrl-C. */
   readonly interruption?: AbortSignal;
+  /** Gets the output while the command runs. */
+  readonly said?: { out: string; err: string };
 }
 
 const unexpected = () => Promise.reject(new Error("not expected to be called"));
@@ -102,9 +104,18 @@ export function standaloneProgramOf(word: string): Command | undefined {
 /** `words` are the arguments, or a line of them without quotes. */
 export async function brambleCommand(
   words: string | readonly string[],
-  { actions, debug = false, hasService = false, nowMs = 0, seed = 3, meanwhile, ask, interruption }: Trial,
+  {
+    actions,
+    debug = false,
+    hasService = false,
+    nowMs = 0,
+    seed = 3,
+    meanwhile,
+    ask,
+    interruption,
+    said = { out: "", err: "" },
+  }: Trial,
 ) {
-  const said = { out: "", err: "" };
   let time = nowMs;
   const code = await runCli(
     typeof words === "string" ? words.split(" ").filter((word) => word !== "") : words,

@@ -1,5 +1,5 @@
 /** The actions behind `bramble ssh` and `bramble tunnel`. */
-import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles, CliContext, CommandOutput } from "../../../cli/cli-actions.ts";
 import type { AccessTarget } from "../contract/access-request.ts";
 
 export interface SshRequest {
@@ -10,6 +10,10 @@ export interface SshRequest {
   readonly destination: string;
   /** Further options of ssh, and the command. */
   readonly rest: readonly string[];
+  /** If given, ssh gets no input and no terminal. */
+  readonly output?: CommandOutput;
+  /** With `output`: ends ssh. */
+  readonly interruption?: AbortSignal;
 }
 
 export interface SshOutcome {

@@ -13,7 +13,7 @@ import { FleetDirectory } from "../fleet-directory.ts";
 import { systemClock } from "../system-clock.ts";
 import { findRespondingVoter } from "./answering-voter.ts";
 import { checkCredentials } from "./check-credentials.ts";
-import { executeInPod } from "./exec-client.ts";
+import { executeInPod, toTerminal } from "./exec-client.ts";
 import { HttpsTransport } from "./https-transport.ts";
 import { explainMissingKubeconfig, isLaptop } from "./missing-kubeconfig.ts";
 import { fleetNameFromCa, type KubeconfigFile, type KubeconfigUser, readKubeconfigs } from "./read-kubeconfig.ts";
@@ -75,7 +75,8 @@ export async function connectAsAdministrator(files: AdministratorFiles): Promise
 /** Runs a program in a pod, joined to this process's terminal. Throws `ApiError` and `UsageError`. */
 export async function executeAsAdministrator(files: AdministratorFiles, request: ExecRequest): Promise<number> {
   const user = await findStreamVoter(files);
-  return executeInPod(user, { ...request, namespace: request.namespace ?? user.namespace ?? "default" }, process);
+  const terminal = request.output === undefined ? process : toTerminal(request.output);
+  return executeInPod(user, { ...request, namespace: request.namespace ?? user.namespace ?? "default" }, terminal);
 }
 
 /**

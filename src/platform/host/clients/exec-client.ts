@@ -1,7 +1,8 @@
 /** Runs a program in a pod over a WebSocket, connected to a process's own streams (`v5.channel.k8s.io`). */
-import type { Readable, Writable } from "node:stream";
+import { Readable, Writable } from "node:stream";
 import type WebSocket from "ws";
 import { z } from "zod";
+import type { CommandOutput } from "../../../cli/cli-actions.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 import { openVoterSocket } from "./voter-socket.ts";
@@ -70,6 +71,18 @@ export async function executeInPod(user: KubeconfigUser, command: PodCommand, te
         );
     });
   });
+}
+
+/** Streams without input, whose output goes to `output`. */
+export function toTerminal(output: CommandOutput): Terminal {
+  const toStream = (take: (bytes: Uint8Array) => void) =>
+    new Writable({
+      write(bytes: Buffer, _, done) {
+        take(bytes);
+        done();
+      },
+    });
+  return { stdin: Readable.from([]), stdout: toStream(output.out), stderr: toStream(output.err) };
 }
 
 /** Throws `UsageError` if `tty` is asked for without a terminal. */

@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { CliActions, CliContext } from "../../../../cli/cli-actions.ts";
 import { refuseCommand } from "../../../../cli/mistyped-commands.ts";
+import { addLogFilterOptions } from "../../../../cli/objects/log-filter-options.ts";
 import { dryRunOption, sessionOpener } from "../../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { parseWholeNumber } from "../../../../cli/objects/object-values.ts";
@@ -75,13 +76,20 @@ function addLogsCommand(compose: Command, act: Act): void {
     .option("-n <lines>", "the same as --tail; with a name, the same as --namespace")
     .option("--since <time>", "show only lines newer than this, as in 10m or 2026-05-01T08:00:00Z", parseSince)
     .option("-t, --timestamps", "show the time of each line")
-    .option("--no-log-prefix", "do not begin each line with the service's name")
+    .option("--no-log-prefix", "do not begin each line with the board and the service")
     .option("--no-color", "always on; accepted as in Docker Compose");
+  addLogFilterOptions(logs);
   // In Docker Compose, -n is the number of lines. In Bramble's other commands, it is the namespace.
   logs.on("option:n", (text: string) =>
     /^(\d+|all)$/.test(text) ? logs.setOptionValue("tail", parseTail(text)) : logs.setOptionValue("namespace", text),
   );
-  logs.action(act(async (...given) => (await import("./service-logs.ts")).printServiceLogs(...given)));
+  logs.action(
+    act(async (session, flags, actions) => {
+      // Here --board chooses logs. For the other subcommands it names the board that has the file's paths.
+      const { board: _, ...rest } = flags;
+      return (await import("./service-logs.ts")).printServiceLogs(session, rest, actions, logs.opts());
+    }),
+  );
 }
 
 function addChangingCommands(compose: Command, act: Act): void {
