@@ -79,6 +79,8 @@ export class FixtureFleet implements AsyncDisposable {
     };
     const history = new FixtureHistory();
     const services: Partial<ApiServices> = {
+      // Merged logs are read in rounds.
+      clock: systemClock,
       dashboard: { assets: built.assets, facts: { fleet, version: "0.0.0", caSha256: "ab".repeat(32) } },
       telemetry: { connections: door, isOwnHost: (host) => isOwnHost(host) },
     };
@@ -154,11 +156,20 @@ export class FixtureFleet implements AsyncDisposable {
   }
 
   /** A pod of the API whose log is `lines`, and which runs commands as this machine does. */
-  async addPod(name: string, container: string, lines: readonly string[]): Promise<{ readonly uid: string }> {
+  async addPod(
+    name: string,
+    container: string,
+    lines: readonly string[],
+    deployment?: string,
+  ): Promise<{ readonly uid: string }> {
     const pods = "/api/v1/namespaces/default/pods";
     const image = "bramble/hello:1";
     const spec = { nodeName: "b1", containers: [{ name: container, image }] };
-    const created = await this.create(pods, { metadata: { name }, spec });
+    const owner = { apiVersion: "apps/v1", kind: "Deployment", name: deployment, uid: "1", controller: true };
+    const created = await this.create(pods, {
+      metadata: { name, ownerReferences: deployment ? [owner] : undefined },
+      spec,
+    });
     const state = { running: { startedAt: "2026-01-01T00:00:00Z" } };
     const containerStatuses = [
       { name: container, image, imageID: "", ready: true, restartCount: 0, containerID: "docker://x", state },

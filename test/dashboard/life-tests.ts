@@ -1,4 +1,5 @@
 /** An application's whole life on its page, and Edit and Delete of other objects. They share the caller's fleet. */
+import { appendFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { PlainObject } from "../../src/api/rules/manifests/manifest-object.ts";
@@ -81,8 +82,28 @@ export function applicationLifeTests(stage: Stage): void {
       const tops = await Promise.all(parts.map(async (part) => (await part.boundingBox())?.y ?? Number.NaN));
       expect(tops).toEqual(tops.toSorted((one, other) => one - other));
       expect(tops.at(-1)).toBeLessThan(520);
-      await page.getByLabel("Log of", { exact: true }).selectOption({ index: 2 });
-      await page.getByRole("log").getByText("store is ready").waitFor();
+    });
+
+    it("has one place for logs, which merges all boards, searches them, and tells of a lost one", async () => {
+      const { page, fixture } = stage();
+      const log = page.getByRole("log");
+      const search = page.getByLabel("Search this log");
+      await appendFile(fixture.logOf("search"), "<img src=x> is no markup\n");
+      await expect.poll(() => log.textContent(), { timeout: 20_000 }).toContain("b1 search <img src=x> is no markup");
+      await search.fill("store IS R");
+      expect(await log.textContent()).toMatch(/^[\d:]+ b1 store store is ready\n$/);
+      await page.getByRole("button", { name: "Search further back" }).click();
+      await page.getByText("Searched the last 10,000 lines").waitFor();
+      await expect.poll(() => log.textContent()).toMatch(/^[\d:]+ b1 store store is ready\n$/);
+      fixture.board.unplug("it has no power");
+      onTestFinished(() => fixture.board.plugIn());
+      await search.fill("");
+      const notice = page.getByText("The logs of b1 are missing: it has no power.");
+      await notice.waitFor();
+      fixture.board.plugIn();
+      await notice.waitFor({ state: "detached" });
+      await page.getByLabel("Log of", { exact: true }).selectOption("store-7d9f8c6b5-x2k4q on pi-1");
+      await expect.poll(() => log.textContent(), { timeout: 20_000 }).toBe("store is starting\nstore is ready\n");
     });
 
     it("shows the claim of an image's VOLUME among its data, but not the empty claim for its board", async () => {

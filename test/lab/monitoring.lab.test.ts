@@ -271,12 +271,12 @@ describe("logs", () => {
     expect(await bramble("logs job/backup-manual-1")).toMatch(/is that of pod backup-manual-1-\w+ on b1.*\nno disk\n$/);
     expect(await bramble("logs --history cronjob/backup")).toMatch(/^\[pod\/backup-manual-1-\w+\/main\] no disk\n$/);
     expect(await bramble("logs --history deployment/crasher")).toMatch(
-      /^(\[pod\/crasher-\S+ <b>last words<\/b>\n){3,}$/,
+      /^((b\d )?\[pod\/crasher-\S+ <b>last words<\/b>\n){3,}$/,
     );
     expect(await refusal("logs --until 1h deployment/crasher")).toContain("no board has a log");
     await page.goto(`${url}#/workloads/default/deployments/crasher`);
-    const earlierLogs = page.getByRole("region", { name: "Logs, also of deleted pods" });
-    await earlierLogs.getByRole("button", { name: "Show logs" }).click();
+    const earlierLogs = page.getByRole("region", { name: "Log", exact: true });
+    await earlierLogs.getByLabel("Log of", { exact: true }).selectOption("Earlier logs");
     await earlierLogs.getByLabel("Run").selectOption({ index: 1 });
     await earlierLogs.getByRole("log").getByText("<b>last words</b>").waitFor();
 
@@ -326,7 +326,7 @@ cd /run; timeout 4 rsyslogd -n -f /run/collector.conf -i /run/collector.pid || t
       .map((line) => line.split(" "));
     expect(new Set(lines.slice(-6).map(([prefix]) => prefix)).size).toBeGreaterThan(1);
     expect(new Set(lines.map(([prefix]) => prefix)).size).toBe(boards.length);
-    expect(lines.map(([, time]) => time)).toEqual(lines.map(([, time]) => time).sort());
+    expect(lines.map(([, , time]) => time)).toEqual(lines.map(([, , time]) => time).sort());
   });
 });
 

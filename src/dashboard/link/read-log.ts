@@ -1,8 +1,16 @@
 /** A container's log, line by line as it is written. */
 
+import { ApiError } from "../../api/api-error.ts";
 import { apiPath } from "../../api/api-path.ts";
+import { splitLines } from "../../lib/line-splitter.ts";
 import { type LogRun, type LogRuns, logRunsPath, logRunsSchema } from "../../protocol/log-runs.ts";
+import {
+  type MergedLogMessage,
+  type MergedLogQuery,
+  mergedLogMessageSchema,
+} from "../../protocol/merged-logs/merged-log-messages.ts";
 import type { KubeApi } from "./kube-api.ts";
+import { pause } from "./pause.ts";
 
 export interface LogSource {
   readonly namespace: string;
@@ -15,6 +23,7 @@ export interface LogSource {
 }
 
 const tailLines = 1000;
+const retryMs = 2_000;
 const runsMsMax = 60_000;
 const wholeLogMsMax = 5 * 60_000;
 /** Longer lines are shown in pieces. */
@@ -31,21 +40,52 @@ export async function* readLog(
     signal,
   );
   yield [];
-  const reader = stream.getReader();
-  const decoder = new TextDecoder();
-  let rest = "";
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) break;
-    const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    if (rest.length > lineLengthMax) {
-      lines.push(rest);
-      rest = "";
-    }
+  for await (const lines of splitLines(readChunks(stream), lineLengthMax))
     if (lines.length > 0) yield lines.map(stripControlSequences);
+}
+
+/** Resolves when the voter has answered. Throws `ApiError` or a network error, as the messages do. */
+export async function readMergedLogs(
+  api: KubeApi,
+  namespace: string,
+  query: MergedLogQuery,
+  signal: AbortSignal,
+): Promise<AsyncIterable<MergedLogMessage>> {
+  const given = Object.entries(query).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]]));
+  return parseMessages(await api.stream(`${logRunsPath(namespace)}?${new URLSearchParams(given)}`, signal));
+}
+
+async function* parseMessages(stream: ReadableStream<Uint8Array>): AsyncGenerator<MergedLogMessage> {
+  for await (const lines of splitLines(readChunks(stream), Number.POSITIVE_INFINITY))
+    for (const json of lines.filter(Boolean)) {
+      const message = mergedLogMessageSchema.parse(JSON.parse(json));
+      if (message.type === "trouble") yield message;
+      else
+        yield { ...message, lines: message.lines.map((line) => ({ ...line, text: stripControlSequences(line.text) })) };
+    }
+}
+
+/** Safari cannot iterate over a stream. */
+async function* readChunks(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const reader = stream.getReader();
+  for (let read = await reader.read(); !read.done; read = await reader.read()) yield read.value;
+}
+
+/**
+ * Calls `read` until it ends by itself: connections break when the browser changes networks, and a board may be briefly
+ * offline. `tell` gets the words for each break. Throws `ApiError` if the voter refuses.
+ */
+export async function keepReading(read: () => Promise<void>, tell: (words: string) => void, signal: AbortSignal) {
+  while (!signal.aborted) {
+    try {
+      return await read();
+    } catch (error) {
+      if (signal.aborted) return;
+      if (error instanceof ApiError && error.code < 429) throw error;
+      tell(`${error instanceof ApiError ? error.message : "The connection broke."} Trying again…`);
+      await pause(retryMs);
+    }
   }
-  if (rest !== "") yield [stripControlSequences(rest)];
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is removed

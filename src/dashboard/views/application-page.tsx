@@ -50,7 +50,7 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
         <WorkloadTrouble key={workload.key} workload={workload} />
       ))}
       {first !== undefined && <OriginNotice place={first} />}
-      <ApplicationLog workloads={workloads} />
+      <ApplicationLog key={workloads[0]?.key} name={name} workloads={workloads} />
       <Sections at="applicationCharts" props={{ application }} />
       <Sections at="applicationPast" props={{ application }} />
       <div class="tiles">{children}</div>

@@ -9,7 +9,6 @@ import { formatAge, formatCount } from "../state/format-values.ts";
 import { ownedJobs } from "../state/workload-progress.ts";
 import { now, workloads } from "../store.ts";
 import { ApplicationTable } from "./application-table.tsx";
-import { EarlierLogs } from "./earlier-logs.tsx";
 import { WorkloadImages } from "./workload-images.tsx";
 
 export interface CronJobCardsProps {
@@ -54,7 +53,6 @@ export function CronJobCards({ cronJob, schedule }: CronJobCardsProps) {
       </section>
       <Sections at="applicationData" props={{ workloads: [cronJob] }} />
       <Sections at="workload" props={{ workload: cronJob }} />
-      <EarlierLogs key={cronJob.uid} namespace={namespace} of={{ resource: "cronjobs", name }} />
     </>
   );
 }

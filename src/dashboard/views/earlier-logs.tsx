@@ -35,7 +35,7 @@ export function EarlierLogs({ isOpen = false, ...place }: EarlierLogsProps) {
   );
 }
 
-function RunsInPeriod({ namespace, of }: EarlierLogsProps) {
+export function RunsInPeriod({ namespace, of }: EarlierLogsProps) {
   const period = useSignal<Period>("all");
   const periodMs = periodsMs[period.value];
   const answer = useAnswer(

@@ -1,9 +1,7 @@
 /** Follows the log of a container. Lines are always inserted as text, never as markup. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ApiError } from "../../api/api-error.ts";
 import type { LogRun } from "../../protocol/log-runs.ts";
-import { pause } from "../link/pause.ts";
-import { readLog, readWholeLog } from "../link/read-log.ts";
+import { keepReading, readLog, readWholeLog } from "../link/read-log.ts";
 import { errorMessage } from "../parts/actions.tsx";
 import { LogOutput } from "../parts/log-output.ts";
 import { Filter } from "../parts/page.tsx";
@@ -18,11 +16,6 @@ export interface PodLogProps {
   /** A past container run whose log a board has kept. That log is not followed. */
   readonly run?: LogRun;
 }
-
-const retryMs = 2_000;
-
-/** Whether to retry: connections break when the browser changes networks, and a board may be briefly offline. */
-const isTransient = (error: unknown) => !(error instanceof ApiError) || error.code >= 500;
 
 export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogProps) {
   const place = useRef<HTMLPreElement>(null);
@@ -48,23 +41,11 @@ export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogP
         if (isFirst) written.clear();
         if (isFirst) setWords(isPrevious || run ? "" : "Following");
         isFirst = false;
-        written.add(lines);
+        written.add(lines.map((text) => ({ text })));
       }
       if (run === undefined) setWords(isPrevious ? "Log of the previous container." : "The container has ended.");
     };
-    const follow = async () => {
-      while (!stop.signal.aborted) {
-        try {
-          return await read();
-        } catch (error) {
-          if (stop.signal.aborted) return;
-          if (!isTransient(error)) return setWords(errorMessage(error));
-          setWords(`${error instanceof ApiError ? error.message : "The connection broke."} Trying again…`);
-          await pause(retryMs);
-        }
-      }
-    };
-    void follow();
+    keepReading(read, setWords, stop.signal).catch((error: unknown) => setWords(errorMessage(error)));
     return () => {
       stop.abort();
       written.clear();

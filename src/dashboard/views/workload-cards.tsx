@@ -10,7 +10,6 @@ import type { WorkloadState } from "../state/fleet-state.ts";
 import { formatCount } from "../state/format-values.ts";
 import { boardSteps, ownedPods, workloadProgress } from "../state/workload-progress.ts";
 import { podsByName } from "../store.ts";
-import { EarlierLogs } from "./earlier-logs.tsx";
 import { ObjectEvents } from "./event-list.tsx";
 import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
@@ -40,7 +39,6 @@ export function WorkloadCards({ workload }: { readonly workload: WorkloadState }
         <PodTable pods={own} label={`Pods of ${name}`} />
       </section>
       <Sections at="workload" props={{ workload }} />
-      <EarlierLogs key={`logs ${workload.uid}`} namespace={namespace} of={{ resource, name }} />
       <section class="card" aria-labelledby="workload-events">
         <h2 id="workload-events">Events</h2>
         <ObjectEvents {...workload} />

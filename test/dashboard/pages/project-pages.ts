@@ -33,7 +33,7 @@ export async function fillHandbook(fixture: FixtureFleet): Promise<void> {
   const created = "2026-01-01T00:00:00Z";
   for (const name of handbookServices) {
     const pod = `${name}-7d9f8c6b5-x2k4q`;
-    const { uid } = await fixture.addPod(pod, name, [`${name} is starting`, `${name} is ready`]);
+    const { uid } = await fixture.addPod(pod, name, [`${name} is starting`, `${name} is ready`], name);
     const containers = [{ name, image: `${name}:1` }];
     const owner = { resource: "deployments", name };
     fixture.say({ about: "pod", namespace, name: pod }, samplePod({ uid, owner, containers }));

@@ -16,6 +16,7 @@ import {
   runFilterSchema,
   runsMax,
 } from "../../../protocol/log-runs.ts";
+import { mergedLogQuerySchema } from "../../../protocol/merged-logs/merged-log-messages.ts";
 import { apiReply, type HttpReply } from "../../http/send-reply.ts";
 import { queryBoard } from "../read-answer.ts";
 import { httpLogClient } from "./log-clients.ts";
@@ -36,13 +37,18 @@ const readSchema = z.object({
   sinceMs: z.coerce.number().optional(),
 });
 
-/** Lists a namespace's container logs on all boards, or streams the one that `run` names. Throws `ApiError`. */
+/** Lists a namespace's logs on all boards, streams the one that `run` names, or merges those of `workloads`. Throws `ApiError`. */
 export async function serveLogRuns(
   sources: LogSources,
   namespace: string,
   query: Readonly<Record<string, string | undefined>>,
   { response, signal }: { readonly response: ServerResponse; readonly signal: AbortSignal },
 ): Promise<HttpReply | (() => Promise<void>)> {
+  if (query["workloads"] !== undefined) {
+    const { openMergedLogs } = await import("./serve-merged-logs.ts");
+    const write = openMergedLogs(sources, namespace, parseQuery(mergedLogQuerySchema, query), signal);
+    return () => write(httpLogClient(response));
+  }
   const place = { namespace, namespaceCreatedMs: await readCreationMs(sources, namespace, signal) };
   if (query["run"] === undefined)
     return apiReply(200, await listRuns(sources, place, parseQuery(runFilterSchema, query), signal));
