@@ -1,4 +1,7 @@
-/** A version that crashes reaches only the first stage, and is undone with its last words in the history. */
+/**
+ * A version that crashes reaches only the first stage, and is undone with its last words in the history. A good one
+ * passes a board that has never worked.
+ */
 
 import { expect } from "vitest";
 import { rolloutStateResource } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
@@ -10,6 +13,30 @@ import { eventually } from "../wait-until.ts";
 const script = "echo reading bus $BUS; test $BUS = 1 || exit 3; exec sleep 86400";
 
 export async function rolloutsStory(lab: Lab): Promise<void> {
+  await Promise.all([undoBadVersion(lab), passBrokenBoard(lab)]);
+}
+
+async function passBrokenBoard(lab: Lab): Promise<void> {
+  const user = await addLabUser(lab, "rollouts-unwell");
+  const env = [{ name: "BOARD", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }];
+  await user.create(
+    sampleWorkload("DaemonSet", "meter", {
+      annotations: { "bramble.io/auto-rollback": "true" },
+      container: { command: ["sh", "-c", "test $BOARD != b1 || exit 3; exec sleep 86400"], env },
+    }),
+  );
+  await eventually(async () =>
+    expect(await user.kubectl("describe daemonset/meter")).toContain("did not work before: b1"),
+  );
+  await user.kubectl("set env daemonset/meter UNIT=kWh");
+  expect(await user.bramble(`rollout status daemonset/meter -n ${user.namespace}`)).toContain(
+    "rolled out, except on boards that were left behind (did not work before: b1)",
+  );
+  expect(await user.kubectl("get pods -o jsonpath={.items[*].spec.containers[0].env[1].value}")).toBe("kWh kWh kWh");
+  await user.leave();
+}
+
+async function undoBadVersion(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "rollouts");
   const { namespace, client } = user;
   const first = { name: "first", nodeSelector: { matchLabels: { "kubernetes.io/hostname": "b2" } } };

@@ -10,6 +10,7 @@ import { changedValuesAnnotation, restartingAnnotation } from "../../../api/rule
 import { failureAnnotation, fateAnnotation } from "../../../api/rules/deployment/names.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import { workedWithAnnotation } from "../../../controllers/daemon-set/board-pasts.ts";
 import {
   invalidBooleanWarnings,
   needsRolloutState,
@@ -64,6 +65,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     trialAnnotation,
     undoneAnnotation,
     valuesDifferAnnotation,
+    workedWithAnnotation,
   ],
   features: [
     {
