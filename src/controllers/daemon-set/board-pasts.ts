@@ -7,6 +7,7 @@
 import type { DaemonSetBoards } from "../../api/kinds/apps/daemon-set-boards.ts";
 import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
@@ -54,10 +55,12 @@ export function judgePasts(boards: readonly BoardView[], facts: PastFacts): { pa
   const { status, remembered, waiting, nowMs, isUnderTest } = facts;
   const { updatedNumberScheduled = 0, currentNumberScheduled } = status;
   const before = remembered ?? readPasts(status.boards);
+  const refused = new Set(status.boards?.refused?.map(({ name }) => name));
   const isInherited = remembered === undefined;
   const isRollingOut = waiting.length > 0 || isUnderTest(facts.current);
   const oldestWaiting = waiting.flatMap(({ live }) => live.map(createdAt)).sort()[0];
-  const isAhead = ({ updated }: BoardView) => oldestWaiting !== undefined && createdAt(updated) >= oldestWaiting;
+  const isAhead = ({ target, updated }: BoardView) =>
+    target.isCurrent && oldestWaiting !== undefined && createdAt(updated) >= oldestWaiting;
   const waitsMs: number[] = [];
   const isDue = (waitMs: number | undefined) => {
     if (waitMs !== undefined && waitMs > 0) waitsMs.push(waitMs);
@@ -77,7 +80,9 @@ export function judgePasts(boards: readonly BoardView[], facts: PastFacts): { pa
     const workedWith = readWorkedWith(pod);
     const isTested = isUnderTest(versionOfPod(pod));
     if (workedWith === undefined) {
-      if (isInherited && (isTested || isAhead(board))) return changing(undefined);
+      // An earlier release has not marked its pods, and may have left a rollout stuck on this one.
+      if (isInherited && (isAhead(board) || (isTested && versionOfPod(pod) === facts.current)))
+        return changing(undefined);
       return isBroken || (isRollingOut && !isUnreported(pod) && hasNeverWorked(pod)) ? broken : undefined;
     }
     if (isInherited && hasNeverWorked(pod)) return changing(workedWith);
@@ -86,7 +91,9 @@ export function judgePasts(boards: readonly BoardView[], facts: PastFacts): { pa
     return isOfUpdate ? changing(workedWith) : broken;
   }
 
-  function judgeVacant({ pods, away }: BoardView): Past | undefined {
+  function judgeVacant({ name, pods, away }: BoardView): Past | undefined {
+    // No turn has taken its pod, and it is known that the next one cannot start.
+    if (refused.has(name)) return broken;
     const ending = pods.at(-1);
     if (ending !== undefined) return pastAfter(ending, nowMs);
     if (away) return undefined;
@@ -153,7 +160,7 @@ export function recordPasts(pasts: Pasts): Pick<DaemonSetBoards, "broken" | "cha
 /** The past of a board without a record, once this pod has ended. */
 function pastAfter(pod: Pod, nowMs: number): Past {
   const earlier = readWorkedWith(pod);
-  if (isUnreported(pod)) return changing(earlier);
+  if (isUnreported(pod) && isTerminating(pod)) return changing(earlier ?? versionOfPod(pod));
   if (earlier === undefined) return hasNeverWorked(pod) ? broken : changing(versionOfPod(pod));
   return changing(hasNeverWorked(pod) || ageMs(pod, nowMs) < probationMs ? earlier : versionOfPod(pod));
 }

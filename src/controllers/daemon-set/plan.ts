@@ -115,7 +115,8 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
     }
   }
   const mayReplace = (board: BoardView) => gate?.mayReplace(board) ?? true;
-  const rules = { brokenBefore, passesTurn, mayReplace, maxUnavailable: gate?.maxUnavailable };
+  const isChanging = ({ name }: BoardView) => judged.pasts.get(name)?.type === "changing";
+  const rules = { brokenBefore, isChanging, passesTurn, mayReplace, maxUnavailable: gate?.maxUnavailable };
   const rollout = planRollout(set, boards, rules, nowMs);
   const pasts = withTurnsBegun(judged.pasts, rollout.turns, nowMs);
   remove.push(...rollout.replace);
@@ -137,8 +138,9 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
 /** Chooses the pods to keep on a board: one pod, or during a surge the new pod and one old pod. */
 function choosePodsToKeep(board: BoardView, surges: boolean): readonly (Pod | undefined)[] {
   const { updated, live } = board;
-  if (!surges || !isSurging(board)) return [choosePodToKeep(updated, live)];
-  const old = live.filter((pod) => pod !== updated);
+  if (!surges || updated === undefined || !isSurging(board)) return [choosePodToKeep(updated, live)];
+  // A later pod is of a version that was given up. It stays only while the board has nothing else that works.
+  const old = live.filter((pod, index) => pod !== updated && (index < live.indexOf(updated) || !isPodReady(updated)));
   return [updated, choosePodToKeep(undefined, old)];
 }
 

@@ -8,7 +8,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
 import { type IntOrString, resolvePercent } from "../../api/meta/int-or-string.ts";
 import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import { settledInMs } from "../../api/rules/pod-health.ts";
+import { brokenInMs, isUnreported, settledInMs } from "../../api/rules/pod-health.ts";
 import { isZeroAmount } from "../../api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { shortestWaitMs } from "../earliest.ts";
@@ -22,6 +22,8 @@ const repairedMs = 10_000;
 export interface TurnRules extends Pick<DaemonSetRules, "maxUnavailable"> {
   /** The names of the boards that did not work before the update. */
   readonly brokenBefore: ReadonlySet<string>;
+  /** Whether the board has lost a working pod, and its new one has not worked yet. */
+  isChanging(board: BoardView): boolean;
   /** Whether this outdated board cannot take its turn, so that the next one gets it. */
   passesTurn(board: BoardView): boolean;
   /** Whether the old pods of this outdated board may be replaced now. */
@@ -79,9 +81,12 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   const counted = able.filter((board) => !wasBroken(board));
   const arriving = new Set(Array.from(outdated, ({ target }) => target.hash));
   const unsettledMs = listUnsettledMs(counted, arriving, nowMs);
+  // Boards may be on their way to different versions, as when some return from an abandoned one.
+  const isStarting = (board: BoardView) =>
+    rules.isChanging(board) && board.live.some((pod) => isUnreported(pod) || brokenInMs(pod, nowMs) !== 0);
   const busy = surges
     ? counted.filter(isSurging).length + inTurn.filter((place) => !place.wasBroken).length
-    : listUnavailable(counted, arriving).filter((board) => !working.has(board)).length;
+    : counted.filter((board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board))).length;
   const budget = Math.max(0, limit - busy - unsettledMs.length - new Set([...awaited, ...failedAway]).size);
   const next = [...[...broken, ...inTurn].map(({ board }) => board), ...queue.slice(0, budget)];
   // A failed new pod is replaced only after its back-off.
@@ -130,13 +135,14 @@ function toPlace(board: BoardView, isAwaited: boolean, wasBroken: boolean): Plac
 }
 
 /**
- * Lists the boards that count against `maxUnavailable`. A broken pod that waits for a later stage does not count: it
+ * Whether the board counts against `maxUnavailable`. A broken pod that waits for a later stage does not count: it
  * would block the first stage for ever, also if the new version repairs it.
  */
-function listUnavailable(boards: readonly BoardView[], arriving: ReadonlySet<string>): readonly BoardView[] {
-  return boards.filter(({ available, updated, updatedAvailableInMs, target }) =>
-    updated === undefined ? !available : updatedAvailableInMs !== 0 && arriving.has(target.hash),
-  );
+function isUnavailable(
+  { available, updated, updatedAvailableInMs, target }: BoardView,
+  arriving: ReadonlySet<string>,
+): boolean {
+  return updated === undefined ? !available : updatedAvailableInMs !== 0 && arriving.has(target.hash);
 }
 
 /** Whether the board runs another version than it should. */

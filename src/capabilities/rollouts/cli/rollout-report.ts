@@ -1,6 +1,7 @@
 /** Formats the stages and boards for `bramble rollout status`. Pure. */
 
 import { parseTime } from "../../../api/meta/time.ts";
+import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import { textTable } from "../../../cli/output.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
@@ -24,7 +25,7 @@ export function formatBoardSteps(steps: readonly NodeStep[], before: readonly No
 
 /** Returns one line for each cause that keeps pods from being ready, apart from those in the boards' steps. */
 export function formatUnreadyPods({ steps, unready }: Pick<PodProgress, "steps" | "unready">): readonly string[] {
-  const others = unready.filter(({ pod }) => !steps.some(({ node }) => node === pod.spec.nodeName));
+  const others = unready.filter(({ pod }) => !steps.some(({ node }) => node === boardOfPod(pod)));
   return Array.from(Map.groupBy(others, ({ words }) => words).values(), (pods) => `Pod ${describeUnreadyPods(pods)}`);
 }
 

@@ -7,6 +7,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
+import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { describeLastExit } from "../../../api/rules/pod-output.ts";
@@ -15,6 +16,7 @@ import { announcedVersion } from "../../images/contract/announced-version.ts";
 import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { describeHindrance, type LeftBehind } from "./left-behind.ts";
 import { readNextVersionReadiness } from "./next-version.ts";
+import { isNoticePod } from "./notice-pod.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
 import { explainUnreadyPod } from "./unready-pod.ts";
 
@@ -40,7 +42,10 @@ export interface NodeStep {
 /** Returns the rollout step of each board that should run the pod, sorted by board name. */
 export function boardSteps({ set, nodes, pods, status, events = [], isAway }: Steps): readonly NodeStep[] {
   const version = templateHash(set);
-  const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
+  const byBoard = Map.groupBy(
+    pods.filter((pod) => !isNoticePod(pod)),
+    boardOfPod,
+  );
   const known = status?.version === version ? status : undefined;
   const failures = new Map(known?.failures?.filter(({ returnsTo }) => returnsTo).map((each) => [each.member, each]));
   const hasStages = known !== undefined && known.good !== undefined && known.good !== version;

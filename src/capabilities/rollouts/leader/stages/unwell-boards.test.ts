@@ -11,6 +11,7 @@ import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource, podSchema } from "../../../../api/kinds/pod.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { boardSteps } from "../../contract/board-steps.ts";
 import { linkReturnedWords, wentBackReason } from "../../contract/trial.ts";
 
 let fleet: RolloutFleet;
@@ -215,6 +216,31 @@ describe("a board that did not work before", () => {
     await fleet.small.pass(1_000);
     expect(await fleet.status()).toEqual(before);
   });
+});
+
+it("passes a board that has no room for its pod, and says so", async () => {
+  await start({});
+  const resources = { requests: { memory: "600Mi" } };
+  const { client } = fleet.small;
+  const hog = { nodeName: "b1", containers: [{ name: "main", image: "hog", resources }] };
+  await client.create(
+    podResource,
+    podSchema.parse({ apiVersion: "v1", kind: "Pod", metadata: { ...web, name: "hog" }, spec: hog }),
+  );
+  const setImage = (image: string) =>
+    fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", image, resources }] } } } });
+  await setImage("v2");
+  await fleet.runs(["hog", "v1", "v2", "v2", "v2"]);
+  await lists("its new pod is refused: b1");
+  const old = (await fleet.pods()).find((pod) => imageOf(pod) === "v1");
+  if (old !== undefined) await client.delete(podResource, old.metadata);
+  await lists("did not work before: b1");
+  await setImage("v3");
+  await fleet.runs(["hog", ...all("v3")]);
+  const facts = { set: await client.get(daemonSetResource, web), nodes: (await client.list(nodeResource)).items };
+  await fleet.small.pass(500);
+  const pods = (await fleet.pods()).filter((pod) => imageOf(pod) === "v3");
+  expect(boardSteps({ ...facts, pods, status: undefined, isAway: () => false })[0]?.why).toContain("memory");
 });
 
 it("tries a version on all boards if all are broken, and says what it waits for", async () => {
