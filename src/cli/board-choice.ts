@@ -38,6 +38,21 @@ export function addBoardChoiceOptions(command: Command): Command {
     .addOption(new Option("--all-boards", "all boards").conflicts(["board", "boards"]));
 }
 
+/** The option with which an update, a reboot or an upgrade goes past a container's "not now". */
+export function evenIfBusyOption(what: "update" | "reboot" | "upgrade"): Option {
+  return new Option("--even-if-busy", `in this ${what}, do not wait for containers that say "not now"`);
+}
+
+export interface OverrideFlags extends BoardChoice {
+  readonly evenIfBusy?: boolean | undefined;
+}
+
+/** For a command whose boards are only those of `--even-if-busy`. Throws `UsageError` for boards without that option. */
+export function requireOverrideForBoards(flags: OverrideFlags): void {
+  if (!flags.evenIfBusy && hasBoardChoice(flags))
+    throw new UsageError("resume is for all boards: name boards only together with --even-if-busy");
+}
+
 export function hasBoardChoice({ board = [], boards, allBoards = false }: BoardChoice): boolean {
   return board.length > 0 || boards !== undefined || allBoards;
 }

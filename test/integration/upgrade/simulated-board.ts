@@ -45,6 +45,9 @@ export class SimulatedBoard {
   /** The limit of a trial, if its owner has set `BRAMBLE_TRIAL_SECONDS`. */
   trialMs: number | undefined;
   isRebootRequired = false;
+  /** Whether a container says "not now". */
+  isBusy = false;
+  questions = 0;
   rebootObstacle: string | undefined;
   /** A hostPath that lies in the overlay of its system. */
   unsharedPath: string | undefined;
@@ -172,6 +175,13 @@ export class SimulatedBoard {
       findBlob: async (digest) => (this.blobs.has(digest) ? digest : undefined),
       unpack: async (path) => ({ path, [Symbol.asyncDispose]: async () => {} }),
       isRebootRequired: () => this.isRebootRequired,
+      openRestartQuestion: async () => ({
+        ask: async () => {
+          this.questions += 1;
+          return this.isBusy ? "a sale" : undefined;
+        },
+        pause() {},
+      }),
       reboot: async () => {
         if (this.rebootObstacle !== undefined) throw new Error(this.rebootObstacle);
         this.#fleet.onRestart(this, "reboot");

@@ -141,9 +141,9 @@ export class SimulatedFleet {
   }
 
   /** Does nothing where the command would refuse. */
-  steer(how: Steering, skip?: readonly string[]): void {
+  steer(how: Steering, skip?: readonly string[], evenIfBusy?: readonly string[]): void {
     this.upgrades = this.upgrades.map((upgrade) => {
-      const patch = upgradeControlPatch(upgrade, how, skip);
+      const patch = upgradeControlPatch(upgrade, how, skip, evenIfBusy);
       return typeof patch === "string" ? upgrade : { ...upgrade, spec: { ...upgrade.spec, ...patch.spec } };
     });
   }

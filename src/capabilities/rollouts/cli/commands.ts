@@ -1,12 +1,19 @@
 /** Registers `bramble rollout` and `bramble values`. */
 
 import { type Command, Option } from "commander";
+import {
+  addBoardChoiceOptions,
+  evenIfBusyOption,
+  type OverrideFlags,
+  requireOverrideForBoards,
+} from "../../../cli/board-choice.ts";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { type ApplicationCommands, parseApplications, yesOption } from "../../../cli/objects/application-words.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
 import { optionalDuration, parseWholeNumber } from "../../../cli/objects/object-values.ts";
 import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { overrideBusyPods } from "./busy-pods.ts";
 import { type HistoryFlags, showRolloutHistory } from "./rollout-history.ts";
 import { showRolloutStatus, showStatusOfWorkloads } from "./rollout-status.ts";
 import { approveStage, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
@@ -86,12 +93,20 @@ function addRolloutCommands(program: Command, open: Open, applications: Applicat
   namespacedCommand(rollout.command("approve").description("start the stage that is waiting for approval"))
     .argument("<object...>", "as in daemonset/web")
     .action(async (words: string[], flags: Flags) => approveStage(await open(flags), words));
-  for (const [word, description] of [
-    ["pause", "keep a workload's pods as they are while its template changes"],
-    ["resume", "let a paused workload roll out its changes"],
-  ] as const) {
-    namespacedCommand(rollout.command(word).description(description))
-      .argument("<object...>", "as in deployment/web")
-      .action(async (words: string[], flags: Flags) => setPaused(await open(flags), words, word === "pause"));
-  }
+  namespacedCommand(
+    rollout.command("pause").description("keep a workload's pods as they are while its template changes"),
+  )
+    .argument("<object...>", "as in deployment/web")
+    .action(async (words: string[], flags: Flags) => setPaused(await open(flags), words, true));
+  addBoardChoiceOptions(
+    namespacedCommand(rollout.command("resume").description("let a paused workload roll out its changes")),
+  )
+    .argument("<object...>", "as in deployment/web")
+    .addOption(evenIfBusyOption("update"))
+    .action(async (words: string[], flags: Flags & OverrideFlags) => {
+      requireOverrideForBoards(flags);
+      const session = await open(flags);
+      await setPaused(session, words, false);
+      if (flags.evenIfBusy) await overrideBusyPods(session, words, flags);
+    });
 }

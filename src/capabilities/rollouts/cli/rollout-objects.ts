@@ -1,4 +1,6 @@
 /** Reads the objects, other than the workload, that show a rollout's progress. */
+
+import { explainBusyPod } from "../contract/busy/stop-request.ts";
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { type Event, eventResource } from "../../../api/kinds/event.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
@@ -34,6 +36,8 @@ export interface PodProgress {
   readonly leftBehind: readonly LeftBehind[];
   /** Whether the version works on some boards, and all others were left behind or are away. */
   readonly restIsDone: boolean;
+  /** The pods whose containers say "not now". */
+  readonly busy: readonly Pod[];
 }
 
 const withoutBoards = { steps: [], leftBehind: [], restIsDone: false };
@@ -44,7 +48,7 @@ export async function readPodProgress(
   status: RolloutStatus | undefined,
 ): Promise<PodProgress> {
   const pods = await readSelectedPods(session.request, workload);
-  if (pods === undefined) return { ...withoutBoards, unready: [] };
+  if (pods === undefined) return { ...withoutBoards, unready: [], busy: [] };
   const client = new ApiClient(session.api);
   const waiting = pods.filter((pod) => isPodActive(pod) && !isPodReady(pod) && !isNoticePod(pod));
   const events = waiting.length === 0 ? [] : await readProbeEvents(client, workload);
@@ -52,8 +56,9 @@ export async function readPodProgress(
     const cause = explainUnreadyPod(pod, events);
     return cause === undefined ? [] : { ...cause, pod };
   });
+  const busy = pods.filter((pod) => explainBusyPod(pod) !== undefined);
   const set = daemonSetResource.schema.safeParse(workload).data;
-  if (set === undefined) return { ...withoutBoards, unready };
+  if (set === undefined) return { ...withoutBoards, unready, busy };
   const nodes = (await client.list(nodeResource).catch(ignoreStatus(httpStatus.forbidden)))?.items;
   const own = pods.filter((pod) => controllerOf(pod)?.uid === set.metadata.uid);
   const facts = { set, pods: own, isAway: (node: Node) => !isNodeReady(node) };
@@ -62,11 +67,11 @@ export async function readPodProgress(
     const version = templateHash(set);
     const done = own.filter((pod) => isPodActive(pod) && isPodReady(pod) && versionOfPod(pod) === version).length;
     const restIsDone = done > 0 && done + leftBehind.length >= set.status.desiredNumberScheduled;
-    return { steps: [], unready, leftBehind, restIsDone };
+    return { steps: [], unready, busy, leftBehind, restIsDone };
   }
   const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);
   const rest = steps.filter(({ step, leftBehind }) => leftBehind === undefined && !["owed", "pinned"].includes(step));
-  return { steps, unready, leftBehind, restIsDone: rest.length > 0 && rest.every(({ step }) => step === "done") };
+  return { steps, unready, busy, leftBehind, restIsDone: rest.length > 0 && rest.every(({ step }) => step === "done") };
 }
 
 async function readProbeEvents(

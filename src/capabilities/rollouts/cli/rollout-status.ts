@@ -1,5 +1,6 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
+import { formatBusyPods } from "./busy-pods.ts";
 import { ApiError } from "../../../api/api-error.ts";
 import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -147,7 +148,8 @@ function createProgressPrinter(
     const { steps } = pods;
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
-    for (const line of formatUnreadyPods(pods).filter((each) => !shownPods.has(each))) {
+    const podLines = [...formatUnreadyPods(pods), ...formatBusyPods(target, workload, pods)];
+    for (const line of podLines.filter((each) => !shownPods.has(each))) {
       shownPods.add(line);
       out(`${line}\n`);
     }

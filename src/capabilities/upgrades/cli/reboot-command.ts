@@ -6,8 +6,10 @@ import { parseOrRefuse } from "../../../api/parse-object.ts";
 import {
   addBoardChoiceOptions,
   type BoardChoice,
+  evenIfBusyOption,
   formatChosenBoards,
   hasBoardChoice,
+  type OverrideFlags,
   parseBoardSelector,
   selectBoards,
 } from "../../../cli/board-choice.ts";
@@ -19,7 +21,7 @@ import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { isRebootUnfinished, requestedRebootName } from "../contract/reboot-request.ts";
 import { createChangePrinter, FleetSession } from "./fleet-session.ts";
 
-interface RebootFlags extends AdministratorFiles, BoardChoice {
+interface RebootFlags extends AdministratorFiles, OverrideFlags {
   readonly selector?: string;
   readonly all?: boolean;
   readonly whenRequired?: boolean;
@@ -39,6 +41,7 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
       "from now on, reboot a board whenever it has /run/reboot-required; by default all boards",
     )
     .option("--policy <name>", "reboot only during the switch hours of this RolloutPolicy")
+    .addOption(evenIfBusyOption("reboot").conflicts(["whenRequired", "cancel"]))
     .option("--cancel", "cancel the remaining reboots; with --when-required, stop the automatic reboots")
     .option("--no-wait", "do not wait; the fleet continues by itself")
     .action(async (names: string[], flags: RebootFlags) => {
@@ -48,14 +51,18 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
       const session = await FleetSession.open(actions, flags, io);
       const before = await session.find(rebootResource, name);
       if (next === undefined) return cancelReboot(session, before);
+      const { items: nodes } = await session.client.list(nodeResource);
+      const chosen = selectBoards(nodes, choice);
+      const evenIfBusy = flags.evenIfBusy ? chosen.flatMap(({ status }) => status.nodeInfo.bootID || []) : undefined;
+      if (before !== undefined && isRebootUnfinished(before) && evenIfBusy !== undefined)
+        return overrideBusyBoards(session, before, evenIfBusy, flags.wait);
       if (before !== undefined && isRebootUnfinished(before))
         throw new UsageError(
           "earlier reboots have not ended: see `bramble get reboots`, or end them with `bramble reboot --cancel`",
         );
-      const { items: nodes } = await session.client.list(nodeResource);
-      const boards = selectBoards(nodes, choice).map(({ metadata }) => metadata.name);
+      const boards = chosen.map(({ metadata }) => metadata.name);
       await session.requirePolicy(flags.policy);
-      const begun = await session.replace(rebootResource, before, next);
+      const begun = await session.replace(rebootResource, before, { ...next, spec: { ...next.spec, evenIfBusy } });
       const hours = flags.policy === undefined ? "at any hour" : `within the hours of ${flags.policy}`;
       if (flags.whenRequired) return io.out(`Boards that require it now reboot by themselves, in turn, ${hours}.\n`);
       io.out(`Rebooting ${formatChosenBoards(boards)}\n`);
@@ -82,6 +89,22 @@ function buildReboot(name: string, choice: BoardChoice, { whenRequired, policy }
   return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
 }
 
+/** Lets boards of the reboots that are under way go without asking their containers. */
+async function overrideBusyBoards(session: FleetSession, reboot: Reboot, bootIds: readonly string[], waits: boolean) {
+  const { metadata, spec, status } = reboot;
+  const waiting =
+    status.boards?.filter(({ state, bootID = "" }) => state === "Waiting" && bootIds.includes(bootID)) ?? [];
+  if (waiting.length === 0)
+    throw new UsageError(
+      "earlier reboots have not ended, and none of these boards waits in them: see `bramble get reboots`",
+    );
+  const evenIfBusy = [...new Set([...(spec.evenIfBusy ?? []), ...waiting.map(({ bootID }) => bootID)])];
+  const patch = { metadata: { uid: metadata.uid }, spec: { evenIfBusy } };
+  const changed = await session.client.mergePatch(rebootResource, metadata, patch);
+  session.io.out(`Rebooting without asking the containers of ${formatChosenBoards(waiting.map(({ name }) => name))}\n`);
+  if (waits) await followReboot(session, changed);
+}
+
 async function cancelReboot({ client, io }: FleetSession, reboot: Reboot | undefined): Promise<void> {
   if (reboot === undefined) throw new UsageError("there are no such reboots: see `bramble get reboots`");
   await client.remove(rebootResource, reboot);
@@ -95,7 +118,7 @@ async function followReboot(session: FleetSession, reboot: Reboot): Promise<void
     reboot,
     ({ status: { phase, message = "", boards = [] } }) => {
       for (const { name, state, message: why } of boards)
-        if (state !== "Waiting") print(name, why ? `${state}: ${toOneLine(why)}` : state);
+        if (state !== "Waiting" || why) print(name, why ? `${state}: ${toOneLine(why)}` : state);
       if (phase === "Running" && !boards.some(({ state }) => state === "Rebooting"))
         print("waiting", toOneLine(message));
       return phase === "Complete" || phase === "Stopped";

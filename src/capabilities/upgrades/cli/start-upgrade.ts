@@ -2,7 +2,7 @@
 
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { type BoardChoice, hasBoardChoice, requireBoards, selectBoards } from "../../../cli/board-choice.ts";
+import { hasBoardChoice, type OverrideFlags, requireBoards, selectBoards } from "../../../cli/board-choice.ts";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import { byteText } from "../../../lib/byte-text.ts";
@@ -19,7 +19,7 @@ import type { FleetSession } from "./fleet-session.ts";
 import type { OpenedRelease } from "./upgrade-actions.ts";
 import { formatBoardTable, hasSettled } from "./upgrade-status.ts";
 
-export interface StartFlags extends AdministratorFiles, BoardChoice {
+export interface StartFlags extends AdministratorFiles, OverrideFlags {
   readonly to?: string;
   readonly dryRun?: boolean;
   readonly system?: boolean;
@@ -75,7 +75,8 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
     io.out(`${file.name} is on ${board}: ${byteText(sentBytes)} had to be sent\n`);
     sent.push(carried);
   }
-  const upgrade = buildUpgrade(upgradeName, { ...spec, files: sent, receivedBy: board });
+  const evenIfBusy = flags.evenIfBusy ? boards.map(({ name }) => name) : undefined;
+  const upgrade = buildUpgrade(upgradeName, { ...spec, files: sent, receivedBy: board, evenIfBusy });
   const started = await session.replace(upgradeResource, await requireNoActiveUpgrade(session), upgrade);
   io.out("The upgrade has begun, and goes on without this command: see `bramble upgrade status`.\n");
   return started;

@@ -2,7 +2,15 @@
 
 import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
-import { addBoardChoiceOptions, requireBoards } from "../../../cli/board-choice.ts";
+import {
+  addBoardChoiceOptions,
+  chooseBoards,
+  evenIfBusyOption,
+  hasBoardChoice,
+  type OverrideFlags,
+  requireBoards,
+  requireOverrideForBoards,
+} from "../../../cli/board-choice.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
@@ -18,7 +26,7 @@ import { type TrustFlags, trustKeys } from "./trust-keys.ts";
 import type { UpgradeActions } from "./upgrade-actions.ts";
 import { followUpgrade, formatStatusJson, formatStatusText, hasSettled, requireSuccess } from "./upgrade-status.ts";
 
-interface SteerFlags extends AdministratorFiles {
+interface SteerFlags extends AdministratorFiles, OverrideFlags {
   readonly wait?: boolean;
   readonly skip?: readonly string[];
 }
@@ -37,9 +45,12 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
     return { session, found };
   };
   const controlAction = (how: Steering, said: (upgrade: Upgrade) => string) => async (flags: SteerFlags) => {
+    requireOverrideForBoards(flags);
     const { session, found } = await requireCurrentUpgrade(flags);
     if (flags.skip !== undefined) requireBoards(flags.skip, (await session.client.list(nodeResource)).items);
-    const patch = upgradeControlPatch(found, how, flags.skip);
+    const choice = hasBoardChoice(flags) ? flags : { allBoards: true };
+    const forced = flags.evenIfBusy ? (await chooseBoards(session.client, choice)).map(({ name }) => name) : [];
+    const patch = upgradeControlPatch(found, how, flags.skip, forced);
     if (typeof patch === "string") throw new UsageError(`${patch}: see \`bramble upgrade status\``);
     const changed = await session.client.mergePatch(upgradeResource, found.metadata, patch);
     io.out(`${said(found)}\n`);
@@ -57,6 +68,7 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
     .option("--dry-run", "check and show the plan, and change nothing")
     .option("--system", "replace the system of board images, which reboots them, instead of the program")
     .option("--policy <name>", "the RolloutPolicy with stages and hours")
+    .addOption(evenIfBusyOption("upgrade"))
     .addOption(skipOption())
     .option(...noWait)
     .action(async (flags: StartFlags & SteerFlags) => {
@@ -81,7 +93,8 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
   command("pause", "pause the upgrade: no more boards start upgrading").action(
     controlAction("pause", () => "The upgrade is paused. Boards that have restarted finish their trial."),
   );
-  command("resume", "continue after a pause, or try again after a failure")
+  addBoardChoiceOptions(command("resume", "continue after a pause, or try again after a failure"))
+    .addOption(evenIfBusyOption("upgrade"))
     .addOption(skipOption())
     .option(...noWait)
     .action(controlAction("resume", () => "The upgrade goes on."));

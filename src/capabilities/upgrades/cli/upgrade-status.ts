@@ -44,7 +44,8 @@ export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Pr
     const { boards = [], phase, message = "", observedGeneration } = now.status;
     if (observedGeneration !== now.metadata.generation) return false;
     for (const { name, state, message: why } of boards)
-      if (state !== "Checking" && state !== "Waiting") print(name, why ? `${state}: ${toOneLine(why)}` : state);
+      if (state !== "Checking" && (state !== "Waiting" || why))
+        print(name, why ? `${state}: ${toOneLine(why)}` : state);
     const isBusy = boards.some(({ state }) => ["Checking", "Fetching", "Staging", "Switching"].includes(state));
     if (phase === "Running" && !isBusy && !/^(waiting for|it is the turn)/.test(message))
       print("waiting", toOneLine(message));

@@ -32,6 +32,8 @@ const answerSchema = z.object({
   message: z.string().optional(),
   running: z.string().optional(),
   file: z.string().optional(),
+  /** Names the container that says "not now". The board does not restart on this order. */
+  busy: z.string().optional(),
   /** Identifies the board's process while the order is watched, so that the leader notices even a quick restart. */
   run: z.string().optional(),
 });
@@ -44,7 +46,14 @@ const reportSchema = z.object({
   compatible: z.string().optional(),
   answers: z.array(answerSchema).optional(),
   /** The report on reboots. It names one boot ID, so the next reboot makes it invalid. */
-  reboot: z.object({ bootID: z.string(), isRequired: z.boolean(), obstacle: z.string().optional() }).optional(),
+  reboot: z
+    .object({
+      bootID: z.string(),
+      isRequired: z.boolean(),
+      obstacle: z.string().optional(),
+      busy: z.string().optional(),
+    })
+    .optional(),
 });
 export type UpgradeReport = z.infer<typeof reportSchema>;
 

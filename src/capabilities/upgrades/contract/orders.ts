@@ -26,6 +26,8 @@ export const upgradeOrderSchema = z.object({
   isBack: z.boolean(),
   /** Whether the board's stage still waits. The board then goes back if `version` keeps restarting after its trial. */
   isWatched: z.boolean().optional(),
+  /** Whether the board asks its containers before it restarts. */
+  asksPods: z.boolean().optional(),
   target: z.enum(upgradeTargets),
   version: z.string(),
   list: z.string(),
@@ -45,6 +47,8 @@ export const rebootOrderSchema = z.object({
   isWatched: z.boolean(),
   /** The board must reboot if this is still its boot ID. */
   bootID: z.string().optional(),
+  /** Identifies a reboot before which the board asks its containers. */
+  round: z.string().optional(),
 });
 export type RebootOrder = z.infer<typeof rebootOrderSchema>;
 

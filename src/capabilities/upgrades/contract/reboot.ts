@@ -20,12 +20,14 @@ const boardSchema = define(
     bootID: text,
     state: z.enum(["Waiting", "Rebooting", "Done", "Skipped", "Failed", "Missing"]),
     ordered: flag,
+    busy: flag,
     message: text,
   },
   {
     bootID: "The board's boot ID before the reboot.",
     state: "`Missing`: the board has not come back, and the others wait until it does.",
     ordered: "The board may reboot now.",
+    busy: 'A container says "not now", so the board has passed its turn on.',
   },
 );
 export type RebootBoard = z.infer<typeof boardSchema>;
@@ -39,12 +41,19 @@ const rebootSchema = define(
     spec: define(
       `${prefix}.RebootSpec`,
       "Which boards, and when.",
-      { nodeNames: textList, nodeSelector: labelSelectorSchema.optional(), whenRequired: flag, policy: text },
+      {
+        nodeNames: textList,
+        nodeSelector: labelSelectorSchema.optional(),
+        whenRequired: flag,
+        policy: text,
+        evenIfBusy: textList,
+      },
       {
         nodeNames: "These boards.",
         nodeSelector: "Boards with these labels; all if it is empty.",
         whenRequired: "Reboot a board whenever it has the file /run/reboot-required.",
         policy: "Boards reboot only during the switch hours of this RolloutPolicy.",
+        evenIfBusy: "The boot IDs of boards that reboot without asking their containers. Each counts for one reboot.",
       },
     ),
     status: define(

@@ -4,7 +4,7 @@ import type { Upgrade } from "./upgrade.ts";
 /** The fields of an Upgrade that are needed here; the dashboard reads no more. */
 interface Steered {
   readonly metadata: Pick<Upgrade["metadata"], "uid">;
-  readonly spec: Pick<Upgrade["spec"], "paused" | "attempt" | "skip" | "approved" | "back">;
+  readonly spec: Pick<Upgrade["spec"], "paused" | "attempt" | "skip" | "evenIfBusy" | "approved" | "back">;
   readonly status: {
     readonly phase?: string | undefined;
     readonly approval?: string | undefined;
@@ -14,9 +14,14 @@ interface Steered {
 
 export type Steering = "pause" | "resume" | "approve" | "back";
 
-/** Returns a merge patch for exactly this object, or the reason why none is needed. `skip` adds boards to skip. */
-export function upgradeControlPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
-  const change = computeSpecChange(upgrade, how, skip);
+/** Returns a merge patch for exactly this object, or the reason why none is needed. The lists add boards. */
+export function upgradeControlPatch(
+  upgrade: Steered,
+  how: Steering,
+  skip: readonly string[] = [],
+  evenIfBusy: readonly string[] = [],
+) {
+  const change = computeSpecChange(upgrade, how, skip, evenIfBusy);
   return typeof change === "string" ? change : { metadata: { uid: upgrade.metadata.uid }, spec: change };
 }
 
@@ -24,6 +29,7 @@ function computeSpecChange(
   { spec, status }: Steered,
   how: Steering,
   skip: readonly string[],
+  evenIfBusy: readonly string[],
 ): Partial<Upgrade["spec"]> | string {
   const { phase, approval, boards = [] } = status;
   const isOver = phase === "Complete" || phase === "Undone";
@@ -34,9 +40,12 @@ function computeSpecChange(
         : { paused: true };
     case "resume": {
       const hasFailed = phase === "Stopped" || phase === "Refused";
-      if (!hasFailed && !spec.paused && skip.length === 0) return "the upgrade is neither paused nor stopped";
+      if (!hasFailed && !spec.paused && skip.length + evenIfBusy.length === 0)
+        return "the upgrade is neither paused nor stopped";
       const skipped = skip.length === 0 ? {} : { skip: [...new Set([...(spec.skip ?? []), ...skip])] };
-      return { paused: false, attempt: spec.attempt + Number(hasFailed), ...skipped };
+      const forced =
+        evenIfBusy.length === 0 ? {} : { evenIfBusy: [...new Set([...(spec.evenIfBusy ?? []), ...evenIfBusy])] };
+      return { paused: false, attempt: spec.attempt + Number(hasFailed), ...skipped, ...forced };
     }
     case "approve":
       return approval === undefined

@@ -44,18 +44,30 @@ function buildUpgradeOrder(upgrade: Upgrade, board: string): SliceObject | undef
   const round = `${metadata.uid}/${status.attempt}${isBack ? "/back" : ""}`;
   const blobs = files.map(({ name, layer }) => ({ name, digest: layer.digest }));
   const isWatched = isBoardWatched(status, stage);
-  const given: UpgradeOrder = { id, round, step, isBack, isWatched, target, version, list, signature, blobs };
-  return buildSliceObject("Upgrade", metadata.name, given, isWatched ? `${id}/watched` : id);
+  // No container delays going back.
+  const asksPods = step !== "check" && !isBack && !spec.evenIfBusy?.includes(board);
+  const given: UpgradeOrder = { id, round, step, isBack, isWatched, asksPods, target, version, list, signature, blobs };
+  return buildSliceObject(
+    "Upgrade",
+    metadata.name,
+    given,
+    `${id}${isWatched ? "/watched" : ""}${asksPods ? "/asks" : ""}`,
+  );
 }
 
 function buildRebootOrder(reboots: readonly Reboot[], node: Node): [SliceObject] | undefined {
   const board = node.metadata.name;
   const isWatched = reboots.some((reboot) => reboot.spec.whenRequired && rebootSelectsBoard(reboot, node));
-  const own = reboots
-    .flatMap(({ status }) => status.boards ?? [])
-    .find(({ name, ordered }) => name === board && ordered);
-  const order: RebootOrder = { isWatched, ...(own && { bootID: own.bootID }) };
-  return isWatched || own ? [buildSliceObject("Reboot", board, order)] : undefined;
+  const pending = reboots.flatMap(({ metadata, status }) =>
+    (status.boards ?? [])
+      .filter(({ name, ordered, busy }) => name === board && (ordered || busy))
+      .map((own) => ({ ...own, round: `${metadata.uid}/${own.bootID}` })),
+  );
+  const own = pending.find(({ ordered }) => ordered);
+  const isForced = reboots.some(({ spec }) => spec.evenIfBusy?.includes(node.status.nodeInfo.bootID ?? ""));
+  const round = isForced ? undefined : (own ?? pending[0])?.round;
+  const order: RebootOrder = { isWatched, ...(own && { bootID: own.bootID }), ...(round && { round }) };
+  return isWatched || pending.length > 0 ? [buildSliceObject("Reboot", board, order)] : undefined;
 }
 
 function buildSliceObject(

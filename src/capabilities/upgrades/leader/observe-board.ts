@@ -12,9 +12,13 @@ export interface ObservedBoard extends UpgradeBoard {
   readonly node: Node;
   /** The board's answer to its current order. */
   readonly answer: UpgradeAnswer["state"] | undefined;
+  /** Whether a container says "not now", so that the board passes its turn on. */
+  readonly isBusy: boolean;
 }
 
 type Verdict = Pick<UpgradeBoard, "state" | "message">;
+
+const busyPrefix = "busy: ";
 
 /** Timeout for a board's restart with a new version: much longer than a failed trial and the rollback. */
 const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
@@ -62,7 +66,9 @@ export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node,
     ? "its trial has not ended in time: see journalctl -u bramble on it"
     : `it has not come back within ${limitMs / 60_000} minutes: check its power and its network`;
   const isMissing = board.state === "Switching" && isOverdue && !isNewRound(upgrade);
-  return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state };
+  // The board stays busy until it has answered its new order.
+  const isBusy = board.state === "Waiting" && board.message?.startsWith(busyPrefix) === true;
+  return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state, isBusy };
 }
 
 function nextBoardState(
@@ -94,7 +100,8 @@ function nextBoardState(
   return verdict ?? (state === "Away" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same);
 }
 
-function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
+function isRestarting({ state, busy }: UpgradeAnswer, before: UpgradeBoard): boolean {
+  if (busy !== undefined) return false;
   // After a restart, `unfit` can only come from the new version, so the board is about to roll back.
   if (state === "unfit") return isSwitching(before);
   return (
@@ -102,7 +109,8 @@ function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
   );
 }
 
-function boardStateFromAnswer({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdict {
+function boardStateFromAnswer({ state, message, busy }: UpgradeAnswer, { spec }: Upgrade): Verdict {
+  if (busy !== undefined) return { state: "Waiting", message: `${busyPrefix}${busy}` };
   const why = message === undefined ? {} : { message };
   switch (state) {
     case "unfit":

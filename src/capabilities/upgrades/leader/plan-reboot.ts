@@ -36,7 +36,11 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [nextRebootState(board, node, facts)];
   });
-  const closedFor = createRebootHoursCheck(reboot, fleet);
+  const outsideHours = createRebootHoursCheck(reboot, fleet);
+  const busyBoards = new Map(
+    observed.filter(({ busy }) => busy).map((board) => [board.name, describeBusyBoard(board)]),
+  );
+  const closedFor = (board: string) => outsideHours(board) ?? busyBoards.get(board);
   const { passed, current } = walkStages(lineUpStages(observed, fleet, closedFor));
   const boards = observed.map(
     (board): RebootBoard => (passed.some((stage) => stage.board === board) ? { ...board, state: "Done" } : board),
@@ -63,7 +67,7 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
   return buildPlan("Running", message, wait === undefined && turn.type === "handOver" && isUp ? turn.to : undefined);
 }
 
-/** Each board is a stage of its own. The board that has begun comes first, and then those within their hours. */
+/** Each board is a stage of its own. The board that has begun comes first, and then those that may reboot now. */
 function lineUpStages(
   boards: readonly RebootBoard[],
   fleet: FleetState,
@@ -128,8 +132,15 @@ function nextRebootState(before: RebootBoard, node: Node, { stateMs }: RebootFac
   const own = upgradeReportOf(node).reboot;
   const obstacle = whyOrdersUnsupported(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
   if (!hasRebooted && obstacle !== undefined) return withState("Failed", obstacle);
+  const busy = own?.bootID === bootID && !hasRebooted ? own?.busy : undefined;
+  if (busy !== undefined && (presence !== "away" || state !== "Waiting"))
+    return { ...withState("Waiting", `busy: ${busy}`), busy: true };
   if (state === "Waiting")
-    return hasRebooted ? withState("Done") : presence === "away" ? withState("Skipped", "it is away") : before;
+    return hasRebooted
+      ? withState("Done")
+      : presence === "away"
+        ? withState("Skipped", "it is away")
+        : withState("Waiting");
   if (hasRebooted && presence === "ready") return withState("Rebooting");
   if (state === "Rebooting" && stateMs(name) < rebootMsMax) return withState("Rebooting");
   const minutes = rebootMsMax / 60_000;
@@ -139,6 +150,10 @@ function nextRebootState(before: RebootBoard, node: Node, { stateMs }: RebootFac
     "Missing",
     `it is not Ready ${minutes} minutes after its reboot: repair it, or remove it from the fleet`,
   );
+}
+
+function describeBusyBoard({ name, message }: RebootBoard): string {
+  return `${message}: wait, or run bramble reboot --even-if-busy ${name}`;
 }
 
 function createRebootHoursCheck({ spec }: Reboot, fleet: FleetState): (board: string) => string | undefined {

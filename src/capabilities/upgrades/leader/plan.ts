@@ -6,6 +6,7 @@ import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import { isBoardWatched, type UpgradeBoard, type UpgradeStatus } from "../contract/upgrade-status.ts";
+import { replaceBusyTester } from "./busy-testers.ts";
 import { type FleetState, formatNames, missingPolicyText, nodeReadiness, unhealthyVoters } from "./fleet-state.ts";
 import { assignStages } from "./line-up.ts";
 import { hasFailed, isNewRound, isPending, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
@@ -45,10 +46,11 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     status.boards === undefined
       ? assignStages(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet)
       : status;
-  const boards = before.flatMap((board) => {
+  const observed = before.flatMap((board) => {
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
   });
+  const boards = replaceBusyTester(observed, stages, policy?.spec.stages ?? []);
   const begun = { ...upgrade, status: { ...status, stages } };
   const { steps, handOverTo, ...course } =
     planCheckPhase(begun, boards, fleet, facts) ?? planRolloutPhase(begun, boards, fleet, facts);
@@ -162,7 +164,7 @@ function assignStep(
   upgrade: Upgrade,
   isWatched: boolean,
 ): UpgradeBoard {
-  const { node: _node, answer: _answer, step: before, ...board } = observed;
+  const { node: _node, answer: _answer, isBusy: _isBusy, step: before, ...board } = observed;
   const isDone = board.state === "Done";
   if (board.state === "Skipped" || (isDone && !isWatched)) return board;
   const step = given ?? (upgrade.spec.back || isDone ? "check" : stepWhileWaiting(observed));

@@ -70,12 +70,19 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
     // If a board's start was cancelled, wait for its answer before ordering another start.
     if (!isSwitching(board) || step === "start") steps.set(name, isStaged && turn.type === "go" ? "start" : "stage");
   }
-  return { steps, handOverTo, message: describeTurn(taken, due, waits[0] ?? facts.open.wait) };
+  const wait = [waits[0] ?? facts.open.wait, describeBusyBoards(boards)].filter(Boolean).join("; ") || undefined;
+  return { steps, handOverTo, message: describeTurn(taken, due, wait) };
+}
+
+function describeBusyBoards(boards: readonly ObservedBoard[]): string | undefined {
+  const names = boards.filter(({ isBusy }) => isBusy).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  return `a container says "not now" on ${formatNames(names)}: wait, or run bramble upgrade resume --even-if-busy`;
 }
 
 /** Returns the boards that may upgrade now, in order. Boards that have already begun come first. */
 function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readonly ObservedBoard[] {
-  const pending = boards.filter((board) => isPending(board));
+  const pending = boards.filter((board) => isPending(board) && !board.isBusy);
   const plain = pending.filter(({ name, stage }) => !findVoter(fleet, name) && (spec.back || !open.closed.has(stage)));
   const havePassed = spec.back || open.stages.every(({ passed }) => passed);
   const voters = pending

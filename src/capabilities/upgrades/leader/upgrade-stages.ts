@@ -64,7 +64,7 @@ export function findOpenStages(facts: StageFacts, fleet: FleetState): OpenStages
 
 function toStageMember(board: ObservedBoard, { stateMs }: StageFacts, fleet: FleetState): StageMember {
   const { name, state, answer, node } = board;
-  if (state !== "Done") return { name, state: isPending(board) ? "pending" : "absent" };
+  if (state !== "Done") return { name, state: isPending(board) && !board.isBusy ? "pending" : "absent" };
   if (nodeReadiness(node) !== "ready") return { name, state: "lost" };
   const readyMs = Math.min(fleet.presenceMs(name), stateMs(name));
   // A board that has not answered its current order may have gone back.

@@ -11,6 +11,7 @@ import { type BoardPartContext, type RunningPart, startLoop } from "../../../pla
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import type { FindBlob } from "../../images/contract/blob-service.ts";
+import type { OpenRestartQuestion } from "../../rollouts/contract/busy/restart-question.ts";
 import { listDataPaths } from "../board/data-paths.ts";
 import { FollowedOrders } from "../board/followed-orders.ts";
 import type { BoardCondition } from "../board/trial.ts";
@@ -31,6 +32,7 @@ type Context = BoardPartContext<{
   readonly findBlob: FindBlob | undefined;
   readonly makeSpace: MakeSpace | undefined;
   readonly pods: BoardPods;
+  readonly openRestartQuestion: OpenRestartQuestion;
 }>;
 
 export async function startUpgradeWork(context: Context): Promise<RunningPart> {
@@ -61,6 +63,7 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
     findBlob: async (digest) => services.findBlob?.(digest),
     unpack: (path, size, signal) => unpackBlob(path, unpacked, size, signal),
     isRebootRequired: () => existsSync("/run/reboot-required"),
+    openRestartQuestion: services.openRestartQuestion,
     reboot,
   });
   const reconcile = (_damage: unknown, signal: AbortSignal) => orders.reconcile(signal);
