@@ -1,6 +1,6 @@
 /**
  * A version that crashes reaches only the first stage, and is undone with its last words in the history. A good one
- * passes a board that has never worked.
+ * passes a board that has never worked, and one that is busy.
  */
 
 import { expect } from "vitest";
@@ -13,7 +13,20 @@ import { eventually } from "../wait-until.ts";
 const script = "echo reading bus $BUS; test $BUS = 1 || exit 3; exec sleep 86400";
 
 export async function rolloutsStory(lab: Lab): Promise<void> {
-  await Promise.all([undoBadVersion(lab), passBrokenBoard(lab)]);
+  await Promise.all([undoBadVersion(lab), passBrokenBoard(lab), passBusyBoard(lab)]);
+}
+
+async function passBusyBoard(lab: Lab): Promise<void> {
+  const user = await addLabUser(lab, "rollouts-busy");
+  await user.create(sampleWorkload("DaemonSet", "till"));
+  const busy = (await user.readyPods(3)).find(({ spec }) => spec.nodeName === "b1")?.metadata.name;
+  await user.kubectl(`annotate pod ${busy} bramble.io/may-stop-command=false`);
+  await user.kubectl("rollout restart daemonset/till");
+  const status = await user.bramble(`rollout status daemonset/till -n ${user.namespace}`);
+  expect(status).toMatch(/b1.*says "not now".*left behind \(busy: b1\)/s);
+  await user.bramble(/bramble (rollout resume .*)/.exec(status)?.[1] ?? "");
+  await eventually(async () => expect(await user.kubectl("get pods")).not.toContain(busy));
+  await user.leave();
 }
 
 async function passBrokenBoard(lab: Lab): Promise<void> {
