@@ -151,6 +151,49 @@ it("a Deployment's deadline rests while its pod is busy", async () => {
   expect(findCondition(status.conditions, "SuccessorReady")?.message).toMatch(/^web-\S+ on b1 is busy: a sale$/);
 });
 
+describe("with stages", () => {
+  async function startStaged(): Promise<void> {
+    await start("DaemonSet");
+    await fleet.setPolicy({
+      deadlineSeconds: 5,
+      stages: [
+        { name: "first", count: 1, waitSeconds: 1 },
+        { name: "rest", waitSeconds: 1 },
+      ],
+    });
+    await fleet.patch({ metadata: { annotations: { "bramble.io/rollout-policy": "careful" } } });
+    await fleet.is("Complete");
+  }
+
+  it.each(["early", "late"])("the only canary passes its turn on if it is busy %s", async (when) => {
+    await startStaged();
+    (when === "early" ? busy : becomeBusy).add("b1");
+    await fleet.setImage("v2");
+    await settle(200);
+    expect(await listBoards("v1")).toEqual(["b1"]);
+    expect((await fleet.status())?.leftBehind).toMatchObject([{ board: "b1", reason: "Busy" }]);
+    busy.clear();
+    await settle();
+    expect(await listBoards("v2")).toHaveLength(4);
+  });
+
+  it("no deadline runs while all are busy, and a bad version is undone without a question", async () => {
+    await startStaged();
+    busy = new Set(fleet.small.boards.keys());
+    await fleet.setImage("unready");
+    await settle(150);
+    const { phase, needsAttention = false } = (await fleet.status()) ?? {};
+    expect([phase, needsAttention, await listBoards("unready")]).toEqual(["Progressing", false, []]);
+    const freed = new Set(busy);
+    busy.clear();
+    await settle(10);
+    expect(await listBoards("unready")).toHaveLength(1);
+    busy = freed;
+    await settle(150);
+    expect([(await fleet.status())?.phase, await listBoards("unready")]).toEqual(["Undone", []]);
+  });
+});
+
 describe("a board that becomes busy after its yes", () => {
   it("passes its turn on, and gets another only within the budget", async () => {
     await start("DaemonSet");
