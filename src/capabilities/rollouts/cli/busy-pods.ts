@@ -1,13 +1,16 @@
 /** Shows the pods whose containers say "not now", and overrides them with `--even-if-busy`. */
+
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
+import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import { type BoardChoice, chooseBoards, compareBoardNames, hasBoardChoice } from "../../../cli/board-choice.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { ApiClient } from "../../../client/api-client.ts";
-import { isNotFound } from "../../../client/refusal.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/busy/annotations.ts";
 import { explainBusyPod, stopRequest } from "../contract/busy/stop-request.ts";
@@ -18,6 +21,7 @@ import { listRevisions, type PodProgress, readRevisedWorkload } from "./rollout-
 
 /** The printed command names at most so many boards. */
 const namedBoardsMax = 5;
+const writesMax = 8;
 
 /** Returns a line for each busy pod that the boards' steps do not show, and the command that overrides them. */
 export function formatBusyPods(
@@ -41,39 +45,50 @@ export async function overrideBusyPods(
   words: readonly string[],
   choice: BoardChoice,
 ): Promise<void> {
-  const client = new ApiClient(session.api);
   const isNarrowed = hasBoardChoice(choice) && !choice.allBoards;
-  const chosen = isNarrowed ? (await chooseBoards(client, choice)).map(({ name }) => name) : undefined;
+  const chosen = isNarrowed ? await chooseBoards(new ApiClient(session.api), choice) : undefined;
   const target = parseTarget(session.kinds, words);
   const workload = await readRevisedWorkload(session, target);
-  const pods = (await listPodsToStop(session, target, workload)).filter(
-    ({ spec }) => chosen?.includes(spec.nodeName ?? "") ?? true,
-  );
+  const all = await readSelectedPods(session.request, workload);
+  if (all === undefined) throw new UsageError("--even-if-busy needs the right to list and patch the workload's pods");
+  const current = (await listRevisions(session, target)).at(-1);
+  const pods = all
+    .filter((pod) => stopRequest.read(pod).state !== "absent" || isAskedFor(current, pod, workload))
+    .filter(({ spec }) => chosen?.some(({ name }) => name === spec.nodeName) ?? true);
   if (pods.length === 0)
     throw new UsageError(
       `no update waits for a container${isNarrowed ? " on these boards" : ""}: see \`bramble rollout status\``,
     );
-  const annotations = { [evenIfBusyAnnotation]: `${workload.metadata.generation}` };
-  for (const { metadata } of pods)
-    await client
-      .mergePatch(podResource, metadata, { metadata: { uid: metadata.uid, annotations } })
-      .catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+  await markPods(session, workload, pods);
   const shown = formatObjectName(target.kind, target.name);
-  session.io.out(
-    `${shown}: this update no longer waits for busy containers on ${formatBoardNames(listBoards(pods))}\n`,
-  );
+  const boards = formatBoardNames(listBoards(pods));
+  session.io.out(`${shown}: this update no longer waits for busy containers on ${boards}\n`);
 }
 
-async function listPodsToStop(session: ObjectSession, target: Target, workload: PlainObject): Promise<readonly Pod[]> {
-  const pods = await readSelectedPods(session.request, workload);
-  if (pods === undefined) throw new UsageError("--even-if-busy needs the right to list and patch the workload's pods");
-  const current = (await listRevisions(session, target)).at(-1);
-  const pins = readBoardPins(workload);
-  const isOutdated = (pod: Pod) =>
-    current !== undefined && !isPodOfRevision(pod, current) && !pins.has(pod.spec.nodeName ?? "");
-  return pods.filter((pod) => hasStopQuestion(pod) && (stopRequest.read(pod).state !== "absent" || isOutdated(pod)));
+/** The leader takes only a return to an earlier revision for an undo, but `rollout undo` may also choose a later one. */
+export async function overrideForUndo(
+  session: ObjectSession,
+  workload: PlainObject,
+  restored: WorkloadRevision,
+): Promise<void> {
+  const all = (await readSelectedPods(session.request, workload)) ?? [];
+  const pods = all.filter((pod) => isAskedFor(restored, pod, workload));
+  await markPods(session, workload, pods).catch(ignoreStatus(httpStatus.forbidden));
+}
+
+/** Whether the pod would be asked to stop for this revision. */
+function isAskedFor(revision: WorkloadRevision | undefined, pod: Pod, workload: PlainObject): boolean {
+  const isPinned = readBoardPins(workload).has(pod.spec.nodeName ?? "");
+  return hasStopQuestion(pod) && !isPinned && revision !== undefined && !isPodOfRevision(pod, revision);
+}
+
+async function markPods({ api }: ObjectSession, workload: PlainObject, pods: readonly Pod[]): Promise<void> {
+  const client = new ApiClient(api);
+  const annotations = { [evenIfBusyAnnotation]: `${workload.metadata.generation}` };
+  await inParallel(pods, writesMax, async ({ metadata }) => {
+    const patch = { metadata: { uid: metadata.uid, annotations } };
+    await client.mergePatch(podResource, metadata, patch).catch(ignoreStatus(httpStatus.notFound));
+  });
 }
 
 function listBoards(pods: readonly Pod[]): readonly string[] {

@@ -7,6 +7,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
+import { overrideForUndo } from "./busy-pods.ts";
 import { listRevisions, requireRevision } from "./rollout-objects.ts";
 
 /** Throws `UsageError` for built-in kinds that have no rollouts. Custom kinds may have them. */
@@ -62,11 +63,12 @@ export async function undoRollout(session: ObjectSession, words: readonly string
   const chosen = requireRevision(revisions, toRevision === 0 ? previous?.revision : toRevision);
   if (chosen.failure !== undefined)
     session.io.err(`Warning: this revision has failed before: ${toOneLine(chosen.failure)}\n`);
-  await session.request({
+  const restored = await session.request({
     method: "PATCH",
     path: session.pathOf(target),
     contentType: "application/strategic-merge-patch+json",
     body: chosen.data,
   });
+  await overrideForUndo(session, parsePlainObject(restored), chosen);
   session.io.out(`${formatObjectName(target.kind, target.name)} rolled back\n`);
 }

@@ -1,11 +1,14 @@
 /** The real controllers, with the test in the place of the boards' answers. */
+
 import { afterEach, describe, expect, it } from "vitest";
+import { administrator } from "../../../../../test/support/apiserver/test-api.ts";
 import {
   imageOf,
   type kinds,
   RolloutFleet,
   web,
 } from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "../../../../../test/support/cli/bramble-command.ts";
 import { ownFeatures } from "../../../../api/declared-features.ts";
 import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
@@ -126,6 +129,43 @@ describe.each([
       await fleet.small.client.mergePatch(podResource, held?.metadata ?? web, patch);
       await settle();
       expect(await listBoards("v1")).toEqual(left);
+    }
+  });
+});
+
+describe.each(["DaemonSet", "Deployment"] as const)("the commands for a %s", (kind) => {
+  const object = `${kind.toLowerCase()}/web`;
+  function bramble(line: string) {
+    const connect = async () => connectionTo(fleet.small.test.api.asTransport(administrator));
+    return brambleCommand(line, { actions: { connect } });
+  }
+
+  it("print an override, which counts for the named boards and for one update", async () => {
+    await start(kind);
+    expect((await bramble(`rollout resume ${object} --even-if-busy`)).err).toContain("no update waits");
+    expect((await bramble(`rollout resume ${object} --board b1`)).err).toContain("only together with --even-if-busy");
+    busy = new Set(["b1", "b2"]);
+    await update("v2");
+    const { out } = await bramble(`rollout status ${object} --watch=false`);
+    expect(out).toMatch(/b1 .*a sale/);
+    expect(out).toContain(`bramble rollout resume -n default ${object} --even-if-busy --board b1,b2\n`);
+    await bramble(`rollout resume -n default ${object} --even-if-busy --board b2`);
+    await settle();
+    expect(await listBoards("v1")).toEqual(["b1"]);
+    busy = new Set(fleet.small.boards.keys());
+    const before = await listBoards("v2");
+    await update("v3");
+    expect(await listBoards("v2")).toEqual(before);
+  });
+
+  it("undo without a question, also to a later revision", async () => {
+    await start(kind);
+    await update("v2");
+    busy = new Set(fleet.small.boards.keys());
+    for (const left of ["v2", "v1"]) {
+      await bramble(`rollout undo ${object}`);
+      await settle();
+      expect(await listBoards(left)).toEqual([]);
     }
   });
 });
