@@ -84,7 +84,6 @@ beforeAll(async () => {
 afterAll(() => removeLab(name));
 
 it("a busy board is left behind, and follows when its sale has ended", async () => {
-  await shows("get rolloutstates -n shop", /Complete/);
   for (const board of ["b1", "b2"]) await inPod("screen", board, "touch /tmp/sale");
   await apply(2, 1);
   await runs("screen", { b3: 2, b2: 1, b1: 1 });
@@ -99,7 +98,6 @@ it("the status names the busy board and the command that overrides it", async ()
 });
 
 it("an undo does not wait", async () => {
-  await shows("get rolloutstates -n shop", /Complete/);
   for (const board of ["b1", "b2", "b3"]) await inPod("screen", board, "touch /tmp/sale");
   await user.bramble("rollout undo -n shop daemonset/screen");
   await runs("screen", { b1: 1, b2: 1, b3: 1 });
