@@ -3,7 +3,7 @@ import type { LeftBehind } from "../contract/left-behind.ts";
 import { findEnding } from "./remaining-boards.ts";
 
 const ending = (reason: LeftBehind["reason"], restIsDone = true) =>
-  findEnding({ steps: [], unready: [], leftBehind: [{ board: "b1", reason }], restIsDone }, false);
+  findEnding({ steps: [], unready: [], busy: [], leftBehind: [{ board: "b1", reason }], restIsDone }, false);
 
 it("is a failure only if the version has taken down a board that worked", () => {
   expect(ending("FailedHere")?.isFailure).toBe(true);
