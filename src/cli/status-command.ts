@@ -156,7 +156,9 @@ const problemsMax = 20;
 function overviewText(overview: Overview, extensions: readonly CliExtension[], nowMs: number): string {
   const { applications, attention } = overview;
   const added = extensions.map(({ statusSection }) => statusSection?.(overview));
-  const sections = [versionsText(overview), ...added, writesTable(overview)].filter((section) => section !== undefined);
+  const sections = [versionsText(overview, nowMs), ...added, writesTable(overview)].filter(
+    (section) => section !== undefined,
+  );
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[toOneLine(verdictText(verdict, nowMs)), toOneLine(address)],
@@ -173,11 +175,11 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[], n
   ].join("");
 }
 
-/** Lists the workloads whose boards do not all run the current version. */
-function versionsText({ applications }: Overview): string | undefined {
+/** Lists the workloads whose boards do not all run the current version, or are pinned. */
+function versionsText({ applications }: Overview, nowMs: number): string | undefined {
   const lines = applications
-    .filter(({ versions }) => versions?.some(({ current }) => !current))
-    .map((each) => `${each.namespace}/${each.name} runs ${toOneLine(describeVersions([each]), 500)}\n`);
+    .filter(({ versions }) => versions?.some(({ current, pinned }) => !current || pinned))
+    .map((each) => `${each.namespace}/${each.name} runs ${toOneLine(describeVersions([each], nowMs), 500)}\n`);
   return lines.length === 0 ? undefined : lines.join("");
 }
 

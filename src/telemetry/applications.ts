@@ -20,6 +20,7 @@ import { controllerOf } from "../api/meta/owner.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 import { findGroup } from "../api/rules/applications/application-ref.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+import { readBoardPins } from "../api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "../api/rules/daemon-set/template-hash.ts";
 import { revisionKey, templateHashLabel } from "../api/rules/deployment/names.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
@@ -205,7 +206,13 @@ export class Applications {
   #countVersions(application: Application, view: FleetView): RunningVersion[] {
     const { pods, rollout } = application;
     const currentHash = this.#findCurrentHash(application);
-    return countVersions({ pods, images: rollout.images, currentHash, isOffline: isOfflineIn(view) });
+    return countVersions({
+      pods,
+      images: rollout.images,
+      currentHash,
+      pins: readBoardPins(application),
+      isOffline: isOfflineIn(view),
+    });
   }
 
   /** The hash that labels the pods of a workload's present template. */

@@ -11,7 +11,7 @@ import { isPodReady } from "../../src/api/kinds/pod-state.ts";
 import { referencesOf } from "../../src/api/pod-references.ts";
 import { findNeededValues } from "../../src/api/requests/find-needed-values.ts";
 import { versionOfPod } from "../../src/api/rules/daemon-set/template-hash.ts";
-import { pinnedBoardsAnnotation } from "../../src/api/rules/manifests/kept-versions.ts";
+import { pinnedBoards } from "../../src/api/rules/daemon-set/board-pins.ts";
 import { administrator } from "../support/apiserver/test-api.ts";
 import { SmallFleet } from "../support/boards/small-fleet.ts";
 import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
@@ -116,7 +116,7 @@ describe("bramble apply --prune", () => {
     fleet.boards.get("b1")?.cable.unplug();
     await fleet.pass(20_000);
     const pins = JSON.stringify([{ boards: ["b1"], version: first && versionOfPod(first) }]);
-    const patch = { metadata: { annotations: { [pinnedBoardsAnnotation]: pins } } };
+    const patch = { metadata: { annotations: { [pinnedBoards.key]: pins } } };
     await fleet.client.mergePatch(daemonSetResource, { namespace: "default", name: "till" }, patch);
     expect(await apply(version("three"))).toContain("configmap/one stays for revision 1 of daemonset/till");
   });

@@ -89,7 +89,7 @@ function formatRows({ io, namespace }: ObjectSession, rows: readonly Row[], { ou
       lasting.length === 0 ? "-" : `${sum("ready")}/${sum("desired")}`,
       verdictText(row.verdict, io.nowMs()),
       (isWide ? row.addresses : row.addresses.slice(0, 1)).join(","),
-      ...(hasVersions ? [describeVersions(row.workloads)] : []),
+      ...(hasVersions ? [describeVersions(row.workloads, io.nowMs())] : []),
     ];
   });
   const heads = ["NAMESPACE", "NAME", "TYPE", "READY", "VERDICT", "ADDRESS", ...(hasVersions ? ["VERSION"] : [])];

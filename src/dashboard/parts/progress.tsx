@@ -22,6 +22,7 @@ const stepTones: Readonly<Record<NonNullable<BoardStep["step"]>, Tone>> = {
   fetching: "busy",
   waiting: "quiet",
   owed: "warning",
+  pinned: "quiet",
   "gone back": "bad",
 };
 

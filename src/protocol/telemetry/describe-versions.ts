@@ -1,4 +1,5 @@
 /** The versions that run, in the words that pages and commands share. Pure. */
+import { formatAge } from "../../api/printing.ts";
 import type { RunningVersion } from "./workload-telemetry.ts";
 
 export interface VersionedWorkload {
@@ -7,30 +8,38 @@ export interface VersionedWorkload {
   readonly versions?: readonly RunningVersion[] | undefined;
 }
 
-/** Returns a text such as `kiosk:2 on 40 (3 last known), kiosk:3 on 8`; only the name if there is nothing to count. */
-export function describeVersions(workloads: readonly VersionedWorkload[]): string {
+/**
+ * Returns a text such as `kiosk:2 on 40 (3 last known), kiosk:3 on 8`; only the name if there is nothing to count. Pins
+ * have their age, or without `nowMs` their date.
+ */
+export function describeVersions(workloads: readonly VersionedWorkload[], nowMs?: number): string {
   // The short texts of uniform workloads come last, where a narrow column cuts them off.
   const sorted = workloads.toSorted((one, other) => Number(isUniform(one)) - Number(isUniform(other)));
-  return [...new Set(sorted.map(describeWorkload))].filter((text) => text !== "").join("; ");
+  return [...new Set(sorted.map((each) => describeWorkload(each, nowMs)))].filter((text) => text !== "").join("; ");
 }
 
-function describeWorkload(workload: VersionedWorkload): string {
+function describeWorkload(workload: VersionedWorkload, nowMs: number | undefined): string {
   const { images = [], versions } = workload;
   const wished = images.map(shortenImage).join(" + ");
   if (versions === undefined) return wished;
   if (versions.length === 0) return wished && `${wished} on no board`;
   if (isUniform(workload)) return versions[0]?.name ?? "";
-  return versions.map((version) => `${version.name} on ${describeCount(version)}`).join(", ");
+  return versions.map((version) => `${version.name} on ${describeCount(version, nowMs)}`).join(", ");
 }
 
-function describeCount({ boards, offline }: RunningVersion): string {
-  if (offline === 0) return String(boards);
-  return `${boards} (${offline < boards ? `${offline} ` : ""}last known)`;
+function describeCount(
+  { boards, offline, pinned = 0, pinnedSince }: RunningVersion,
+  nowMs: number | undefined,
+): string {
+  const note = (count: number, words: string) => (count === 0 ? [] : [count < boards ? `${count} ${words}` : words]);
+  const age = nowMs === undefined ? `since ${pinnedSince?.slice(0, 10)}` : `for ${formatAge(pinnedSince, nowMs)}`;
+  const notes = [...note(pinned, `pinned ${age}`), ...note(offline, "last known")];
+  return notes.length === 0 ? String(boards) : `${boards} (${notes.join(", ")})`;
 }
 
-/** Whether all pods that run have the current version, on boards that are online. */
+/** Whether all pods that run have the current version, on boards that are online and not pinned. */
 export function isUniform({ versions = [] }: VersionedWorkload): boolean {
-  return versions.length < 2 && versions.every(({ current, offline }) => current && offline === 0);
+  return versions.length < 2 && versions.every(({ current, offline, pinned }) => current && offline === 0 && !pinned);
 }
 
 /** Leaves out an image's registry and path, and its digest if it has a tag: `kiosk:3`. */

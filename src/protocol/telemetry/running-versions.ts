@@ -1,6 +1,7 @@
 /** Counts the versions of a workload that its boards run, for topics, commands and pages. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished } from "../../api/kinds/pod-state.ts";
+import type { BoardPins } from "../../api/rules/daemon-set/board-pins.ts";
 import { templateHashLabel } from "../../api/rules/deployment/names.ts";
 import { shortDigest } from "../../api/rules/images/image-name.ts";
 import { shortenImage } from "./describe-versions.ts";
@@ -13,6 +14,7 @@ export interface VersionFacts {
   readonly images: readonly string[];
   /** The hash of that template; undefined until its controller has seen the workload. */
   readonly currentHash: string | undefined;
+  readonly pins?: BoardPins;
   isOffline(board: string): boolean;
 }
 
@@ -45,7 +47,7 @@ export function isOfVersion(own: PodVersion, { hash, images, builds }: PodVersio
 }
 
 /** Lists the versions that run: the earlier ones first, by their number of boards, and then the current one. */
-export function countVersions({ pods, images, currentHash, isOffline }: VersionFacts): RunningVersion[] {
+export function countVersions({ pods, images, currentHash, pins, isOffline }: VersionFacts): RunningVersion[] {
   const countBuilds = ({ builds }: PodVersion) => builds.filter((build) => build !== "").length;
   const running = pods.flatMap((pod) => {
     const version = findPodVersion(pod);
@@ -64,6 +66,7 @@ export function countVersions({ pods, images, currentHash, isOffline }: VersionF
     current: currentHash === undefined || version.hash === currentHash,
     boards: boards.size,
     offline: Array.from(boards).filter((board) => isOffline(board)).length,
+    ...countPins(version, boards, pins),
   }));
   return counted
     .map((version) => ({ name: nameVersion(version, counted, images), ...version }))
@@ -71,6 +74,14 @@ export function countVersions({ pods, images, currentHash, isOffline }: VersionF
       (one, other) =>
         Number(one.current) - Number(other.current) || other.boards - one.boards || (one.name < other.name ? -1 : 1),
     );
+}
+
+function countPins({ hash }: PodVersion, boards: ReadonlySet<string>, pins: BoardPins = new Map()) {
+  const times = Array.from(pins).flatMap(([board, pin]) =>
+    boards.has(board) && pin.version === hash ? pin.since : [],
+  );
+  const [pinnedSince] = times.sort();
+  return pinnedSince === undefined ? {} : { pinned: times.length, pinnedSince };
 }
 
 type UnnamedVersion = Omit<RunningVersion, "name">;

@@ -23,6 +23,8 @@ export const runningVersionSchema = z.object({
   current: z.boolean().meta({ description: "Whether it is the version that the workload asks for." }),
   boards: z.int().nonnegative().meta({ description: "The number of boards that run it." }),
   offline: z.int().nonnegative().meta({ description: "How many of them are offline, and ran it when last seen." }),
+  pinned: z.int().positive().optional().meta({ description: "How many of them are pinned to it." }),
+  pinnedSince: z.iso.datetime().optional().meta({ description: "When the first of these was pinned." }),
 });
 export type RunningVersion = z.infer<typeof runningVersionSchema>;
 
@@ -58,7 +60,7 @@ export const podTelemetrySchema = z.object({
 export type PodTelemetry = z.infer<typeof podTelemetrySchema>;
 
 /** The steps of a rollout on one board. `owed`: the board is offline, and gets the current version when it returns. */
-const boardStepNames = ["gone back", "switching", "fetching", "waiting", "owed", "done"] as const;
+const boardStepNames = ["gone back", "switching", "fetching", "waiting", "owed", "pinned", "done"] as const;
 export type BoardStep = (typeof boardStepNames)[number];
 
 /** The progress of a rollout on one board. */
@@ -73,6 +75,7 @@ const boardProgressSchema = z.object({
     .string()
     .optional()
     .meta({ description: "Why the rollout has gone past the board, such as `DidNotWork` or `LacksValue`." }),
+  pinnedSince: z.iso.datetime().optional().meta({ description: "When the board was pinned, if it is." }),
 });
 export type BoardProgress = z.infer<typeof boardProgressSchema>;
 

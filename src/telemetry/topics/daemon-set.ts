@@ -4,6 +4,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { findPinOfPod, readBoardPins } from "../../api/rules/daemon-set/board-pins.ts";
 import { rolloutWaitMessage } from "../../api/rules/daemon-set/boards-reached.ts";
 import { decidePlacement } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
@@ -62,10 +63,12 @@ function boardProgress({ set, nodes, pods, isAway }: DaemonSetView, targets: Tar
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
   const away = new Set(nodes.filter(isAway).map(({ metadata }) => metadata.name));
   const isAwaited = rolloutWaitMessage(set.status.conditions) !== undefined;
-  return targets.map((step) => ({
-    ...step,
-    state: rolloutState(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),
-  }));
+  const pins = readBoardPins(set);
+  return targets.map((step) => {
+    const own = byBoard.get(step.node) ?? [];
+    const [pin] = own.flatMap((pod) => findPinOfPod(pins, pod) ?? []);
+    return { ...step, state: rolloutState(own, pin?.version ?? hash, away.has(step.node), isAwaited) };
+  });
 }
 
 /** Returns a board's rollout state. A board that went offline mid-update is `failed` while the rollout waits for it. */

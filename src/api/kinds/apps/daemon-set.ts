@@ -5,6 +5,7 @@ import { define, definitionPrefix } from "../../meta/schema.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, labelsText, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import { pinnedBoards } from "../../rules/daemon-set/board-pins.ts";
 import { rolloutWaitMessage } from "../../rules/daemon-set/boards-reached.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { validateUnchanged } from "../../validation/object-meta.ts";
@@ -81,7 +82,8 @@ export const daemonSetResource: Resource<DaemonSet> = defineResource<DaemonSet>(
   namespaced: true,
   schema: daemonSetSchema,
   columns: daemonSetColumns,
-  desired: ({ spec }) => spec,
+  // A pin changes which pods the boards should run, so those who wait for `observedGeneration` must wait for it too.
+  desired: ({ metadata, spec }) => [spec, metadata.annotations?.[pinnedBoards.key]],
   initialStatus: () => ({
     currentNumberScheduled: 0,
     numberMisscheduled: 0,

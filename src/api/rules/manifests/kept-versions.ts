@@ -1,12 +1,8 @@
 /** Reads which versions of a workload may have to run again without a person's undo. */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../meta/json-annotation.ts";
+import { readBoardPins } from "../daemon-set/board-pins.ts";
 import type { PlainObject } from "./manifest-object.ts";
 
-/** On a DaemonSet: the boards that stay on a revision, as `bramble rollout pin` writes them. */
-export const pinnedBoardsAnnotation = "bramble.io/pinned-boards";
-
-const pinnedVersions = defineJsonAnnotation(pinnedBoardsAnnotation, z.array(z.object({ version: z.string() })));
 const rolloutStateSchema = z.object({
   status: z.object({
     good: z.string().optional(),
@@ -23,6 +19,6 @@ export function listKeptVersions(
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === workload.metadata.uid))
     .map((state) => rolloutStateSchema.parse(state).status)
     .flatMap(({ good, failures }) => [good, ...failures.map(({ returnsTo }) => returnsTo)]);
-  const pinned = (pinnedVersions.read(workload).value ?? []).map(({ version }) => version);
+  const pinned = Array.from(readBoardPins(workload).values(), ({ version }) => version);
   return new Set([...versions, ...pinned].filter((version) => version !== undefined));
 }

@@ -3,6 +3,7 @@
 import { type Command, Option } from "commander";
 import {
   addBoardChoiceOptions,
+  type BoardChoice,
   evenIfBusyOption,
   type OverrideFlags,
   requireOverrideForBoards,
@@ -10,11 +11,13 @@ import {
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { type ApplicationCommands, parseApplications, yesOption } from "../../../cli/objects/application-words.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { optionalDuration, parseWholeNumber } from "../../../cli/objects/object-values.ts";
 import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
-import { type HistoryFlags, showRolloutHistory } from "./rollout-history.ts";
+import { pinBoards, readNamedWorkload, unpinBoards } from "./pin-commands.ts";
+import { type HistoryFlags, showHistoryOfWorkloads, showRolloutHistory } from "./rollout-history.ts";
 import { showRolloutStatus, showStatusOfWorkloads } from "./rollout-status.ts";
 import { approveStage, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
@@ -65,16 +68,19 @@ function addRolloutCommands(program: Command, open: Open, applications: Applicat
       await (named === undefined ? restartRollout(session, words) : applications.restart(named));
     });
   namespacedCommand(rollout.command("history").description("show each revision's time, author, changes and fate"))
-    .argument("<object...>")
+    .argument("<object...>", "as in daemonset/web or app/notes")
     .addOption(
       new Option("--revision <n>", "show one revision in full, with its template; 0 for a table of all")
         .default(0)
         .argParser(parseWholeNumber),
     )
     .addOption(new Option("-o, --output <form>", "print for a program to read").choices(["json", "yaml"]))
-    .action(async (words: string[], flags: Flags & HistoryFlags) =>
-      showRolloutHistory(await open(flags), words, flags),
-    );
+    .action(async (words: string[], flags: Flags & HistoryFlags) => {
+      const session = await open(flags);
+      const named = parseApplications(session, words, flags);
+      if (named === undefined) return showRolloutHistory(session, words, flags);
+      return showHistoryOfWorkloads(session, await applications.listWorkloads(named), flags);
+    });
   namespacedCommand(rollout.command("undo").description("return to an earlier revision"))
     .argument("<object...>", "as in deployment/web; app/NAME takes back an application's last change")
     .addOption(
@@ -108,5 +114,34 @@ function addRolloutCommands(program: Command, open: Open, applications: Applicat
       const session = await open(flags);
       await setPaused(session, words, false);
       if (flags.evenIfBusy) await overrideBusyPods(session, words, flags);
+    });
+  addPinCommands(rollout, open, applications);
+}
+
+function addPinCommands(rollout: Command, open: Open, applications: ApplicationCommands): void {
+  const readWorkloads = async (session: ObjectSession, words: readonly string[], flags: Flags) => {
+    const named = parseApplications(session, words, flags);
+    return named === undefined ? [await readNamedWorkload(session, words)] : applications.listWorkloads(named);
+  };
+  addBoardChoiceOptions(
+    namespacedCommand(rollout.command("pin").description("keep boards on a revision, while the others are updated")),
+  )
+    .argument("<object...>", "as in daemonset/web or app/notes")
+    .option(
+      "--revision <n>",
+      "the revision for these boards; by default, each keeps the one that it runs",
+      parseWholeNumber,
+    )
+    .action(async (words: string[], flags: Flags & BoardChoice & { readonly revision?: number }) => {
+      const session = await open(flags);
+      await pinBoards(session, await readWorkloads(session, words, flags), flags);
+    });
+  addBoardChoiceOptions(
+    namespacedCommand(rollout.command("unpin").description("let pinned boards have the current revision again")),
+  )
+    .argument("<object...>", "as in daemonset/web or app/notes")
+    .action(async (words: string[], flags: Flags & BoardChoice) => {
+      const session = await open(flags);
+      await unpinBoards(session, await readWorkloads(session, words, flags), flags);
     });
 }

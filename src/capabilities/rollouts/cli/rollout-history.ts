@@ -1,12 +1,18 @@
 /** `bramble rollout history`: shows each revision's time, author, changes and fate. */
+
+import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget } from "../../../cli/objects/targets.ts";
 import { textTable } from "../../../cli/output.ts";
+import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
 import type { HistoryEntry } from "../contract/history/revision-history.ts";
+import { versionOfRevision } from "../contract/pins/choose-revisions.ts";
+import { listPinLines } from "../contract/pins/describe-pins.ts";
 import { readRevisedWorkload, requireRevision } from "./rollout-objects.ts";
 import { indentLog } from "./rollout-report.ts";
 
@@ -25,7 +31,8 @@ export async function showRolloutHistory(
   flags: HistoryFlags,
 ): Promise<void> {
   const target = parseTarget(session.kinds, words);
-  const { revisions, entries } = await readHistory(session.request, await readRevisedWorkload(session, target));
+  const workload = await readRevisedWorkload(session, target);
+  const { revisions, entries } = await readHistory(session.request, workload);
   const chosen = flags.revision === 0 ? undefined : requireRevision(revisions, flags.revision);
   const one = entries.find(({ revision }) => revision === chosen?.revision);
   const name = formatObjectName(target.kind, target.name);
@@ -33,7 +40,29 @@ export async function showRolloutHistory(
   if (flags.output !== undefined) {
     const json = JSON.stringify(one ? { ...one, template: chosen?.template } : { revisions: entries }, undefined, 4);
     out(flags.output === "json" ? `${json}\n` : yamlText(JSON.parse(json)));
-  } else out(one && chosen ? `${name}\n${formatRevision(one, chosen)}` : `${name}\n${formatHistory(entries)}`);
+    return;
+  }
+  out(one && chosen ? `${name}\n${formatRevision(one, chosen)}` : `${name}\n${formatHistory(entries)}`);
+  const pins = Array.from(readBoardPins(workload)).filter(
+    ([, { version }]) => !chosen || version === versionOfRevision(chosen),
+  );
+  const lines = listPinLines(new Map(pins), revisions, session.io.nowMs());
+  if (lines.length > 0) out(`\n${lines.join("\n")}\n`);
+}
+
+/** Shows the histories of an application's workloads, each of which counts its own revisions. */
+export async function showHistoryOfWorkloads(
+  session: ObjectSession,
+  workloads: readonly PlainObject[],
+  flags: HistoryFlags,
+): Promise<void> {
+  const words = workloads.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`);
+  if (words.length > 1 && (flags.revision !== 0 || flags.output !== undefined))
+    throw new UsageError(`--revision and --output are for one workload: name one of ${words.join(", ")}`);
+  for (const [index, { metadata }] of workloads.entries()) {
+    if (index > 0) session.io.out("\n");
+    await showRolloutHistory(session.inNamespace(metadata.namespace ?? ""), words.slice(index, index + 1), flags);
+  }
 }
 
 function formatHistory(entries: readonly LoggedEntry[]): string {

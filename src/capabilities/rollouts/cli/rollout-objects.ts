@@ -10,6 +10,7 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
 import { readRevisions } from "../../../api/requests/read-revisions.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
+import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { revisionResource, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -21,6 +22,7 @@ import { boardSteps, markLeftBehind, type NodeStep } from "../contract/board-ste
 import { readSelectedPods } from "../contract/history/read-history.ts";
 import { type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
+import { describePin } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { explainUnreadyPod, type UnreadyCause } from "../contract/unready-pod.ts";
 
@@ -72,6 +74,31 @@ export async function readPodProgress(
   const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);
   const rest = steps.filter(({ step, leftBehind }) => leftBehind === undefined && !["owed", "pinned"].includes(step));
   return { steps, unready, busy, leftBehind, restIsDone: rest.length > 0 && rest.every(({ step }) => step === "done") };
+}
+
+/** Adds the revision and the age of each pin. A pin without a step, as of a board that was removed, gets one. */
+export async function withPinAges(
+  session: ObjectSession,
+  workload: PlainObject,
+  steps: readonly NodeStep[],
+  nowMs: number,
+): Promise<readonly NodeStep[]> {
+  const pins = readBoardPins(workload);
+  if (pins.size === 0) return steps;
+  const revisions = await readRevisions(session.request, "daemonsets", workload.metadata).catch(
+    ignoreStatus(httpStatus.forbidden),
+  );
+  const shown = new Set(steps.map(({ node }) => node));
+  // Without the right to list Nodes there are no steps, and nothing is known about any board.
+  const absence = steps.length > 0 ? { why: "the workload does not run there" } : {};
+  const others = Array.from(pins.keys()).flatMap((node): NodeStep | [] =>
+    shown.has(node) ? [] : { node, step: "pinned", ...absence },
+  );
+  return [...steps, ...others].map((step) => {
+    const pin = pins.get(step.node);
+    if (pin === undefined) return step;
+    return { ...step, why: `${describePin(pin, revisions, nowMs)}${step.why === undefined ? "" : `; ${step.why}`}` };
+  });
 }
 
 async function readProbeEvents(

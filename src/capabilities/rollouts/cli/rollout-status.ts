@@ -3,6 +3,7 @@
 import { formatBusyPods } from "./busy-pods.ts";
 import { ApiError } from "../../../api/api-error.ts";
 import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
+import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
@@ -14,9 +15,10 @@ import type { NodeStep } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
+import { remindOfOldPins } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { findEnding } from "./remaining-boards.ts";
-import { listRevisions, readPodProgress, type UnreadyPod } from "./rollout-objects.ts";
+import { listRevisions, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
 import {
   describeTroubleAfterUndo,
@@ -39,6 +41,8 @@ export async function showRolloutStatus(
   const { kind, name } = target;
   const showProgress = createProgressPrinter(session, target, watch);
   let workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
+  const reminder = remindOfOldPins(readBoardPins(workload), session.io.nowMs());
+  if (reminder !== undefined) session.io.err(`Note: ${reminder}\n`);
   // The first request has printed its own warnings.
   const warned = new Set(valuesWarnings(workload));
   const show = (current: PlainObject) => {
@@ -141,11 +145,13 @@ function createProgressPrinter(
   let shownLine: string | undefined;
   let wasStopped = false;
   let endingLooks = 0;
+  // An age that went on would print a line at each look.
+  const startMs = session.io.nowMs();
   return async (workload) => {
     const { metadata } = workload;
     const status = await readRolloutStatus(session.request, workload);
     const pods = await readPodProgress(session, workload, status);
-    const { steps } = pods;
+    const steps = await withPinAges(session, workload, pods.steps, startMs);
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
     const podLines = [...formatUnreadyPods(pods), ...formatBusyPods(target, workload, pods)];

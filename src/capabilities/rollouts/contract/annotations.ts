@@ -1,5 +1,6 @@
 /** The workload annotations for staged rollouts: those that users set, and those that the fleet sets. */
 import { toOneLine } from "../../../lib/one-line.ts";
+import { restartAnnotation } from "./values/variant.ts";
 
 interface Annotated {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
@@ -45,6 +46,19 @@ export function mayWantSafeRollouts(workload: Annotated): boolean {
 /** Whether the workload has a RolloutPolicy, or goes back by itself. */
 export function wantsSafeRollouts(workload: Annotated): boolean {
   return rolloutPolicyName(workload) !== undefined || readBooleanAnnotation(workload, autoRollbackAnnotation) === true;
+}
+
+/**
+ * Whether each revision of the workload has stamped values. The files of a Compose service always restart its pods.
+ * Undefined if that depends on a misspelt annotation.
+ */
+export function stampsValues(
+  workload: Annotated & { readonly spec: { readonly template: Annotated } },
+): boolean | undefined {
+  const isCompose = workload.spec.template.metadata.annotations?.[contentAnnotation] !== undefined;
+  const restarts = isCompose || readBooleanAnnotation(workload, restartAnnotation);
+  if (restarts === false || !mayWantSafeRollouts(workload)) return false;
+  return restarts === true && wantsSafeRollouts(workload) ? true : undefined;
 }
 
 export function invalidBooleanWarnings(workload: Annotated): readonly string[] {

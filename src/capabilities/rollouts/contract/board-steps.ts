@@ -17,6 +17,7 @@ import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { describeHindrance, type LeftBehind } from "./left-behind.ts";
 import { readNextVersionReadiness } from "./next-version.ts";
 import { isNoticePod } from "./notice-pod.ts";
+import { findPinsInForce } from "./pins/pins-in-force.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
 import { explainUnreadyPod } from "./unready-pod.ts";
 
@@ -37,6 +38,7 @@ export interface NodeStep {
   readonly step: BoardStep;
   readonly why?: string;
   readonly leftBehind?: LeftBehind["reason"];
+  readonly pinnedSince?: string;
 }
 
 /** Returns the rollout step of each board that should run the pod, sorted by board name. */
@@ -51,10 +53,20 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
   const hasStages = known !== undefined && known.good !== undefined && known.good !== version;
   const admitted = new Set(known?.stages?.flatMap(({ members = [] }) => members));
   // The last stage is left out: it is watched for minutes after the workload counts as rolled out.
-  const hasLaterStage = nodes.some((node) => !admitted.has(node.metadata.name) && decidePlacement(set, node) === "run");
+  const pins = findPinsInForce(set, pods, () => true);
+  const members = nodes.filter((node) => !pins.has(node.metadata.name) && decidePlacement(set, node) === "run");
+  const hasLaterStage = members.some((node) => !admitted.has(node.metadata.name));
   const openStage = hasStages && hasLaterStage ? known.stages?.find(({ passed }) => !passed) : undefined;
-  return nodes
-    .filter((node) => decidePlacement(set, node) === "run")
+  const pinned = nodes.flatMap((node): NodeStep | [] => {
+    const { name } = node.metadata;
+    const pin = pins.get(name);
+    const own = byBoard.get(name) ?? [];
+    // The pinned revision may select a board that the current one does not.
+    if (pin === undefined || (own.length === 0 && decidePlacement(set, node) !== "run")) return [];
+    const why = explainPinnedBoard(own, pin.version, isAway(node), events);
+    return { node: name, step: "pinned", pinnedSince: pin.since, ...(why !== undefined && { why }) };
+  });
+  return members
     .map((node): NodeStep => {
       const { name } = node.metadata;
       const own = byBoard.get(name) ?? [];
@@ -79,6 +91,7 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
       return { node: name, ...stepFromPods(own, version, events) };
     })
     .map((step) => postponeDone(step, openStage?.members))
+    .concat(pinned)
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
@@ -94,6 +107,22 @@ export function markLeftBehind(steps: readonly NodeStep[], behind: readonly Left
     if (reason === "DidNotWork") return { ...marked, why: describeHindrance({ reason, message: step.why }) };
     return reason === "LacksValue" || reason === "Refused" ? { ...marked, why: describeHindrance(own) } : marked;
   });
+}
+
+/** Returns why a pinned board does not run its revision, if it does not. */
+function explainPinnedBoard(
+  pods: readonly Pod[],
+  version: string,
+  isAway: boolean,
+  events: readonly Event[],
+): string | undefined {
+  const own = pods.find((pod) => !isTerminating(pod) && !isPodFinished(pod) && versionOfPod(pod) === version);
+  if (own !== undefined && hasReadyContainers(own)) return undefined;
+  if (isAway) return own === undefined ? "it gets that revision when it returns" : undefined;
+  const { step, why = step } = stepFromPods(pods, version, events);
+  return own === undefined
+    ? `it does not run that revision yet: ${why}`
+    : `its pod is not ready${why === step ? "" : `: ${why}`}`;
 }
 
 /** Whether the pod's containers are ready. Ignores `Ready`, which is always false on a disconnected board. */

@@ -9,6 +9,7 @@ import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { define, definitionPrefix, requiredText, text } from "../../../api/meta/schema.ts";
 import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
+import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { isFailing } from "../../../api/rules/pod-health.ts";
@@ -19,6 +20,7 @@ import { isNoticePod } from "./notice-pod.ts";
 
 /** Each reason, in the words that people read. */
 const reasonWords = {
+  Pinned: "pinned",
   FailedHere: "failed here",
   DidNotWork: "did not work before",
   LacksValue: "lacks a value",
@@ -79,6 +81,7 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
   const broken = new Set(set.status.boards?.broken);
   const changing = new Set(set.status.boards?.changing?.map(({ name }) => name));
   const refusals = readRefusals(set);
+  const pins = readBoardPins(set);
   const causes = new Map(failures.filter((each) => each.version === version).map((each) => [each.member, each.cause]));
 
   // Lasting reasons come before `Offline`, so that a board with a weak link does not change the list.
@@ -86,6 +89,8 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
     const own = byBoard.get(name) ?? [];
     const current = own.find((pod) => versionOfPod(pod) === version);
     const works = (pod: Pod) => isConditionTrue(pod.status.conditions, "ContainersReady") && !isFailing(pod, nowMs);
+    const pin = pins.get(name);
+    if (pin !== undefined && current === undefined) return { reason: "Pinned", message: `since ${pin.since}` };
     if (causes.has(name)) return { reason: "FailedHere", message: causes.get(name) };
     if (current !== undefined && works(current)) return undefined;
     const obstacle = current === undefined ? findTurnObstacle(own[0], version, refusals.get(name)) : undefined;

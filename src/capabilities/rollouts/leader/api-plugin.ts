@@ -7,6 +7,7 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import { isOfKind } from "../../../api/resource.ts";
 import { changedValuesAnnotation, restartingAnnotation } from "../../../api/rules/changed-values.ts";
+import { pinnedBoards } from "../../../api/rules/daemon-set/board-pins.ts";
 import { failureAnnotation, fateAnnotation } from "../../../api/rules/deployment/names.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
@@ -20,7 +21,7 @@ import {
   valuesWarnings,
 } from "../contract/annotations.ts";
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
-import { pinnedBoards, unreadablePinsWarnings } from "../contract/pins/board-pins.ts";
+import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { trialAnnotation } from "../contract/trial.ts";

@@ -3,6 +3,7 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import { findPinOfPod, readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName, namespacePinName } from "../../../api/rules/images/pod-images.ts";
 import type { ContainerImage } from "../../../api/rules/images/template-images.ts";
@@ -44,13 +45,16 @@ export interface WorkloadFacts {
 export function readWorkloadFacts(informers: SharedInformers, workload: Workload): WorkloadFacts {
   const { kind, metadata } = workload;
   const template = getTemplate(workload);
+  // A pinned board says nothing about the build that the workload runs, nor about its health.
+  const pins = readBoardPins(workload);
   const pods = informers
     .for(podResource)
     .cache.list()
     .filter((pod) => {
       const owner = pod.metadata.namespace === metadata.namespace && isPodActive(pod) ? podOwner(pod) : undefined;
       return owner?.name === metadata.name && owner.resource === `${kind.toLowerCase()}s`;
-    });
+    })
+    .filter((pod) => !findPinOfPod(pins, pod));
   const nodes = informers.for(nodeResource).cache.list();
   const eligible = nodes.filter((node) => matchesNodeSelectorAndAffinity(template.spec, node));
   const architectures = (eligible.length === 0 ? nodes : eligible).flatMap(

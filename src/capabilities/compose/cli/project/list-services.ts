@@ -5,6 +5,7 @@ import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { formatAge } from "../../../../api/printing.ts";
 import { parsePlainList } from "../../../../api/requests/plain-objects.ts";
+import { findPinOfPod, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
 import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
 import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
@@ -97,6 +98,9 @@ export async function printContainers(
   const rows = workloads
     .flatMap((workload) => describeContainers(workload, pods, services ?? [], io.nowMs()))
     .map((row) => (offline.has(row.Board) && row.State !== "exited" ? { ...row, ...describeUnknown(row) } : row))
+    .map((row) =>
+      row.PinnedSince ? { ...row, Status: `${row.Status}, pinned for ${formatAge(row.PinnedSince, io.nowMs())}` } : row,
+    )
     .filter(({ Service }) => isChosen(Service, flags.names))
     .filter(({ State }) => (state === undefined ? flags.all || State !== "exited" : State === state));
   const columns = ["Name", "Image", "Service", "Status", "Board", "Ports"] as const;
@@ -160,9 +164,15 @@ function describeContainers(
       Service: name,
       ...(pod === undefined ? withoutPod : describeState(pod, name, nowMs)),
       Board: pod?.spec.nodeName ?? "",
+      ...describePin(workload, pod),
       Ports: name === readMainService(workload) ? formatPorts(workload, services) : "",
     })),
   );
+}
+
+function describePin({ object }: DataWorkload, pod: Pod | undefined): { readonly PinnedSince?: string } {
+  const pin = pod && findPinOfPod(readBoardPins(object), pod);
+  return pin === undefined ? {} : { PinnedSince: pin.since };
 }
 
 function describeState(pod: Pod, container: string, nowMs: number) {

@@ -6,6 +6,7 @@ import { labelSelectorSchema } from "../../../../api/meta/label-selector.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { listObjects } from "../../../../api/requests/plain-objects.ts";
 import { readRevisions } from "../../../../api/requests/read-revisions.ts";
+import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { podOwner } from "../../../../api/rules/pod-owner.ts";
 import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
@@ -19,6 +20,8 @@ import { explainHistory, type HistoryEntry, type HistoryFacts } from "./revision
 export interface LoggedEntry extends HistoryEntry {
   /** The last log lines of a revision that has failed. */
   readonly log: string | undefined;
+  /** The boards that are pinned to the revision; undefined if there are none. */
+  readonly pins?: readonly { readonly board: string; readonly since: string }[] | undefined;
 }
 
 export interface WorkloadHistory {
@@ -44,11 +47,17 @@ export async function readHistory(
     readSelectedPods(send, workload),
     readRolloutStatus(send, workload),
   ]);
-  const entries = explainHistory({ revisions, pods, staging: status ?? knownStaging }).map((entry) => ({
+  const entries = explainHistory({ revisions, pods, staging: status ?? knownStaging }).map((entry, index) => ({
     ...entry,
+    pins: listPins(workload, revisions[index]),
     log: status?.failures?.find(({ revision, log }) => revision === entry.revision && log)?.log,
   }));
   return { revisions, entries };
+}
+
+function listPins(workload: PlainObject, revision: WorkloadRevision | undefined): LoggedEntry["pins"] {
+  const own = Array.from(readBoardPins(workload)).filter(([, { version }]) => revision?.podLabels.includes(version));
+  return own.length === 0 ? undefined : own.map(([board, { since }]) => ({ board, since }));
 }
 
 /** Returns the status of the workload's RolloutState; undefined if there is none, or the user may not read it. */

@@ -4,13 +4,13 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { podTemplateSpecSchema } from "../../../../api/kinds/pod-template.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import type { BoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
 import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
 import { memoize } from "../../../../lib/memoize.ts";
 import { isNoticePod } from "../notice-pod.ts";
-import type { BoardPins } from "./board-pins.ts";
 
 export interface PinFacts {
   /** The DaemonSet's revisions, the current one last. */

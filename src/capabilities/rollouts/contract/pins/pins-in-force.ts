@@ -1,9 +1,9 @@
 import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../../api/kinds/pod-state.ts";
+import { type BoardPins, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { templateHash, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
-import { type BoardPins, readBoardPins } from "./board-pins.ts";
 
 /**
  * Returns the pins that decide their boards' versions now: none while the DaemonSet is stopped. A pin whose revision is
@@ -21,9 +21,4 @@ export function findPinsInForce(
   const isInForce = (board: string, version: string) =>
     running.has(`${board} ${version}`) || version === templateHash(set) || hasRevision(version);
   return new Map(Array.from(pins).filter(([board, { version }]) => isInForce(board, version)));
-}
-
-/** Whether the pod has the version to which its board is pinned. */
-export function isPinnedPod(pins: BoardPins, pod: Pod): boolean {
-  return pins.size > 0 && pins.get(pod.spec.nodeName ?? "")?.version === versionOfPod(pod);
 }

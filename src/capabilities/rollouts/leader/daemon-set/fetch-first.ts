@@ -6,6 +6,7 @@ import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import type { ServiceAccount } from "../../../../api/kinds/service-account.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
+import type { BoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { fullImageName, withDigest } from "../../../../api/rules/images/image-name.ts";
 import { imageUsesOf, loadedImageName, namespacePinName } from "../../../../api/rules/images/pod-images.ts";
@@ -20,7 +21,6 @@ import { acceptsAnyArchitecture } from "../../../images/contract/architectures.t
 import type { ImagePin } from "../../../images/contract/image-pin.ts";
 import type { LoadedImage } from "../../../images/contract/loaded-image.ts";
 import { readNextVersionReadiness, supportsImagePrefetch } from "../../contract/next-version.ts";
-import type { BoardPins } from "../../contract/pins/board-pins.ts";
 import { isVerdictOfBoard, trialAnnotation, trialOrder } from "../../contract/trial.ts";
 import type { TimedLimits } from "../stages/rollout-limits.ts";
 

@@ -6,6 +6,7 @@ import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import { podTemplateSpecSchema } from "../../../../api/kinds/pod-template.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { formatTime, timeValue } from "../../../../api/meta/time.ts";
+import { type BoardPin, pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
 import { forbidden } from "../../../../api/validation/cause.ts";
@@ -22,19 +23,13 @@ import { validateInstead } from "../../../../apiserver/admission/admit.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
 import { jsonAs } from "../../../../lib/parse-json.ts";
 import {
-  type BoardPin,
-  formatBoardPins,
-  pinnedBoards,
-  pinnedBoardsMax,
-  readBoardPins,
-} from "../../contract/pins/board-pins.ts";
-import {
   describeMissingRevision,
   findRevisionByNumber,
   findRevisionOfVersion,
   isStoppedRevision,
   versionOfRevision,
 } from "../../contract/pins/choose-revisions.ts";
+import { formatBoardPins, pinnedBoardsMax } from "../../contract/pins/pins-patch.ts";
 
 const boardsSchema = z.array(z.string().refine((name) => dnsSubdomain(name) === undefined)).min(1);
 const versionSchema = z.string().refine((text) => text !== "" && labelValue(text) === undefined);
@@ -57,7 +52,8 @@ export const completePins: MutatingStep = (context, request) => {
   const stored = readText(oldObject);
   if (text === stored) return object;
   // `kubectl replace` sends the manifest alone, and must not update the pinned boards.
-  if (text === undefined) return query["fieldManager"] === "kubectl-replace" ? withText(object, stored) : object;
+  if (text === undefined)
+    return query["fieldManager"] === "kubectl-replace" ? request.settle(withText(object, stored)) : object;
   if (resource.plural !== "daemonsets")
     throw refuse(request, "only a DaemonSet has a pod on each board, so only its boards can be pinned");
   return resolvePins(context, request, parseWritten(request, text));
@@ -97,7 +93,9 @@ async function resolvePins(
     const pin = { version, since: given !== undefined && given < now ? given : now };
     for (const board of entry.boards) pins.set(board, added.includes(board) ? pin : (before.get(board) ?? pin));
   }
-  return withText(object, formatBoardPins(pins));
+  // Settling again takes back the new generation if the stored pins stay the same.
+  const completed = withText(object, formatBoardPins(pins));
+  return oldObject === undefined ? completed : request.settle(completed);
 }
 
 function resolveVersion(request: AdmissionRequest, entry: WrittenPin, revisions: readonly WorkloadRevision[]): string {

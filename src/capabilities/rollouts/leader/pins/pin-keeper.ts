@@ -4,6 +4,7 @@ import { type DaemonSet, daemonSetResource } from "../../../../api/kinds/apps/da
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
 import { isPodActive, isPodReady } from "../../../../api/kinds/pod-state.ts";
+import { type BoardPins, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { templateHash, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { templateOf } from "../../../../api/rules/template-revision.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
@@ -16,7 +17,6 @@ import type { LastingEvents } from "../../../../controllers/lasting-events.ts";
 import type { PodWriter } from "../../../../controllers/pod-writer.ts";
 import { formatBoardNames } from "../../../../lib/board-names.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { type BoardPins, readBoardPins } from "../../contract/pins/board-pins.ts";
 import { findPinsInForce } from "../../contract/pins/pins-in-force.ts";
 import { type FindTheft, valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { RevisionPins } from "../stages/revision-pins.ts";

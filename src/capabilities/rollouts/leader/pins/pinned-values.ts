@@ -6,13 +6,13 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../../api/kinds/pod-state.ts";
 import { defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
 import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
+import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { templateOf } from "../../../../api/rules/template-revision.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
 import type { PodWriter } from "../../../../controllers/pod-writer.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { readBoardPins } from "../../contract/pins/board-pins.ts";
 import {
   type FindTheft,
   pinStampAnnotation,

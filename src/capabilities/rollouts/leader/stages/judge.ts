@@ -2,8 +2,8 @@
 
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { changedValuesAnnotation } from "../../../../api/rules/changed-values.ts";
+import { findPinOfPod } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { shortestWaitMs } from "../../../../controllers/earliest.ts";
-import { isPinnedPod } from "../../contract/pins/pins-in-force.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import { canTest, countRestarts, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { MemberTimes, type Moment, type Times } from "../../contract/stages/member-times.ts";
@@ -28,7 +28,7 @@ export class RolloutJudge {
   planFromCase({ previous, view, terms, closedFor }: Case, moment: Moment): RolloutPlan {
     const { version } = view;
     const running = new Map<string, number>();
-    for (const pod of view.pods.filter((each) => !isPinnedPod(view.pins, each))) {
+    for (const pod of view.pods.filter((each) => !findPinOfPod(view.pins, each))) {
       const of = view.versionOf(pod) ?? "";
       running.set(of, (running.get(of) ?? 0) + (of !== "" && isPodReady(pod) ? 1 : 0));
     }

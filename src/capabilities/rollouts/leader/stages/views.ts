@@ -81,7 +81,8 @@ export function daemonSetView(
       nowMs,
       isAway: (node) => !isNodeReady(node),
     });
-  return { version: current, revisions, pods, layout: { type: "boards" }, pins, versionOf, membersFor, leftBehind };
+  const pinned = Array.from(pins.keys()).flatMap((name) => cached.nodes.get(name) ?? []);
+  return { version: current, revisions, pods, layout: { type: "boards", pinned }, pins, versionOf, membersFor, leftBehind };
 }
 
 export function statefulSetView(

@@ -1,5 +1,6 @@
 /** Takes a workload's version through the stages of its policy, up to the first that has not passed. Pure. */
 
+import type { Node } from "../../../../api/kinds/node.ts";
 import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { shortDuration } from "../../../../api/printing.ts";
 import { formatBoardNames } from "../../../../lib/board-names.ts";
@@ -74,9 +75,14 @@ export function evaluateStages(
   };
 }
 
-function findHalt({ status, terms, members }: RolloutSnapshot): Wait | undefined {
+function findHalt({ status, terms, members, layout }: RolloutSnapshot): Wait | undefined {
   if (terms.missingPolicy !== undefined && status.good !== undefined) return waits.policy(terms.missingPolicy);
-  return members.length === 0 ? waits.pods : undefined;
+  if (members.length > 0) return undefined;
+  return listPinned(layout).length > 0 ? waits.pins : waits.pods;
+}
+
+function listPinned(layout: Layout): readonly Node[] {
+  return (layout.type === "boards" && layout.pinned) || [];
 }
 
 /** Returns the stages that take part in this rollout, and the members that are in none of them. */
@@ -102,6 +108,9 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
     const isFirst = all.length === 0;
     // A stage that has begun is never left out: that would pass it without proof.
     const isRequired = before !== undefined || (isFirst && (layout.type === "boards" || hosts.length > 0));
+    // Pinned boards hold no stage, and a stage that has only such boards could prove nothing.
+    if (own.length === 0 && nodeSelector !== undefined && nodesMatchingStage(rule, listPinned(layout)).length > 0)
+      continue;
     if (own.length === 0 && !isRequired) continue;
     const taken = new Set(own.map((member) => member.name));
     free = free.filter((member) => !taken.has(member.name));
@@ -176,6 +185,7 @@ function toStageMember(member: Member, waitMs: number, { times, terms }: Rollout
 const waits = {
   paused: { message: "paused, until `bramble rollout resume`" },
   pods: { message: "the workload has no pods, so its new version cannot be tested" },
+  pins: { message: "all boards are pinned, so the new version waits for `bramble rollout unpin`" },
   approval: (stage: string, approval: string) => ({
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,

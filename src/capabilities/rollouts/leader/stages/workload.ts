@@ -4,10 +4,10 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../../api/resource.ts";
+import type { BoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
 import { needsRolloutState } from "../../contract/annotations.ts";
 import type { LeftBehind } from "../../contract/left-behind.ts";
-import type { BoardPins } from "../../contract/pins/board-pins.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import type { RolloutWorkload } from "../../contract/stages/terms.ts";
@@ -30,7 +30,9 @@ export interface Revision {
 
 /** The unit that a rollout updates: boards (DaemonSet), pods (StatefulSet) or replicas (Deployment). */
 export type Layout =
-  | { readonly type: "boards" | "pods" }
+  | { readonly type: "pods" }
+  /** `pinned`: the boards that are no members, because they are pinned. */
+  | { readonly type: "boards"; readonly pinned?: readonly Node[] }
   /** `hosts`: the boards to which a new pod could go. */
   | { readonly type: "replicas"; readonly hosts: readonly Node[] };
 

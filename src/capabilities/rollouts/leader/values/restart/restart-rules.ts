@@ -6,12 +6,11 @@ import { isNodeReady, type Node } from "../../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state.ts";
 import { resolvePercent } from "../../../../../api/meta/int-or-string.ts";
+import { findPinOfPod, readBoardPins } from "../../../../../api/rules/daemon-set/board-pins.ts";
 import { decidePlacement } from "../../../../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../../../../api/rules/daemon-set/template-hash.ts";
 import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
 import { rolloutLimits } from "../../../../../controllers/deployment/limits.ts";
-import { readBoardPins } from "../../../contract/pins/board-pins.ts";
-import { isPinnedPod } from "../../../contract/pins/pins-in-force.ts";
 import { restartAnnotation } from "../../../contract/values/variant.ts";
 
 export type Workload = DaemonSet | Deployment | StatefulSet;
@@ -58,7 +57,7 @@ export function restartRules(
 ): RestartRules {
   const ready = new Set(nodes.filter(isNodeReady).map(({ metadata }) => metadata.name));
   const isReachable = ({ spec }: Pod) => spec.nodeName === undefined || ready.has(spec.nodeName);
-  const isPinned = (pod: Pod) => isPinnedPod(readBoardPins(workload), pod);
+  const isPinned = (pod: Pod) => findPinOfPod(readBoardPins(workload), pod) !== undefined;
   const pinned = new Set(pods.filter(isPinned).map(({ spec }) => spec.nodeName));
   const unpinned = nodes.filter(({ metadata }) => !pinned.has(metadata.name));
   const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod) && !isPinned(pod));

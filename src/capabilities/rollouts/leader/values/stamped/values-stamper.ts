@@ -4,6 +4,7 @@ import type { Pod } from "../../../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
 import { controllerOf } from "../../../../../api/meta/owner.ts";
 import { changedValuesAnnotation } from "../../../../../api/rules/changed-values.ts";
+import { findPinOfPod } from "../../../../../api/rules/daemon-set/board-pins.ts";
 import { changedByAnnotation } from "../../../../../api/rules/deployment/names.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
 import type { Watch } from "../../../../../client/define-controller.ts";
@@ -12,13 +13,7 @@ import { objectKey } from "../../../../../client/object-cache.ts";
 import { PodWriter } from "../../../../../controllers/pod-writer.ts";
 import { canonicalJson } from "../../../../../lib/canonical-json.ts";
 import { messageOf } from "../../../../../lib/errors.ts";
-import {
-  contentAnnotation,
-  mayWantSafeRollouts,
-  valuesDifferAnnotation,
-  wantsSafeRollouts,
-} from "../../../contract/annotations.ts";
-import { isPinnedPod } from "../../../contract/pins/pins-in-force.ts";
+import { stampsValues, valuesDifferAnnotation } from "../../../contract/annotations.ts";
 import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {
   copiedFrom,
@@ -36,7 +31,6 @@ import { variantBaseName } from "../../../contract/values/variant.ts";
 import type { Revision, Workload, WorkloadView } from "../../stages/workload.ts";
 import type { FleetValues } from "../fleet-values.ts";
 import { createPodValuesReader } from "../restart/pod-values.ts";
-import { readRestartAnnotation } from "../restart/restart-rules.ts";
 import type { Copy } from "./build-copies.ts";
 import { chooseValues, isNewTemplate, type ValuesChoice } from "./choose-values.ts";
 import { describeChangedKeys, type FindFamily } from "./compare.ts";
@@ -59,17 +53,6 @@ export interface StamperResult {
   /** Whether the rollout must wait, because the workload is about to change or has just changed. */
   readonly isPending: boolean;
   readonly recheckMs?: number;
-}
-
-/**
- * Whether each revision of the workload has stamped values. The files of a Compose service always restart its pods.
- * Undefined if that depends on a misspelt annotation.
- */
-function stampsValues(workload: Workload): boolean | undefined {
-  const isCompose = workload.spec.template.metadata.annotations?.[contentAnnotation] !== undefined;
-  const restarts = isCompose || readRestartAnnotation(workload);
-  if (restarts === false || !mayWantSafeRollouts(workload)) return false;
-  return restarts === true && wantsSafeRollouts(workload) ? true : undefined;
 }
 
 export class ValuesStamper {
@@ -108,7 +91,7 @@ export class ValuesStamper {
       record,
       findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
       findCopy: this.#createFinder(workload),
-      findFault: () => this.#findFault(view.pods.filter((pod) => !isPinnedPod(view.pins, pod))),
+      findFault: () => this.#findFault(view.pods.filter((pod) => !findPinOfPod(view.pins, pod))),
       isUndoToStolen: stolenWith !== undefined,
     });
     const nowMs = this.#context.clock.monotonicMs();

@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
-import { pinnedBoards, pinsPatch, readBoardPins, unreadablePinsWarnings } from "./board-pins.ts";
+import { pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
+import { unreadablePinsWarnings } from "./describe-pins.ts";
+import { pinsPatch } from "./pins-patch.ts";
 
 const since = "2026-03-01T10:00:00Z";
 const workload = {
