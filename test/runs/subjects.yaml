@@ -42,6 +42,7 @@ remote-access:
   - test/lab/remote-access.*
 rollouts:
   - test/{lab,simulation/rollouts}/rollout*
+  - test/integration/pinned-*
 sites:
   - test/simulation/sites/**
   - test/{lab,simulation/copies}/{site,standby}*

@@ -1,6 +1,6 @@
 /**
  * A version that crashes reaches only the first stage, and is undone with its last words in the history. A good one
- * passes a board that has never worked, and one that is busy.
+ * passes a board that has never worked, and one that is busy. A pinned board keeps its pod.
  */
 
 import { expect } from "vitest";
@@ -75,5 +75,16 @@ async function undoBadVersion(lab: Lab): Promise<void> {
   expect(await user.bramble(`rollout history daemonset/sensor -n ${namespace}`)).toMatch(
     /failed on b2: the container main crashed \d+ times, last with exit code 3.*reading bus 9/s,
   );
+
+  const place = `daemonset/sensor -n ${namespace}`;
+  const findPinned = async () => (await user.readyPods(3)).find((pod) => pod.spec.nodeName === "b3");
+  const pinned = await findPinned();
+  await user.bramble(`rollout pin ${place} --board b3`);
+  await user.kubectl("annotate daemonset/sensor bramble.io/rollout-policy-");
+  await user.kubectl("set env daemonset/sensor BUS=1 ROOM=barn");
+  expect(await user.bramble(`rollout status ${place}`)).toMatch(
+    /b3 +pinned +to revision 3, for .*successfully rolled out/s,
+  );
+  expect((await findPinned())?.metadata.uid).toBe(pinned?.metadata.uid);
   await user.leave();
 }

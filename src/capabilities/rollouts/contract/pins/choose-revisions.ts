@@ -57,7 +57,7 @@ export function isStoppedRevision(revision: WorkloadRevision): boolean {
 
 /**
  * Returns the revision for each board: `wanted`, or else the one that the board has now. Leaves out the boards that do
- * not run the DaemonSet, and those that the revision does not select, because a pin would end their pod.
+ * not run the DaemonSet, as far as the user can see, and those that the revision does not select, because a pin would end their pod.
  */
 export function chooseRevisions(
   facts: PinFacts,
@@ -74,7 +74,7 @@ export function chooseRevisions(
     const own =
       findRevisionOfVersion(revisions, pins.get(name)?.version) ??
       findRevisionOfVersion(revisions, pod && versionOfPod(pod));
-    const present = own ?? (fallback && selectsBoard(fallback, node) ? fallback : undefined);
+    const present = own ?? (fallback && node && selectsBoard(fallback, node) ? fallback : undefined);
     const revision = present && (wanted ?? present);
     if (revision !== undefined && selectsBoard(revision, node)) chosen.set(name, revision);
   }

@@ -313,7 +313,8 @@ it("returns to the build that a revision ran, and holds it without a pod for as 
     spec: { ...spec, podUID: pod.metadata.uid },
   });
   const started = { name: "main", image: "v1", imageID: "", ready: true, restartCount: 0, containerID: "docker://1" };
-  await client.mergePatchStatus(podResource, pod.metadata, { status: { containerStatuses: [started] } });
+  for (const { metadata } of await fleet.pods())
+    await client.mergePatchStatus(podResource, metadata, { status: { containerStatuses: [started] } });
   await fleet.small.pass(500);
   await fleet.setImage("v2");
   await runs("v2 v2 v2 v2");

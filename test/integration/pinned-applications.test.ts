@@ -1,0 +1,153 @@
+/** Pins of Compose projects and applied manifests, with the real controllers and simulated boards. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { ApiTransport } from "../../src/api/exchange.ts";
+import { daemonSetResource } from "../../src/api/kinds/apps/daemon-set.ts";
+import { podResource } from "../../src/api/kinds/pod.ts";
+import { isPodActive, isPodReady } from "../../src/api/kinds/pod-state.ts";
+import { readBoardPins } from "../../src/api/rules/daemon-set/board-pins.ts";
+import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
+import { administrator } from "../support/apiserver/test-api.ts";
+import { SmallFleet } from "../support/boards/small-fleet.ts";
+import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import { changeFiles } from "../support/git-server.ts";
+
+let fleet: SmallFleet;
+let home: string;
+let api: ApiTransport;
+
+const project = (till: number, screen: number) => `name: shop
+services:
+  till: {image: "till:${till}", deploy: {mode: global}}
+  screen: {image: "screen:${screen}", deploy: {mode: global}}
+  report: {image: report}
+`;
+const manifest = (tag: number) => `apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: till, annotations: {team: "${tag}"}}
+spec:
+  selector: {matchLabels: {app: till}}
+  template:
+    metadata: {labels: {app: till}}
+    spec: {containers: [{name: till, image: "till:${tag}"}]}
+`;
+
+beforeEach(async () => {
+  fleet = await SmallFleet.start(["b1", "b2"]);
+  await fleet.pass(500);
+  api = fleet.test.api.asTransport(administrator);
+  home = mkdtempSync(join(tmpdir(), "bramble-pins-"));
+});
+afterEach(async () => {
+  rmSync(home, { recursive: true });
+  await fleet.stop();
+});
+
+function bramble(line: string) {
+  const connect = async () => connectionTo(api);
+  return brambleCommand(line, {
+    actions: { connect },
+    nowMs: fleet.test.clock.nowMs(),
+    meanwhile: (ms) => fleet.pass(ms),
+  });
+}
+
+/** Runs a command that must succeed, and returns all its output. */
+async function run(line: string): Promise<string> {
+  const { code, out, err } = await bramble(line);
+  expect(code, err).toBe(0);
+  return out + err;
+}
+
+async function up(till: number, screen: number): Promise<void> {
+  changeFiles(home, { "compose.yaml": project(till, screen) });
+  await run(`compose -f ${home} up -d --wait --wait-timeout 60`);
+}
+
+/** Waits until b1 and b2 run these images, apart from the Deployment's. */
+async function runs(...expected: readonly string[]): Promise<void> {
+  const read = async () => {
+    const pods = (await fleet.client.list(podResource)).items.filter((pod) => isPodActive(pod) && isPodReady(pod));
+    const listImages = (board: string) =>
+      pods.filter(({ spec }) => spec.nodeName === board).map(({ spec }) => spec.containers[0]?.image);
+    return ["b1", "b2"].map((board) =>
+      listImages(board)
+        .filter((image) => image !== "report")
+        .sort()
+        .join(" "),
+    );
+  };
+  await fleet
+    .until(`${expected}`, async () => `${await read()}` === `${expected}`)
+    .catch(async () => expect(await read()).toEqual(expected));
+}
+
+it("pins a project's services through applies, undos and stops, and shows it", async () => {
+  await up(1, 1);
+  const pinned = await run("rollout pin app/shop --board b2");
+  expect(pinned).toContain("daemonset.apps/till pinned to revision 1 on 1 board: b2");
+  expect(pinned).toContain("not pinned, because only a DaemonSet has a pod on each board: deployment.apps/report");
+  await up(2, 1);
+  await up(3, 1);
+  await runs("screen:1 till:3", "screen:1 till:1");
+  expect(await run("compose -p shop ps till")).toMatch(/till:1 +till +Running, pinned for \d+s +b2/);
+  expect(await run("rollout history app/shop")).toMatch(/daemonset.apps\/till\n.*Pinned to revision 1, for \d+s: b2/s);
+
+  await run("rollout pin app/shop --board b2 --revision 2");
+  await runs("screen:1 till:3", "screen:1 till:2");
+  await up(4, 2);
+  expect((await bramble("rollout pin app/shop --board b2 --revision 2")).err).toContain(
+    "each service counts its own revisions",
+  );
+  await run("rollout undo app/shop --yes");
+  await runs("screen:1 till:3", "screen:1 till:2");
+  await run("compose -p shop stop");
+  await runs("", "");
+  await up(5, 3);
+  await runs("screen:3 till:5", "screen:1 till:2");
+
+  await run("rollout unpin app/shop --board b2");
+  expect(await run("rollout status app/shop")).toContain("successfully rolled out");
+  expect((await fleet.client.list(podResource)).items.map(({ spec }) => spec.containers[0]?.image)).not.toContain(
+    "till:2",
+  );
+});
+
+it.each(["apply", "apply --server-side"])("keeps a pin through `%s`, without a conflict", async (apply) => {
+  for (const tag of [1, 2, 3]) {
+    changeFiles(home, { "till.yaml": manifest(tag) });
+    await run(`${apply} -f ${home}`);
+    await run("rollout status daemonset/till");
+    if (tag === 1) await run("rollout pin daemonset/till --board b2");
+  }
+  await runs("till:3", "till:1");
+  await run("rollout undo daemonset/till");
+  await runs("till:2", "till:1");
+  await run("delete daemonset/till");
+  await runs("", "");
+});
+
+it("lets those pin who may change the workload", async () => {
+  changeFiles(home, { "till.yaml": manifest(1) });
+  await run(`apply -f ${home}`);
+  await runs("till:1", "till:1");
+  for (const role of ["view", "edit"]) {
+    await run(`create serviceaccount ${role}`);
+    await run(`create rolebinding ${role} --clusterrole=${role} --serviceaccount=default:${role}`);
+  }
+  await fleet.pass(500);
+  const readPinned = async () =>
+    Array.from(readBoardPins(await fleet.client.get(daemonSetResource, { namespace: "default", name: "till" })).keys());
+
+  api = accountTransport(fleet.test.api, { namespace: "default", name: "view" });
+  expect((await bramble("rollout pin daemonset/till --board b2")).err).toContain("patch");
+  api = accountTransport(fleet.test.api, { namespace: "default", name: "edit" });
+  expect((await bramble("rollout pin daemonset/till --board b9")).err).toContain("does not run on b9");
+  expect(await readPinned()).toEqual([]);
+  await run("rollout pin daemonset/till --all-boards");
+  await run("rollout unpin daemonset/till --board b1");
+  expect(await readPinned()).toEqual(["b2"]);
+  expect(await run("rollout status daemonset/till")).toMatch(/b2 +pinned +to revision 1, for \d+s\n/);
+});
