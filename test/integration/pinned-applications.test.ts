@@ -109,20 +109,16 @@ it("pins a project's services through applies, undos and stops, and shows it", a
   await runs("screen:3 till:5", "screen:1 till:2");
 
   await run("rollout unpin app/shop --board b2");
-  expect(await run("rollout status app/shop")).toContain("successfully rolled out");
-  expect((await fleet.client.list(podResource)).items.map(({ spec }) => spec.containers[0]?.image)).not.toContain(
-    "till:2",
-  );
+  await runs("screen:3 till:5", "screen:3 till:5");
 });
 
 it.each(["apply", "apply --server-side"])("keeps a pin through `%s`, without a conflict", async (apply) => {
   for (const tag of [1, 2, 3]) {
     changeFiles(home, { "till.yaml": manifest(tag) });
     await run(`${apply} -f ${home}`);
-    await run("rollout status daemonset/till");
+    await runs(`till:${tag}`, "till:1");
     if (tag === 1) await run("rollout pin daemonset/till --board b2");
   }
-  await runs("till:3", "till:1");
   await run("rollout undo daemonset/till");
   await runs("till:2", "till:1");
   await run("delete daemonset/till");
@@ -149,5 +145,5 @@ it("lets those pin who may change the workload", async () => {
   await run("rollout pin daemonset/till --all-boards");
   await run("rollout unpin daemonset/till --board b1");
   expect(await readPinned()).toEqual(["b2"]);
-  expect(await run("rollout status daemonset/till")).toMatch(/b2 +pinned +to revision 1, for \d+s\n/);
+  expect(await run("rollout status daemonset/till --watch=false")).toMatch(/b2 +pinned +to revision 1, for \d+s\n/);
 });

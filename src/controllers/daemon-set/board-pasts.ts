@@ -166,7 +166,7 @@ function pastAfter(pod: Pod, nowMs: number): Past {
 }
 
 /** Like `brokenInMs`, but silence is no answer: neither that of a new pod, nor that of a board that has just returned. */
-function boardBrokenInMs({ node }: BoardView, pod: Pod, nowMs: number): number | undefined {
+export function boardBrokenInMs({ node }: BoardView, pod: Pod, nowMs: number): number | undefined {
   if (isFailing(pod, nowMs)) return 0;
   if (isUnreported(pod))
     return findCondition(pod.status.conditions, "PodScheduled")?.status === "False" ? 0 : undefined;

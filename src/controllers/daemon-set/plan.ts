@@ -18,6 +18,7 @@ import {
   type DaemonSetRules,
   type Times,
 } from "./board-view.ts";
+import { withoutHeldPins } from "./pinned-turns.ts";
 import { canSurge, isOutdated, isSurging, planRollout, withoutSurge } from "./rollout.ts";
 import { daemonSetStatus, withBoardRecords } from "./status.ts";
 
@@ -66,10 +67,11 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   const versions = [...pods, ...new Set(boards.map(({ target }) => target.set.spec.template))];
   const set = endsWritersFirst(snapshot.set, versions) ? withoutSurge(snapshot.set) : snapshot.set;
   const passesTurn = (board: BoardView) => refusals.has(board.name) || gate?.passesTurn(board) === true;
+  const waiting = boards.filter((board) => isOutdated(board) && !board.away && !passesTurn(board));
   const judged = judgePasts(boards, {
     status: set.status,
     remembered: snapshot.pasts,
-    waiting: boards.filter((board) => isOutdated(board) && !board.away && !passesTurn(board)),
+    waiting,
     current: hash,
     isUnderTest: (version) => gate?.isUnderTest(version) === true,
     nowMs,
@@ -117,7 +119,7 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   const mayReplace = (board: BoardView) => gate?.mayReplace(board) ?? true;
   const isChanging = ({ name }: BoardView) => judged.pasts.get(name)?.type === "changing";
   const rules = { brokenBefore, isChanging, passesTurn, mayReplace, maxUnavailable: gate?.maxUnavailable };
-  const rollout = planRollout(set, boards, rules, nowMs);
+  const rollout = planRollout(set, withoutHeldPins(boards, waiting, judged.pasts, nowMs), rules, nowMs);
   const pasts = withTurnsBegun(judged.pasts, rollout.turns, nowMs);
   remove.push(...rollout.replace);
   create.push(...rollout.surge);

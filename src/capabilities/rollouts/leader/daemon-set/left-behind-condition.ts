@@ -27,9 +27,9 @@ export function withLeftBehindCondition(
   return { ...status, conditions: status.conditions?.filter(({ type }) => type !== leftBehindCondition) };
 }
 
-/** The text of an event, because `kubectl describe` shows no conditions of a DaemonSet. Offline or busy boards are none. */
+/** The text of an event, because `kubectl describe` shows no conditions of a DaemonSet. Offline, busy or pinned boards are none. */
 export function describeLastingTrouble(behind: readonly LeftBehind[]): string | undefined {
-  const lasting = behind.filter(({ reason }) => reason !== "Offline" && reason !== "Busy");
+  const lasting = behind.filter(({ reason }) => !["Offline", "Busy", "Pinned"].includes(reason));
   return lasting.length === 0
     ? undefined
     : `The current version does not run everywhere: ${summarizeLeftBehind(lasting)}`;

@@ -90,6 +90,24 @@ async function deletePod(board: string): Promise<void> {
   );
 }
 
+/** Adds an admission policy that refuses the image v1. */
+async function withdrawFirstImage(resource: "pods" | "daemonsets"): Promise<void> {
+  const group = "/apis/admissionregistration.k8s.io/v1";
+  const rule = { apiGroups: ["*"], apiVersions: ["v1"], operations: ["CREATE", "UPDATE"], resources: [resource] };
+  const expression = `object.spec${resource === "pods" ? "" : ".template.spec"}.containers[0].image != 'v1'`;
+  const spec = {
+    matchConstraints: { resourceRules: [rule] },
+    validations: [{ expression, message: "v1 is withdrawn" }],
+  };
+  const metadata = { name: "images" };
+  await send("POST", `${group}/validatingadmissionpolicies`, { metadata, spec });
+  await send("POST", `${group}/validatingadmissionpolicybindings`, {
+    metadata,
+    spec: { policyName: "images", validationActions: ["Deny"] },
+  });
+  await fleet.small.pass(500);
+}
+
 describe.each([
   ["without a policy", {}],
   ["with a policy", careful],
@@ -185,6 +203,20 @@ it("keeps what each board runs in the middle of a rollout, also through an autom
   expect((await rollout("status", "--watch=false")).out).toMatch(/b4 +pinned +to revision 3, .*does not run there/);
   fleet.small.addBoard("b4");
   await runs("v3 v3 crashes@b1 v1");
+});
+
+it("rolls out past a pinned board whose pod cannot be created, and warns of no pin", async () => {
+  await start();
+  await rollout("pin", "--board b1");
+  await fleet.setImage("v2");
+  await runs("v1 v2 v2 v2");
+  await fleet.small.pass(2_000);
+  expect((await readSet()).status.conditions).toMatchObject([{ reason: "Pinned", message: "pinned: b1" }]);
+  expect(await fleet.events("BoardsLeftBehind")).toEqual([]);
+  await withdrawFirstImage("pods");
+  await fleet.small.client.delete(podResource, ((await findPod("b1")) as Pod).metadata);
+  await fleet.setImage("v3");
+  await runs("- v3 v3 v3");
 });
 
 it("finds no version good while all boards are pinned", async () => {
@@ -388,21 +420,7 @@ describe("bad input", () => {
     await start();
     await fleet.setImage("v2");
     await runs("v2 v2 v2 v2");
-    const group = "/apis/admissionregistration.k8s.io/v1";
-    const rule = { apiGroups: ["apps"], apiVersions: ["v1"], operations: ["UPDATE"], resources: ["daemonsets"] };
-    const validations = [
-      { expression: "object.spec.template.spec.containers[0].image != 'v1'", message: "v1 is withdrawn" },
-    ];
-    const metadata = { name: "images" };
-    await send("POST", `${group}/validatingadmissionpolicies`, {
-      metadata,
-      spec: { matchConstraints: { resourceRules: [rule] }, validations },
-    });
-    await send("POST", `${group}/validatingadmissionpolicybindings`, {
-      metadata,
-      spec: { policyName: "images", validationActions: ["Deny"] },
-    });
-    await fleet.small.pass(500);
+    await withdrawFirstImage("daemonsets");
     expect((await bramble("rollout pin daemonset/web --board b1 --revision 1")).err).toContain("v1 is withdrawn");
     await rollout("pin", "--board b1");
   });

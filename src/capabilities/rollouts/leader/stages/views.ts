@@ -82,7 +82,16 @@ export function daemonSetView(
       isAway: (node) => !isNodeReady(node),
     });
   const pinned = Array.from(pins.keys()).flatMap((name) => cached.nodes.get(name) ?? []);
-  return { version: current, revisions, pods, layout: { type: "boards", pinned }, pins, versionOf, membersFor, leftBehind };
+  return {
+    version: current,
+    revisions,
+    pods,
+    layout: { type: "boards", pinned },
+    pins,
+    versionOf,
+    membersFor,
+    leftBehind,
+  };
 }
 
 export function statefulSetView(
