@@ -8,7 +8,12 @@ import { isOutdated } from "./rollout.ts";
  * pin, and at no other time. If that move fails, only the boards that wait for the same pin stay as they are.
  * `waiting` are the boards that wait for their turn.
  */
-export function withoutHeldPins(boards: readonly BoardView[], waiting: readonly BoardView[], pasts: Pasts, nowMs: number): readonly BoardView[] {
+export function withoutHeldPins(
+  boards: readonly BoardView[],
+  waiting: readonly BoardView[],
+  pasts: Pasts,
+  nowMs: number,
+): readonly BoardView[] {
   const awaited = new Set(waiting.filter(({ target }) => target.isPinned).map(({ target }) => target.hash));
   // A board that returns to the version that worked a moment ago has the same past as one whose pod was deleted.
   const isMoving = ({ name, target: { hash }, pods }: BoardView) => {

@@ -65,3 +65,17 @@ it.each<[string, Pod[], string]>([
   const versions = countVersions({ pods, images, currentHash: "h3", isOffline: (board) => board.startsWith("away") });
   expect(describeVersions([{ images, versions }])).toBe(text);
 });
+
+it("counts the pinned boards of each version, with the age of the oldest pin", () => {
+  const pins = new Map([
+    ["b1", { version: "h2", since: "2026-03-05T00:00:00Z" }],
+    ["b2", { version: "h2", since: "2026-03-01T00:00:00Z" }],
+    ["b3", { version: "h3", since: "2026-03-10T00:00:00Z" }],
+  ]);
+  const pods = [podOn("b1", "2"), podOn("b2", "2"), podOn("b3", "3"), podOn("b4", "3")];
+  const versions = countVersions({ pods, images: ["shop/kiosk:3"], currentHash: "h3", pins, isOffline: () => false });
+  expect(describeVersions([{ versions }], Date.parse("2026-03-13T00:00:00Z"))).toBe(
+    "kiosk:2 on 2 (pinned for 12d), kiosk:3 on 2 (1 pinned for 3d)",
+  );
+  expect(describeVersions([{ versions }])).toContain("kiosk:2 on 2 (pinned since 2026-03-01)");
+});

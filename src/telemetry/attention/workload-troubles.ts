@@ -142,8 +142,8 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
       advice: "Bring the board back, or remove it from the fleet if it is gone for good.",
     };
   }
-  // An undo does not help boards on which the earlier version did not work either.
-  const helps = canUndo && !failing.some(({ leftBehind }) => leftBehind === "DidNotWork");
+  // An undo does not help boards on which the earlier version did not work either, nor pinned ones.
+  const helps = canUndo && !failing.some(({ leftBehind, step }) => leftBehind === "DidNotWork" || step === "pinned");
   const command = `bramble ${helps ? "rollout undo" : "describe"} -n ${namespace} ${resource}/${name}`;
   return {
     ...about,

@@ -13,7 +13,28 @@ import { eventually } from "../wait-until.ts";
 const script = "echo reading bus $BUS; test $BUS = 1 || exit 3; exec sleep 86400";
 
 export async function rolloutsStory(lab: Lab): Promise<void> {
-  await Promise.all([undoBadVersion(lab), passBrokenBoard(lab), passBusyBoard(lab)]);
+  await Promise.all([undoBadVersion(lab), passBrokenBoard(lab), passBusyBoard(lab), passPinnedBoard(lab)]);
+}
+
+async function passPinnedBoard(lab: Lab): Promise<void> {
+  const user = await addLabUser(lab, "rollouts-pins");
+  await user.kubectl("create configmap menu --from-literal=SOUP=leek");
+  await user.create(
+    sampleWorkload("DaemonSet", "sign", { container: { envFrom: [{ configMapRef: { name: "menu" } }] } }),
+  );
+  const findPinned = async () => (await user.readyPods(3)).find(({ spec }) => spec.nodeName === "b3")?.metadata.name;
+  const pinned = await findPinned();
+  const place = `daemonset/sign -n ${user.namespace}`;
+  await user.bramble(`rollout pin ${place} --board b3`);
+  await user.kubectl("set env daemonset/sign ROOM=barn");
+  expect(await user.bramble(`rollout status ${place}`)).toMatch(
+    /b3 +pinned +to revision 1, for .*successfully rolled out/s,
+  );
+  expect(await findPinned()).toBe(pinned);
+  await user.kubectl("delete configmap menu");
+  await user.kubectl(`delete pod ${pinned}`);
+  expect(await user.kubectl(`exec ${await findPinned()} -- env`)).toMatch(/^(?!.*ROOM=).*SOUP=leek/s);
+  await user.leave();
 }
 
 async function passBusyBoard(lab: Lab): Promise<void> {
@@ -75,16 +96,5 @@ async function undoBadVersion(lab: Lab): Promise<void> {
   expect(await user.bramble(`rollout history daemonset/sensor -n ${namespace}`)).toMatch(
     /failed on b2: the container main crashed \d+ times, last with exit code 3.*reading bus 9/s,
   );
-
-  const place = `daemonset/sensor -n ${namespace}`;
-  const findPinned = async () => (await user.readyPods(3)).find((pod) => pod.spec.nodeName === "b3");
-  const pinned = await findPinned();
-  await user.bramble(`rollout pin ${place} --board b3`);
-  await user.kubectl("annotate daemonset/sensor bramble.io/rollout-policy-");
-  await user.kubectl("set env daemonset/sensor BUS=1 ROOM=barn");
-  expect(await user.bramble(`rollout status ${place}`)).toMatch(
-    /b3 +pinned +to revision 3, for .*successfully rolled out/s,
-  );
-  expect((await findPinned())?.metadata.uid).toBe(pinned?.metadata.uid);
   await user.leave();
 }

@@ -1,6 +1,7 @@
 /** Shows the pods whose containers say "not now", and overrides them with `--even-if-busy`. */
 
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import { type BoardChoice, chooseBoards, compareBoardNames, hasBoardChoice } from "../../../cli/board-choice.ts";
@@ -16,7 +17,6 @@ import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/busy/annotati
 import { explainBusyPod, stopRequest } from "../contract/busy/stop-request.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
-import { readBoardPins } from "../contract/pins/board-pins.ts";
 import { listRevisions, type PodProgress, readRevisedWorkload } from "./rollout-objects.ts";
 
 /** The printed command names at most so many boards. */

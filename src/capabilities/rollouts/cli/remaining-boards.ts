@@ -24,11 +24,15 @@ export function findEnding(
   const stepOf = new Map(steps.map(({ node, step }) => [node, step]));
   const hasGoneBack = ({ board }: LeftBehind) => stepOf.get(board) === "gone back";
   // The workload's own counts leave out offline and pinned boards.
-  const remaining = leftBehind.filter(({ board }) => !["owed", "pinned"].includes(stepOf.get(board) ?? ""));
+  const remaining = leftBehind.filter(
+    ({ board, reason }) => stepOf.get(board) !== "owed" && reason !== "Offline" && reason !== "Pinned",
+  );
   if (remaining.length === 0 || !restIsDone) return undefined;
   if (remaining.every(hasGoneBack))
     return { words: "rolled out, except on boards that have gone back", isFailure: false, looks: 1 };
-  const isFailure = remaining.some((each) => each.reason === "FailedHere" && !hasGoneBack(each));
+  const isFailure = remaining.some(
+    (each) => each.reason === "FailedHere" && !hasGoneBack(each) && stepOf.get(each.board) !== "pinned",
+  );
   return {
     words: `rolled out, except on boards that were left behind (${summarizeLeftBehind(leftBehind)})`,
     isFailure,

@@ -1,6 +1,5 @@
 /** Reads the objects, other than the workload, that show a rollout's progress. */
 
-import { explainBusyPod } from "../contract/busy/stop-request.ts";
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { type Event, eventResource } from "../../../api/kinds/event.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
@@ -9,8 +8,8 @@ import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
 import { readRevisions } from "../../../api/requests/read-revisions.ts";
-import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
+import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { revisionResource, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -19,6 +18,7 @@ import type { Target } from "../../../cli/objects/targets.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { boardSteps, markLeftBehind, type NodeStep } from "../contract/board-steps.ts";
+import { explainBusyPod } from "../contract/busy/stop-request.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";
 import { type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
@@ -72,8 +72,15 @@ export async function readPodProgress(
     return { steps: [], unready, busy, leftBehind, restIsDone };
   }
   const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);
-  const rest = steps.filter(({ step, leftBehind }) => leftBehind === undefined && !["owed", "pinned"].includes(step));
-  return { steps, unready, busy, leftBehind, restIsDone: rest.length > 0 && rest.every(({ step }) => step === "done") };
+  return { steps, unready, busy, leftBehind, restIsDone: isRestDone(steps) };
+}
+
+/** Boards that move to their pins are waited for, unless such a move has failed, which holds the others back. */
+function isRestDone(steps: readonly NodeStep[]): boolean {
+  const isHeld = steps.some(({ step, leftBehind }) => step === "pinned" && leftBehind === "FailedHere");
+  const rest = steps.filter(({ step, leftBehind = "Pinned" }) => leftBehind === "Pinned" && step !== "owed");
+  const isDone = ({ step, why }: NodeStep) => step === "done" || (step === "pinned" && (isHeld || why === undefined));
+  return rest.length > 0 && rest.every(isDone);
 }
 
 /** Adds the revision and the age of each pin. A pin without a step, as of a board that was removed, gets one. */

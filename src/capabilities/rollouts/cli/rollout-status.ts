@@ -1,9 +1,8 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
-import { formatBusyPods } from "./busy-pods.ts";
 import { ApiError } from "../../../api/api-error.ts";
-import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
+import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
@@ -17,6 +16,7 @@ import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import { remindOfOldPins } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
+import { formatBusyPods } from "./busy-pods.ts";
 import { findEnding } from "./remaining-boards.ts";
 import { listRevisions, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";

@@ -87,17 +87,23 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
   // Lasting reasons come before `Offline`, so that a board with a weak link does not change the list.
   function findHindrance(name: string, isOffline: boolean): Hindrance | undefined {
     const own = byBoard.get(name) ?? [];
-    const current = own.find((pod) => versionOfPod(pod) === version);
+    const wanted = pins.get(name)?.version ?? version;
+    const current = own.find((pod) => versionOfPod(pod) === wanted);
     const works = (pod: Pod) => isConditionTrue(pod.status.conditions, "ContainersReady") && !isFailing(pod, nowMs);
-    const pin = pins.get(name);
-    if (pin !== undefined && current === undefined) return { reason: "Pinned", message: `since ${pin.since}` };
-    if (causes.has(name)) return { reason: "FailedHere", message: causes.get(name) };
+    if (causes.has(name) && !pins.has(name)) return { reason: "FailedHere", message: causes.get(name) };
     if (current !== undefined && works(current)) return undefined;
-    const obstacle = current === undefined ? findTurnObstacle(own[0], version, refusals.get(name)) : undefined;
+    const obstacle = current === undefined ? findTurnObstacle(own[0], wanted, refusals.get(name)) : undefined;
     if (obstacle !== undefined) return obstacle;
     if (broken.has(name) && !own.some(works)) return { reason: "DidNotWork" };
     if (current !== undefined && changing.has(name) && isFailing(current, nowMs)) return { reason: "FailedHere" };
     return current === undefined && isOffline ? { reason: "Offline" } : undefined;
+  }
+
+  /** Comes last, because a pinned board is judged by its own version, and its trouble says more than its pin. */
+  function findPin(name: string): Hindrance | undefined {
+    const pin = pins.get(name);
+    const hasCurrent = pin?.version === version || byBoard.get(name)?.some((pod) => versionOfPod(pod) === version);
+    return pin === undefined || hasCurrent ? undefined : { reason: "Pinned", message: `since ${pin.since}` };
   }
 
   const boards =
@@ -107,7 +113,7 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
     Array.from(broken.union(new Set(byBoard.keys())), (board = "") => ({ board, isOffline: false }));
   return boards
     .flatMap(({ board, isOffline }) => {
-      const hindrance = findHindrance(board, isOffline);
+      const hindrance = findHindrance(board, isOffline) ?? findPin(board);
       return hindrance === undefined ? [] : { board, ...hindrance };
     })
     .sort((one, other) => (one.board < other.board ? -1 : 1));

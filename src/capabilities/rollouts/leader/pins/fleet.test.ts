@@ -179,6 +179,8 @@ describe.each([
     await runs("- v2 v3 v3");
     if (annotations === careful) await fleet.is("Complete");
     expect(fleet.reached.get("crashes")).toEqual(new Set(["b1"]));
+    await fleet.small.pass(2_000);
+    expect((await rollout("status", "--watch=false")).out).toMatch(/b1 +pinned .*crashed.*rolled out, except on/s);
   });
 });
 
