@@ -68,7 +68,7 @@ agent:
 api:
   - src/{api,api-machinery,apiserver,cli,client,controllers,scheduler}/**
   - test/integration/{commands-*,helm,namespace-share,operator,prune-needed-values,references,removal-while-away,typed-files-commands}.*
-  - test/lab/{client-libraries,daemon-set,kubectl*,namespace-owner,watch-resume}.*
+  - test/lab/{client-libraries,daemon-set,kubectl*,namespace-owner,removal-while-away,watch-resume}.*
 consensus:
   - src/{platform/mqtt,raft,replication,store}/**
   - test/{crash,linearizability,simulation}/*

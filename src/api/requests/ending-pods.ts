@@ -1,5 +1,6 @@
 /** Follows the pods that a command or page has ended. It waits for no board that is away, but names each. */
 import { formatBoardNames } from "../../lib/board-names.ts";
+import { apiPath } from "../api-path.ts";
 import type { Node } from "../kinds/node.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished } from "../kinds/pod-state.ts";
@@ -8,22 +9,30 @@ import { boardUnreachable } from "../rules/scheduling/board-taints.ts";
 import { describeUnheardBoards, listBoardsOfPods, listUnheardBoards } from "../rules/unheard-boards.ts";
 import { httpStatus, ignoreStatus } from "../send-request.ts";
 import type { RequestSession } from "../typed-requests.ts";
-import { listObjects } from "./plain-objects.ts";
+import { findObject, listObjects } from "./plain-objects.ts";
 
 export const checkBoardsEveryMs = 3_000;
+const singleReadsMax = 8;
 
-/** Lists the boards of these pods that are away. For a user who may not list boards, only pods that were Ready tell. */
+/** Lists the boards of these pods that are away. For a user who may not read boards, only pods that were Ready tell. */
 export async function findUnheardBoards(session: RequestSession, pods: readonly Pod[]): Promise<readonly string[]> {
-  if (listBoardsOfPods(pods).length === 0) return [];
-  const nodes: readonly unknown[] | undefined = await listObjects(session.request, { resource: "nodes" }).catch(
-    ignoreStatus(httpStatus.forbidden),
-  );
+  const nodes = await readNodes(session, listBoardsOfPods(pods)).catch(ignoreStatus(httpStatus.forbidden));
   if (nodes === undefined)
     return listBoardsOfPods(
       pods.filter(({ status }) => findCondition(status.conditions, "Ready")?.reason === boardUnreachable),
     );
-  const byName = new Map((nodes as readonly Node[]).map((node) => [node.metadata.name, node]));
+  const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
   return listUnheardBoards(pods, (name) => byName.get(name));
+}
+
+/** Reads at least these Nodes, without their schema, which is too large for the dashboard. */
+async function readNodes({ request }: RequestSession, names: readonly string[]): Promise<readonly Node[]> {
+  const readOne = (name: string) => findObject(request, apiPath({ resource: "nodes", name }));
+  const nodes: readonly unknown[] =
+    names.length > singleReadsMax
+      ? await listObjects(request, { resource: "nodes" })
+      : await Promise.all(names.map(readOne));
+  return (nodes as readonly (Node | undefined)[]).filter((node) => node !== undefined);
 }
 
 export class EndingPods {
