@@ -1,5 +1,5 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
-import { fullImageName, readBuildTag, repositoryOf } from "../../api/rules/images/image-name.ts";
+import { repositoryOf } from "../../api/rules/images/image-name.ts";
 import { type Clock, kernelNow } from "../../lib/clock.ts";
 import { type KernelDate, kernelDate, laterOf, msBetween } from "../../lib/dates.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -22,7 +22,9 @@ const ageMsMin = 120_000;
 const arrivalShare = 0.01;
 /** How long the logs of a finished pod are kept, unless a full disk would cause evictions. */
 const logMsMin = 3_600_000;
-const almostFullMarks: Marks = { percentMin: 5, percentEnough: 5 };
+
+/** Imported late, because few boards have both such images and a full disk. */
+const loadRestingImages = () => import("./resting-images.ts");
 
 export interface DiskSpaceOptions {
   readonly runtime: Runtime;
@@ -174,23 +176,14 @@ async function removeUnusedImages(
   return room;
 }
 
-/**
- * Removes images that a workload will need again, but only if that ends the shortage or the disk is almost full. So a
- * CronJob still runs without a registry on a disk that something else has filled.
- */
 async function removeRestingImages(options: RemovalOptions, before: DiskSpace, signal: AbortSignal) {
   const isShort = (space: DiskSpace) => needsSpace(space, options.isPressed(), options.marks);
   if (!isShort(before) || !options.restingImages?.().length) return before;
   const { resting } = await listRemovableImages(options);
-  const freeBytes = resting.reduce((sum, { sizeBytes }) => sum + sizeBytes, before.freeBytes);
-  const isWorthIt = isShort({ ...before, freeBytes }) ? isAlmostFull : isShort;
+  const isWorthIt = (await loadRestingImages()).chooseRemovalGoal(resting, before, isShort);
   let room = before;
   for (const image of resting) if (!signal.aborted && isWorthIt(room)) room = await removeImage(options, image);
   return room;
-}
-
-function isAlmostFull(space: DiskSpace): boolean {
-  return needsSpace(space, false, almostFullMarks);
 }
 
 /** Returns the free space afterwards. */
@@ -215,21 +208,10 @@ async function listRemovableImages(options: RemovalOptions): Promise<RemovableIm
     const image = await runtime.image(name);
     if (image !== undefined) needed.add(image.id);
   }
-  const resting = (restingImages?.() ?? []).flatMap((name) => findImagesOfName(stored, name));
+  const resting: StoredImage[] = [];
+  for (const name of restingImages?.() ?? [])
+    resting.push(...(await loadRestingImages()).findImagesOfName(stored.toSorted(compareByLastUse), name));
   return findRemovableImages(stored, needed, kernelNow(clock), new Set(resting));
-}
-
-/** Finds the image with this name, and the last used one of its repository if only a digest names that. */
-function findImagesOfName(stored: readonly StoredImage[], reference: string): readonly StoredImage[] {
-  const name = fullImageName(reference);
-  const isBuild = (each: string) => each.includes("@") || readBuildTag(each) !== undefined;
-  const ofRepository = stored.filter(({ names }) =>
-    names.some((each) => repositoryOf(fullImageName(each)) === repositoryOf(name)),
-  );
-  const last = ofRepository.toSorted((a, b) => msBetween(lastNeeded(a), lastNeeded(b)))[0];
-  return ofRepository.filter(
-    (image) => image.names.map(fullImageName).includes(name) || (image === last && image.names.every(isBuild)),
-  );
 }
 
 /** Removes the containers of finished pods. Returns whether there were any. */
@@ -274,7 +256,7 @@ export function findRemovableImages(
     .filter(({ id, isUsed }) => !isUsed && !needed.has(id))
     .filter(({ names, isFromRegistry }) => isFromRegistry || names.length === 0)
     .filter(({ taggedAtMs }) => Math.abs(msBetween(taggedAtMs, now)) >= ageMsMin)
-    .sort((a, b) => msBetween(lastNeeded(b), lastNeeded(a)) || (a.builtAtMs ?? 0) - (b.builtAtMs ?? 0));
+    .sort(compareByLastUse);
   const unused = removable.filter((image) => !resting.has(image));
   const running = new Set(
     stored.filter((image) => image.isUsed || needed.has(image.id) || resting.has(image)).flatMap(repositoriesOf),
@@ -292,6 +274,10 @@ export function findRemovableImages(
     previous: unused.filter((image) => last.has(image)),
     resting: removable.filter((image) => resting.has(image)),
   };
+}
+
+function compareByLastUse(a: StoredImage, b: StoredImage): number {
+  return msBetween(lastNeeded(b), lastNeeded(a)) || (a.builtAtMs ?? 0) - (b.builtAtMs ?? 0);
 }
 
 function lastNeeded({ taggedAtMs, usedAtMs = taggedAtMs }: StoredImage): KernelDate {
