@@ -3,9 +3,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { readBoardPins } from "../../src/api/rules/daemon-set/board-pins.ts";
+import { templateHash } from "../../src/api/rules/daemon-set/template-hash.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
 import { isClaimObject } from "../../src/capabilities/compose/contract/workload-data.ts";
 import { undoneAnnotation } from "../../src/capabilities/rollouts/contract/annotations.ts";
+import { pinsPatch } from "../../src/capabilities/rollouts/contract/pins/pins-patch.ts";
 import { readManifests } from "../../src/cli/objects/manifests.ts";
 import type { Loose } from "../support/apiserver/test-api.ts";
 import { converted } from "../support/capabilities/compose/contract/converted.ts";
@@ -67,6 +70,18 @@ describe("a source", () => {
     await fleet.changeLeader();
     expect(await fleet.round()).toBe(said);
     expect(fleet.api.store.transactions).toBe(transactions);
+  });
+
+  it("leaves a board's pin alone", async () => {
+    const daemonSet = (image: string) =>
+      deployment(image).replace("Deployment", "DaemonSet").replace("  replicas: 1\n", "");
+    await save({ "web.yaml": daemonSet("image: web:1") });
+    const path = web.replace("deployments", "daemonsets");
+    const { body } = await fleet.api.get(path);
+    const patch = pinsPatch(body, new Map([["b1", templateHash(body)]]));
+    await fleet.api.send("PATCH", path, patch, "application/merge-patch+json");
+    expect(await save({ "web.yaml": daemonSet("image: web:2") })).toMatch(/^Synced/);
+    expect(readBoardPins((await fleet.api.get(path)).body).get("b1")?.version).toBe(templateHash(body));
   });
 
   it("records the file of each object, and writes no object whose file was only renamed", async () => {

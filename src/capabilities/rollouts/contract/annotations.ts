@@ -39,7 +39,7 @@ export function needsRolloutState(workload: Annotated): boolean {
 }
 
 /** Like `wantsSafeRollouts`, but also true for a misspelt value, which must not delete what an undo would need. */
-export function mayWantSafeRollouts(workload: Annotated): boolean {
+function mayWantSafeRollouts(workload: Annotated): boolean {
   return wantsSafeRollouts(workload) || readBooleanAnnotation(workload, autoRollbackAnnotation) === undefined;
 }
 
