@@ -31,6 +31,8 @@ const copyWork = /^src\/capabilities\/volumes\/(board\/(transfer\/|copies\/(?!pl
 const standbyWork = /^src\/capabilities\/sites\/(board\/(?!agent-extension)|linux\/(decision\/|send-summary|ask-site))/;
 /** Loaded when the board has keys for releases, or is to reboot. */
 const upgradeWork = /^src\/capabilities\/upgrades\/(board\/|linux\/(?!upgrade-part))/;
+/** Loaded when a container is to be asked whether it may stop. */
+const questionWork = /^src\/capabilities\/rollouts\/(board\/busy\/|contract\/busy\/stop-)/;
 /** Loaded when a command or a ManifestSource sees a Compose file, or a board a pod that was made of one. */
 const composeWork =
   /^src\/(capabilities\/compose\/contract\/(convert\/|load\/|notes|project-files|units|value)|capabilities\/compose\/board\/claim-contents)/;
@@ -70,6 +72,7 @@ it("a plain board loads no voter's code", () => {
         imageWork,
         deviceWork,
         upgradeWork,
+        questionWork,
         copyWork,
         standbyWork,
         composeWork,

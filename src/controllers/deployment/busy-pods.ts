@@ -7,7 +7,6 @@ import type { PlannedStops } from "../stop-checks.ts";
 import type { DeploymentPlan, DeploymentSnapshot } from "./plan.ts";
 import { splitCurrentAndOldSets } from "./revisions.ts";
 import { isRescaled } from "./scaling.ts";
-import type { Sizes } from "./sizes.ts";
 
 /**
  * All pods of an old set that shrinks are due, and as many are chosen as the set loses. `Recreate` stops all or none.
@@ -41,21 +40,4 @@ export function listPlannedStops(
       );
     },
   };
-}
-
-/** Shrinks no old set below its number of `busy` pods. The current set grows by as much less. */
-export function keepBusyPods(sizes: Sizes, current: ReplicaSet, busy: readonly Pod[]): Sizes {
-  const limited = new Map(sizes);
-  let kept = 0;
-  for (const [set, size] of sizes) {
-    const own = busy.filter((pod) => controllerOf(pod)?.uid === set.metadata.uid);
-    const sizeMin = Math.min(set.spec.replicas, own.length);
-    if (set === current || sizeMin <= size) continue;
-    limited.set(set, sizeMin);
-    kept += sizeMin - size;
-  }
-  const size = sizes.get(current);
-  return size === undefined
-    ? limited
-    : limited.set(current, Math.max(Math.min(size, current.spec.replicas), size - kept));
 }

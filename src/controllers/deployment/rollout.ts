@@ -1,6 +1,9 @@
 /** Computes the next sizes of the ReplicaSets during a rollout, from their sizes and available pods. */
+
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
+import { controllerOf } from "../../api/meta/owner.ts";
 import { rolloutLimits } from "./limits.ts";
 import { availablePods, currentSizes, type Sizes, sum } from "./sizes.ts";
 
@@ -46,4 +49,21 @@ export function recreatedSizes(
 /** Computes the sizes while the old pods wait for their successors: each set keeps its pods, up to `replicas`. */
 export function waitingSizes({ spec }: Deployment, current: ReplicaSet, old: readonly ReplicaSet[]): Sizes {
   return new Map([...old, current].map((set) => [set, Math.min(spec.replicas, set.spec.replicas)]));
+}
+
+/** Shrinks no old set below its number of `busy` pods. The current set grows by as much less. */
+export function keepBusyPods(sizes: Sizes, current: ReplicaSet, busy: readonly Pod[]): Sizes {
+  const limited = new Map(sizes);
+  let kept = 0;
+  for (const [set, size] of sizes) {
+    const own = busy.filter((pod) => controllerOf(pod)?.uid === set.metadata.uid);
+    const sizeMin = Math.min(set.spec.replicas, own.length);
+    if (set === current || sizeMin <= size) continue;
+    limited.set(set, sizeMin);
+    kept += sizeMin - size;
+  }
+  const size = sizes.get(current);
+  return size === undefined
+    ? limited
+    : limited.set(current, Math.max(Math.min(size, current.spec.replicas), size - kept));
 }
