@@ -10,7 +10,7 @@ import { findSteadyMs, type RestartFailure, restartFailure, restartsMin } from "
 /** A pod that is not Ready for so long is no longer starting. */
 const startMsMax = 600_000;
 /** A condition that has changed within this time after the pod's start is still that of the board's first report. */
-const firstReportMs = 1_000;
+const firstReportMs = 2_000;
 /** How long a container without a probe must run before that means anything. */
 const firstRunMs = 5_000;
 
@@ -50,13 +50,16 @@ export function isUnreported(pod: Pod): boolean {
 
 /** Whether the pod's containers have not been ready since its start. False if a restart of the board may hide that. */
 export function hasNeverWorked(pod: Pod): boolean {
-  const { conditions, startTime = "" } = pod.status;
+  const { conditions, startTime } = pod.status;
   const ready = findCondition(conditions, "ContainersReady");
   if (ready?.status === "True" || isPodReady(pod) || boardRestartsOf(pod) > 0) return false;
   if (ready === undefined) return true;
   const changedMs = parseTime(ready.lastTransitionTime ?? "");
-  const startedMs = parseTime(startTime);
-  return changedMs !== undefined && startedMs !== undefined && changedMs - startedMs <= firstReportMs;
+  if (changedMs === undefined) return false;
+  const isBefore = (time = "", marginMs = 0) => changedMs < (parseTime(time) ?? 0) + marginMs;
+  // A slow board reports later, but still before the first run of its containers.
+  const firstRuns = containerStatusesOf(pod).filter(({ restartCount }) => restartCount === 0);
+  return isBefore(startTime, firstReportMs) || firstRuns.some(({ state }) => isBefore(state.running?.startedAt, 1));
 }
 
 /**

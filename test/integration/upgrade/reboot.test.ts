@@ -31,6 +31,15 @@ it("passes over a board that is away or cannot reboot, and waits with voters whi
   expect(order(fleet)).toBe("v2");
 });
 
+it("goes on after a board that was not Ready before either", async () => {
+  const fleet = new SimulatedFleet(1, 2);
+  fleet.board("p1").isReady = false;
+  await fleet.run(10);
+  fleet.reboot({ nodeNames: ["p1", "p2"] });
+  await fleet.until(() => statusOf(fleet).phase === "Complete");
+  expect(order(fleet)).toBe("p1 p2");
+});
+
 it("stops at a board that does not come back, until it does", async () => {
   const fleet = new SimulatedFleet(1, 2);
   fleet.reboot({ nodeNames: ["p1", "p2"] });

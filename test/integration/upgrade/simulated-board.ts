@@ -42,6 +42,7 @@ export class SimulatedBoard {
   keys: KeyList | undefined;
   freeBytes = 2 ** 30;
   hasLink = true;
+  isReady = true;
   /** The limit of a trial, if its owner has set `BRAMBLE_TRIAL_SECONDS`. */
   trialMs: number | undefined;
   isRebootRequired = false;

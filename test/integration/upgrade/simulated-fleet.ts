@@ -215,7 +215,7 @@ export class SimulatedFleet {
     }
     if (known && (!isConnected || this.#isLate())) return;
     const report = JSON.stringify(board.report);
-    const text = `${report} ${boots} ${installed.running}`;
+    const text = `${report} ${board.isReady} ${boots} ${installed.running}`;
     this.#heard.set(name, { atMs: this.nowMs, text });
     if (text === last?.text) return;
     const { metadata, status } = this.#blank;
@@ -228,7 +228,11 @@ export class SimulatedFleet {
         labels: this.labels.get(name) ?? {},
         annotations: { [upgradeAnnotation]: report },
       },
-      status: { ...status, nodeInfo: { ...status.nodeInfo, architecture, kubeletVersion, bootID: `boot-${boots}` } },
+      status: {
+        ...status,
+        ...(!board.isReady && { conditions: [{ type: "Ready", status: "False" }] }),
+        nodeInfo: { ...status.nodeInfo, architecture, kubeletVersion, bootID: `boot-${boots}` },
+      },
     });
   }
 

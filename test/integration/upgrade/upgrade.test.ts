@@ -149,6 +149,16 @@ describe("a good release", () => {
     expect(fleet.versions).toBe("1.0.0 1.1.0 1.0.0");
   });
 
+  it("chooses another canary if the first goes away before its turn", async () => {
+    const fleet = new SimulatedFleet(1, 3);
+    fleet.setPolicy({ stages: [{ name: "canary", count: 1 }, { name: "rest" }] });
+    fleet.upgrade({});
+    await fleet.until(() => fleet.status.boards !== undefined);
+    fleet.board("p1").hasLink = false;
+    await fleet.untilPhase("Complete");
+    expect(fleet.versions).toBe("1.1.0 1.0.0 1.1.0 1.1.0");
+  });
+
   it("ends with a policy while one board of the last stage is off", async () => {
     const fleet = new SimulatedFleet(1, 3);
     fleet.board("p3").hasLink = false;

@@ -21,12 +21,14 @@ const boardSchema = define(
     state: z.enum(["Waiting", "Rebooting", "Done", "Skipped", "Failed", "Missing"]),
     ordered: flag,
     busy: flag,
+    wasNotReady: flag,
     message: text,
   },
   {
     bootID: "The board's boot ID before the reboot.",
     state: "`Missing`: the board has not come back, and the others wait until it does.",
     ordered: "The board may reboot now.",
+    wasNotReady: "The board was not Ready before its reboot, so the others wait only until it is connected again.",
     busy: 'A container says "not now", so the board has passed its turn on.',
   },
 );

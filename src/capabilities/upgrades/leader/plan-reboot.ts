@@ -59,8 +59,9 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
   const turn = decideRestartTurn(next.name, fleet, (voter) => !isWaiting(voter));
   const busy = facts.busy && `it waits for the restart of ${facts.busy}`;
   const wait = closedFor(next.name) ?? (turn.type === "wait" ? turn.why : busy);
+  const wasNotReady = next.state === "Waiting" && nodeReadiness(fleet.nodes.get(next.name)) === "notReady";
   if (wait === undefined && turn.type === "go")
-    boards[boards.indexOf(next)] = { ...next, state: "Rebooting", ordered: true };
+    boards[boards.indexOf(next)] = { ...next, state: "Rebooting", ordered: true, ...(wasNotReady && { wasNotReady }) };
   const message =
     wait === undefined || current.stage.hasBegun ? `it is the turn of ${next.name}` : `${next.name}: ${wait}`;
   const isUp = nodeBootId(fleet.nodes.get(next.name)) === next.bootID;
@@ -119,12 +120,13 @@ function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard
 }
 
 function nextRebootState(before: RebootBoard, node: Node, { stateMs }: RebootFacts): RebootBoard {
-  const { name, bootID, state } = before;
+  const { name, bootID, state, wasNotReady } = before;
   if (state === "Done" || state === "Skipped" || state === "Failed") return before;
   const withState = (next: RebootBoard["state"], message?: string) => ({
     name,
     bootID,
     state: next,
+    ...(wasNotReady && next !== "Waiting" && { wasNotReady }),
     ...(message && { message }),
   });
   const presence = nodeReadiness(node);
@@ -142,6 +144,7 @@ function nextRebootState(before: RebootBoard, node: Node, { stateMs }: RebootFac
         ? withState("Skipped", "it is away")
         : withState("Waiting");
   if (hasRebooted && presence === "ready") return withState("Rebooting");
+  if (hasRebooted && presence === "notReady" && wasNotReady) return withState("Done", "it was not Ready before either");
   if (state === "Rebooting" && stateMs(name) < rebootMsMax) return withState("Rebooting");
   const minutes = rebootMsMax / 60_000;
   if (!hasRebooted && presence !== "away")

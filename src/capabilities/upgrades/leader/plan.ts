@@ -6,10 +6,10 @@ import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import { isBoardWatched, type UpgradeBoard, type UpgradeStatus } from "../contract/upgrade-status.ts";
-import { replaceBusyTester } from "./busy-testers.ts";
 import { type FleetState, formatNames, missingPolicyText, nodeReadiness, unhealthyVoters } from "./fleet-state.ts";
 import { assignStages } from "./line-up.ts";
 import { hasFailed, isNewRound, isPending, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
+import { replaceTester } from "./replace-tester.ts";
 import { planTurns, stepWhileWaiting, type Turns } from "./take-turns.ts";
 import { findOpenStages, type OpenStages, skipCommand, unreadyUpgradedBoards } from "./upgrade-stages.ts";
 
@@ -50,7 +50,7 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
   });
-  const boards = replaceBusyTester(observed, stages, policy?.spec.stages ?? []);
+  const boards = replaceTester(observed, stages, policy?.spec.stages ?? []);
   const begun = { ...upgrade, status: { ...status, stages } };
   const { steps, handOverTo, ...course } =
     planCheckPhase(begun, boards, fleet, facts) ?? planRolloutPhase(begun, boards, fleet, facts);

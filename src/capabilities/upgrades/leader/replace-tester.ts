@@ -1,10 +1,13 @@
-/** Finds another board to test a release if all boards of a stage are busy. Pure. */
+/** Finds another board to test a release if no board of a stage can take its turn. Pure. */
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";
-import { isPending, type ObservedBoard } from "./observe-board.ts";
+import { hasFailed, isPending, type ObservedBoard } from "./observe-board.ts";
 
-/** Lets a busy board change places with one of a later stage. A stage with a selector keeps the boards that it names. */
-export function replaceBusyTester(
+/**
+ * Lets a board that is busy, away or refusing change places with one of a later stage. A stage with a selector keeps the
+ * boards that it names.
+ */
+export function replaceTester(
   boards: readonly ObservedBoard[],
   stages: readonly UpgradeStage[],
   rules: readonly RolloutStage[],
@@ -13,13 +16,13 @@ export function replaceBusyTester(
   const isFree = (board: ObservedBoard) => isPending(board) && !board.isBusy;
   const [current, ...later] = stages.filter(({ passed }) => !passed).map(({ name }) => name);
   const own = boards.filter(({ stage }) => stage === current);
-  const busy = own.find(({ isBusy }) => isBusy);
-  if (busy === undefined || !takesAny(current) || own.some((board) => isFree(board) || board.state === "Done"))
-    return boards;
+  const unable = own.find(({ isBusy, state }) => isBusy || state === "Away" || state === "Refused");
+  const tests = (board: ObservedBoard) => isFree(board) || board.state === "Done" || hasFailed(board);
+  if (unable === undefined || !takesAny(current) || own.some(tests)) return boards;
   const other = boards.find((board) => isFree(board) && takesAny(board.stage) && later.includes(board.stage ?? ""));
   if (other === undefined) return boards;
   return boards.map((board) => {
-    if (board === busy) return { ...busy, stage: other.stage };
+    if (board === unable) return { ...unable, stage: other.stage };
     return board === other ? { ...other, stage: current } : board;
   });
 }
