@@ -194,6 +194,11 @@ describe("planDaemonSet", () => {
       });
     });
 
+    it("also waits for one whose old pod is gone already", () => {
+      const changing = { ...set, status: { ...set.status, boards: { changing: [{ name: "b1" }] } } };
+      expect(plan(changing, [nodes[0] ?? b1, b3], others.slice(0, 1), [], [["b1", 5_000]]).remove).toEqual([]);
+    });
+
     it("then goes on, and owes it the pod", () => {
       const made = plan(set, [nodes[0] ?? b1, b3], [gone1, ...others.slice(0, 1)], [], [["b1", 60_000]]);
       expect([names(made.remove), made.recheckMs]).toEqual([["old-b3"], undefined]);

@@ -54,7 +54,9 @@ export interface Rollout {
 export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules: TurnRules, nowMs: number): Rollout {
   const wasBroken = ({ name }: BoardView) => rules.brokenBefore.has(name);
   const wanted = boards.filter((board) => board.placement === "run");
-  const vanished = wanted.filter((board) => board.vanishedDuringUpdate && !wasBroken(board));
+  const isBetweenPods = (board: BoardView) =>
+    board.away && rules.isChanging(board) && board.live.every(({ spec }) => spec.nodeName === undefined);
+  const vanished = wanted.filter((board) => (board.vanishedDuringUpdate && !wasBroken(board)) || isBetweenPods(board));
   const timeoutMs = rolloutTimeoutMs(vanished.length);
   const nothing = { turns: [], replace: [], surge: [], awaited: [], failedAway: [], timeoutMs, recheckMs: undefined };
   if (set.spec.updateStrategy.type !== "RollingUpdate") return nothing;
