@@ -87,6 +87,29 @@ describe("a scale", () => {
     expect(entry.fieldsV1).toEqual({ "f:spec": { "f:replicas": {} } });
   });
 
+  // The statuses are those of Kubernetes 1.34. Ansible's `k8s_scale` sends the strategic patch.
+  it.each(["Deployment", "StatefulSet", "ReplicaSet"])("takes the kind %s only in a strategic patch", async (kind) => {
+    const server = await TestApi.open();
+    const collection = `/apis/apps/v1/namespaces/default/${kind.toLowerCase()}s`;
+    const labels = { app: "web" };
+    const template = { metadata: { labels }, spec: { containers: [{ name: "main", image: "hello" }] } };
+    const metadata = { name: "web", namespace: "default" };
+    await server.send("POST", collection, { metadata, spec: { selector: { matchLabels: labels }, template } });
+    const patch = (type: string, body: object) =>
+      server.send("PATCH", `${collection}/web/scale?fieldManager=ansible`, body, `application/${type}`);
+    const body = { kind, metadata, spec: { replicas: 3 } };
+    expect((await patch("merge-patch+json", body)).status).toBe(422);
+    expect((await patch("json-patch+json", [{ op: "replace", path: "/kind", value: kind }])).status).toBe(422);
+    expect((await patch("apply-patch+yaml", body)).status).toBe(400);
+    expect((await server.send("PUT", `${collection}/web/scale`, body)).status).toBe(400);
+    for (const accepted of [body, { ...body, apiVersion: "apps/v1" }])
+      expect(await patch("strategic-merge-patch+json", accepted)).toMatchObject({
+        status: 200,
+        body: { apiVersion: "autoscaling/v1", kind: "Scale" },
+      });
+    expect((await server.get(`${collection}/web`)).body).toMatchObject({ kind, spec: { replicas: 3 } });
+  });
+
   it("is replaced, with or without the version that it was read at", async () => {
     const server = await withDeployment();
     const { body } = await server.get(`${deployments}/web/scale`);

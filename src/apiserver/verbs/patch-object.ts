@@ -20,7 +20,7 @@ import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
 const jsonPatchType = "application/json-patch+json";
 const typesOfCustomKinds = [jsonPatchType, "application/merge-patch+json", applyPatchType];
-const strategicType = "application/strategic-merge-patch+json";
+export const strategicType = "application/strategic-merge-patch+json";
 const supportedTypes = [...typesOfCustomKinds, strategicType];
 
 /** Patches an object; a `resourceVersion` in the patch is a precondition. Throws `ApiError`. */
@@ -36,15 +36,15 @@ export async function patchObject(context: ServerContext, request: ObjectRequest
   const submit = (current: ApiObject) => {
     const patched = apply(base(current));
     const whole = isClientSideApply ? removeDroppedFields(resource, patched, liveManagers(resource, current)) : patched;
-    return parsePatched(request, whole);
+    return parsePatched(request, () => parseSubmitted(request, whole));
   };
   return { status: 200, body: await updateObject(context, request, submit, merge) };
 }
 
 /** Parses a patched object. A failure is `Invalid` (422), not `BadRequest`, because the request was well formed. */
-function parsePatched(request: ObjectRequest, patched: unknown): ApiObject {
+export function parsePatched<T>(request: ObjectRequest, parse: () => T): T {
   try {
-    return parseSubmitted(request, patched);
+    return parse();
   } catch (thrown) {
     if (!(thrown instanceof ApiError) || thrown.reason !== "BadRequest") throw thrown;
     throw ApiError.invalid(request.resource, request.name, [invalid("patch", "…", thrown.message)]);

@@ -12,10 +12,12 @@ import { booleanOption } from "../routing/query-options.ts";
 import { applyPatchType, checkManagerOptions } from "./field-manager.ts";
 import { getObject } from "./get-object.ts";
 import { mergeWhole } from "./merge.ts";
-import { patchFunction } from "./patch-object.ts";
+import { parsePatched, patchFunction, strategicType } from "./patch-object.ts";
 import { applyRecorder, updateRecorder } from "./record-managers.ts";
 import { updateObject } from "./update-object.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
+
+const scaleType = { apiVersion: "autoscaling/v1", kind: "Scale" };
 
 /** Handles a GET of the scale. Throws `ApiError`. */
 export async function getScale(context: ServerContext, request: ObjectRequest): Promise<Scale> {
@@ -25,32 +27,38 @@ export async function getScale(context: ServerContext, request: ObjectRequest): 
 /** Handles a PUT of the scale. Throws `ApiError`. */
 export async function replaceScale(context: ServerContext, request: ObjectRequest): Promise<ApiReply> {
   checkManagerOptions(request, "UpdateOptions");
-  return changeScale(context, request, () => request.body);
+  return changeScale(context, request, () => parseScale(request, request.body));
 }
 
 /** PATCH of the scale, not of its workload. Throws `ApiError`. */
 export async function patchScale(context: ServerContext, request: ObjectRequest): Promise<ApiReply> {
   checkManagerOptions(request, "PatchOptions");
   if (request.contentType !== applyPatchType) {
-    return changeScale(context, request, patchFunction(request, scaleSchema));
+    const apply = patchFunction(request, scaleSchema);
+    return changeScale(context, request, (current) => {
+      const patched = apply(current);
+      // Kubernetes ignores the kind in a strategic patch only. Ansible's `k8s_scale` sends that of the workload.
+      const isRetyped = request.contentType === strategicType && isPlainObject(patched);
+      return parsePatched(request, () => parseScale(request, isRetyped ? { ...patched, ...scaleType } : patched));
+    });
   }
   const { body } = request;
-  if (!isPlainObject(body) || body["kind"] !== "Scale" || body["apiVersion"] !== "autoscaling/v1") {
+  if (!isPlainObject(body) || body["kind"] !== scaleType.kind || body["apiVersion"] !== scaleType.apiVersion) {
     throw ApiError.badRequest("the applied configuration must be a Scale of autoscaling/v1");
   }
-  return changeScale(context, request, (current) => ({ ...current, ...body }), isForced(request));
+  return changeScale(context, request, (current) => parseScale(request, { ...current, ...body }), isForced(request));
 }
 
 async function changeScale(
   context: ServerContext,
   request: ObjectRequest,
-  submit: (current: Scale) => unknown,
+  submit: (current: Scale) => Scale,
   appliesByForce?: boolean,
 ): Promise<ApiReply> {
   const { resource } = request;
   const access = scaleAccess(resource);
   const submitScaled = (object: ApiObject) => {
-    const scale = parseScale(request, submit(scaleOf(access, object)));
+    const scale = submit(scaleOf(access, object));
     const { uid = object.metadata.uid, resourceVersion } = scale.metadata;
     const scaled = access.withDesired(object, scale.spec.replicas);
     return { ...scaled, metadata: { ...scaled.metadata, name: scale.metadata.name, uid, resourceVersion } };
@@ -76,7 +84,7 @@ function isForced({ query }: ObjectRequest): boolean {
 }
 
 function parseScale({ name }: ObjectRequest, body: unknown): Scale {
-  const named = isPlainObject(body) ? { apiVersion: "autoscaling/v1", kind: "Scale", ...body } : body;
+  const named = isPlainObject(body) ? { ...scaleType, ...body } : body;
   const parsed = parseBody(scaleSchema, named);
   if (!parsed.ok) throw ApiError.badRequest(`Scale: ${causesText(parsed.causes)}`);
   const { metadata, spec } = parsed.value;

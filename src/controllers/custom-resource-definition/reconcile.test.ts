@@ -139,6 +139,9 @@ describe("custom kinds", () => {
     expect((await api.get(`${dogs}/rex/scale`)).body).toMatchObject({ spec: { replicas: 3 }, status: { replicas: 3 } });
     await api.send("PATCH", `${dogs}/rex/scale`, { spec: { replicas: 2 } }, merge);
     expect((await api.get(`${dogs}/rex`)).body).toMatchObject({ spec: { legs: 2, name: "Rex" } });
+    const ofAnsible = { kind: "Dog", metadata: { name: "rex" }, spec: { replicas: 1 } };
+    await api.send("PATCH", `${dogs}/rex/scale`, ofAnsible, "application/strategic-merge-patch+json");
+    expect((await api.get(`${dogs}/rex`)).body).toMatchObject({ spec: { legs: 1 } });
   });
 
   it("may have several versions over one store", async () => {
