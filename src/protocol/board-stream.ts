@@ -76,8 +76,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     user: z.string(),
     from: z.string(),
   }),
-  /** Resource usage of the board and its containers; see `board-usage.ts`. */
-  z.object({ type: z.literal("usage") }),
+  /** Resource usage of the board and its containers; see `board-usage.ts`. Earlier releases ignore `withCounters`. */
+  z.object({ type: z.literal("usage"), withCounters: z.boolean().optional() }),
   /** The board's own metrics, in Prometheus text format on channel 1. */
   z.object({ type: z.literal("metrics") }),
   /** The board's hardware, as JSON on channel 1; see `board-hardware.ts`. */

@@ -57,5 +57,19 @@ it("every metric that the Grafana dashboard names is one that voters or boards s
 
 it("the scrape configuration leads to what voters answer", () => {
   const { scrape_configs: jobs } = parse(read("config/prometheus/bramble.yml"));
-  expect(jobs.map(({ job_name: name }: { job_name: string }) => name)).toEqual(["bramble-voters", "bramble-boards"]);
+  expect(jobs.map(({ job_name: name }: { job_name: string }) => name)).toEqual([
+    "bramble-voters",
+    "bramble-boards",
+    "kubelet",
+  ]);
+});
+
+it("the Telegraf sample stores a measurement with its own time, because a retained one may be old", () => {
+  const [, sample = ""] = /\*\*Telegraf\*\*.*?```toml(.*?)```/s.exec(read("docs/mqtt.md")) ?? [];
+  const [, key = ""] = /timestamp_key = "(\w+)"/.exec(sample) ?? [];
+  expect(JSON.parse(read("config/telemetry-schemas/node-metrics.schema.json")).properties[key]).toMatchObject({
+    format: "date-time",
+  });
+  expect(sample, "RFC 3339, as Go writes a layout").toContain('timestamp_format = "2006-01-02T15:04:05Z07:00"');
+  expect(sample, "Telegraf takes no time from an excluded key").not.toContain("excluded_keys");
 });

@@ -4,6 +4,7 @@ import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamFailure, StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+import { boardUsageSchema } from "../../protocol/board-usage.ts";
 import { RuntimeUnavailableError } from "../ports/runtime.ts";
 import { serveConnect } from "./serve-connect.ts";
 import { serveLog } from "./serve-log.ts";
@@ -47,9 +48,11 @@ async function dispatchRequest(
         JSON.stringify(await (await import("./serve-log-runs.ts")).listRuns(context, request)),
       );
       break;
-    case "usage":
-      await replyWithText(stream, JSON.stringify(await context.usage.measure()));
+    case "usage": {
+      const counters = await context.usage.measure();
+      await replyWithText(stream, JSON.stringify(request.withCounters ? counters : boardUsageSchema.parse(counters)));
       break;
+    }
     default: {
       // The compiler does not see that the key and the request have the same type.
       const server = context.servers[request.type] as StreamServer | undefined;

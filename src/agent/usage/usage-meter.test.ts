@@ -31,18 +31,20 @@ function open(rate: (elapsedMs: number) => UsageReading | undefined) {
     },
   });
   const asked: string[] = [];
+  const containers = [container("sandbox", "sandbox"), container("main", "app")];
   const meter = new UsageMeter({
     clock,
     meter: { read: async () => ({ cpuNs: (clock.monotonicMs() - startMs) * 500_000, memoryBytes: 7_000 }) },
     runtime: {
-      list: async () => [container("sandbox", "sandbox"), container("main", "app")],
+      list: async () => containers,
       usage: async (id) => {
         asked.push(id);
         return read();
       },
     },
   });
-  return { clock, meter, asked };
+  const restart = () => containers.splice(1, 1, { ...container("main", "app"), id: "second" });
+  return { clock, meter, asked, restart };
 }
 
 async function measured(meter: UsageMeter, clock: VirtualClock) {
@@ -89,6 +91,19 @@ describe("UsageMeter", () => {
     expect(asked).toHaveLength(3);
     clock.advance(40_000);
     expect(await measured(meter, clock)).toMatchObject({ windowMs: 1_000 });
+  });
+
+  it("counts on for a pod whose container has restarted", async () => {
+    let cpuNs = 900;
+    const { clock, meter, restart } = open(() => ({ cpuNs, memoryBytes: 1 }));
+    expect((await measured(meter, clock)).pods).toMatchObject([{ cpuNs: 900, containers: [{ id: "main", cpuNs }] }]);
+    restart();
+    for (const used of [20, 50]) {
+      cpuNs = used;
+      clock.advance(60_000);
+      const { pods } = await measured(meter, clock);
+      expect(pods).toMatchObject([{ cpuNs: 900 + used, containers: [{ id: "second", cpuNs }] }]);
+    }
   });
 
   it("leaves out a container that ended or began anew between two readings", async () => {

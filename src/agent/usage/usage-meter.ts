@@ -2,10 +2,10 @@
  * Measures the resource usage of this board and its containers on request, so that an idle board does no work for it.
  * Results are reused for a short time.
  */
-import { type Clock, delay } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import type { BoardUsage, Usage } from "../../protocol/board-usage.ts";
-import { label, observePods } from "../pod/observed-pod.ts";
+import { type Clock, delay, kernelLeadMs } from "../../lib/clock.ts";
+import { epochMs, kernelMs } from "../../lib/dates.ts";
+import type { BoardCounters } from "../../protocol/board-usage.ts";
+import { label, type ObservedPod, observePods } from "../pod/observed-pod.ts";
 import type { BoardMeter, UsageReading } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";
 
@@ -26,17 +26,25 @@ interface Readings {
   readonly containers: ReadonlyMap<string, UsageReading>;
 }
 
+/** The processor time of a pod, and the last reading of each of its containers, by id. */
+interface PodTime {
+  readonly cpuNs: number;
+  readonly counted: ReadonlyMap<string, number>;
+}
+
 export class UsageMeter {
   readonly #options: UsageMeterOptions;
   #readings: Readings | undefined;
-  #latest: { readonly atMs: number; readonly usage: Promise<BoardUsage> } | undefined;
+  /** By pod uid. */
+  #podTimes: ReadonlyMap<string, PodTime> = new Map();
+  #latest: { readonly atMs: number; readonly usage: Promise<BoardCounters> } | undefined;
 
   constructor(options: UsageMeterOptions) {
     this.#options = options;
   }
 
   /** Measures the usage. This takes a second, unless there is a recent result. */
-  measure(): Promise<BoardUsage> {
+  measure(): Promise<BoardCounters> {
     const atMs = this.#options.clock.monotonicMs();
     if (this.#latest === undefined || atMs - this.#latest.atMs > keptMs) {
       const usage = this.#measure();
@@ -48,7 +56,7 @@ export class UsageMeter {
     return this.#latest.usage;
   }
 
-  async #measure(): Promise<BoardUsage> {
+  async #measure(): Promise<BoardCounters> {
     const { runtime, clock } = this.#options;
     const pods = Array.from(observePods(await runtime.list(label.uid)).values());
     const ids = pods.flatMap(({ containers }) =>
@@ -59,19 +67,24 @@ export class UsageMeter {
     const after = await this.#readCounters(ids);
     this.#readings = after;
     const elapsedMs = after.atMs - before.atMs;
-    const usageOf = (id: string) => usageBetween(before.containers.get(id), after.containers.get(id), elapsedMs);
+    const podTimes = new Map(pods.map((pod) => [pod.uid, addPodTime(this.#podTimes.get(pod.uid), pod, after)]));
+    this.#podTimes = podTimes;
+    const leadMs = kernelLeadMs(clock);
+    const idle = { cpuNanoCores: 0, ...after.board };
     return {
       measuredMs: epochMs(clock.now()),
       windowMs: elapsedMs,
-      board: usageBetween(before.board, after.board, elapsedMs) ?? { cpuNanoCores: 0, memoryBytes: 0 },
+      board: usageBetween(before.board, after.board, elapsedMs) ?? idle,
       pods: pods
         .map(({ namespace, name, uid, containers }) => ({
           namespace,
           name,
           uid,
-          containers: containers.flatMap((container) => {
-            const usage = usageOf(container.id);
-            return usage === undefined ? [] : [{ name: container.name, ...usage }];
+          cpuNs: podTimes.get(uid)?.cpuNs ?? 0,
+          containers: containers.flatMap(({ id, name, image, startedAtMs }) => {
+            const usage = usageBetween(before.containers.get(id), after.containers.get(id), elapsedMs);
+            const startedMs = startedAtMs === undefined ? undefined : kernelMs(startedAtMs) - leadMs;
+            return usage === undefined ? [] : [{ name, id, image, startedMs, ...usage }];
           }),
         }))
         .filter(({ containers }) => containers.length > 0),
@@ -93,13 +106,26 @@ export class UsageMeter {
   }
 }
 
+/** Adds what the containers have used since `earlier`. Their plain sum would fall when one restarts, which reads as a peak. */
+function addPodTime(earlier: PodTime | undefined, { containers }: ObservedPod, readings: Readings): PodTime {
+  let cpuNs = earlier?.cpuNs ?? 0;
+  const counted = new Map<string, number>();
+  for (const { id } of containers) {
+    const beforeNs = earlier?.counted.get(id) ?? 0;
+    const nowNs = readings.containers.get(id)?.cpuNs ?? beforeNs;
+    cpuNs += Math.max(0, nowNs - beforeNs);
+    counted.set(id, nowNs);
+  }
+  return { cpuNs, counted };
+}
+
 /** Computes the usage between two readings. Undefined if one is missing, or the counter was reset. */
 function usageBetween(
   before: UsageReading | undefined,
   after: UsageReading | undefined,
   elapsedMs: number,
-): Usage | undefined {
+): BoardCounters["board"] | undefined {
   if (before === undefined || after === undefined || after.cpuNs < before.cpuNs) return undefined;
   const cpuNanoCores = Math.round(((after.cpuNs - before.cpuNs) * 1000) / elapsedMs);
-  return { cpuNanoCores, memoryBytes: after.memoryBytes };
+  return { cpuNanoCores, cpuNs: after.cpuNs, memoryBytes: after.memoryBytes };
 }

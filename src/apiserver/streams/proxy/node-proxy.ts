@@ -33,6 +33,7 @@ interface NodeSources {
 }
 
 const agentPort = "10250";
+const kubeletPaths = ["/healthz", "/metrics", "/metrics/cadvisor", "/metrics/resource", "/pods", "/stats/summary"];
 
 const ownQueries: ReadonlyMap<string, BoardQuery> = new Map([
   // A long timeout, because the board starts about a dozen processes to examine its hardware.
@@ -63,6 +64,10 @@ export async function serveNodeProxy(
         contentType: metricsContentType,
         body: await queryBoard(boards, name, { type: "metrics" }, { signal }),
       };
+    case "/metrics/cadvisor":
+    case "/metrics/resource":
+    case "/stats/summary":
+      return (await import("../../usage/serve-kubelet-usage.ts")).serveKubeletUsage(boards, node, path, signal);
   }
   const query = ownQueries.get(path) ?? queries.get(path);
   if (query === undefined) throw notServedError(name, path, queries);
@@ -71,7 +76,7 @@ export async function serveNodeProxy(
 }
 
 function notServedError(node: string, path: string, queries: NodeSources["queries"]): ApiError {
-  const paths = ["/healthz", "/metrics", "/pods", ...ownQueries.keys(), ...queries.keys()].sort();
+  const paths = [...kubeletPaths, ...ownQueries.keys(), ...queries.keys()].sort();
   const served = `${paths.slice(0, -1).join(", ")} and ${paths.at(-1)}`;
   return statusError(
     501,

@@ -25,6 +25,8 @@ export class ProcessBoard implements BoardStreams {
   readonly logs = new Map<string, string>();
   /** A container's own process, for those who attach. */
   readonly running = new Map<string, ChildProcess>();
+  /** The answer to a request for the board's usage. */
+  usage: object = {};
   readonly opened: StreamRequest[] = [];
   #unplugged: string | undefined;
 
@@ -75,6 +77,8 @@ export class ProcessBoard implements BoardStreams {
       }
       case "connect":
         return connected(request.port);
+      case "usage":
+        return piped(["echo", JSON.stringify(this.usage)], false);
       default:
         throw new BoardStreamError("BadRequest", "boards for tests know nothing of this");
     }
