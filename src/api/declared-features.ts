@@ -54,6 +54,7 @@ export const firstReleases = {
   ComposeRequiredPaths: "0.9.0",
   KeptApplicationData: "0.9.0",
   NamedAnswers: "0.9.0",
+  ClearedExports: "0.9.0",
 } as const;
 
 export type FeatureName = keyof typeof firstReleases;

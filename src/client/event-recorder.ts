@@ -40,7 +40,7 @@ const knownMax = 2000;
 const knownMsMax = 3_600_000;
 const waitingMax = 500;
 
-/** Records the events of one component. Never throws or blocks; an event that cannot be written is lost. */
+/** Records the events of one component. Never throws; an event that cannot be written is lost. */
 export class EventRecorder {
   readonly #component: string;
   readonly #context: RecorderContext;
@@ -62,14 +62,15 @@ export class EventRecorder {
     if (!this.#writing) void this.#writeAll();
   }
 
+  /** For a rare event that must be there before the caller's next write. It has no rate limit. */
+  recordNow(subject: Subject, details: EventDetails): Promise<void> {
+    return this.#write(subject, details, epochMs(this.#context.clock.now()));
+  }
+
   async #writeAll(): Promise<void> {
     this.#writing = true;
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      try {
-        await this.#write(next.subject, next.details, next.atMs);
-      } catch (error) {
-        this.#context.log.debug("event not written", { reason: next.details.reason, cause: messageOf(error) });
-      }
+      await this.#write(next.subject, next.details, next.atMs);
     }
     this.#writing = false;
   }
@@ -85,7 +86,11 @@ export class EventRecorder {
         ? { name: `${subject.metadata.name}.${this.#nextNameSuffix(atMs)}`, count: 1, firstTimestamp: now, seenMs }
         : { ...earlier, count: earlier.count + 1, seenMs };
     setNewest(this.#known, key, known);
-    await this.#context.client.recordEvent(this.#buildEvent(subject, details, known, now));
+    try {
+      await this.#context.client.recordEvent(this.#buildEvent(subject, details, known, now));
+    } catch (error) {
+      this.#context.log.debug("event not written", { reason: details.reason, cause: messageOf(error) });
+    }
   }
 
   #buildEvent(

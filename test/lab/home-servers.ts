@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connectAsync } from "mqtt";
 import { runCommand, searchPath } from "../../src/platform/host/run-command.ts";
+import { readRetained } from "../support/platform/mqtt/read-retained.ts";
 import type { Lab } from "./lab.ts";
 import { uplinkAddress } from "./lab-names.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -82,6 +83,7 @@ export async function openHomeServers(lab: Lab) {
     topics,
     client,
     brokerUrl,
+    listRetained: async () => [...(await readRetained(await connect())).keys()],
     webUrl: `http://${address}:${webPort}`,
     close: () => stack.disposeAsync(),
   };

@@ -1,4 +1,7 @@
-/** A problem reaches the user's webhook and broker, and so does its end. A wrong port is such a problem. */
+/**
+ * A problem reaches the user's webhook and broker, and so does its end. A wrong port is such a problem. Prometheus
+ * gets each pod's usage, and unpublishing leaves nothing on the broker.
+ */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -56,6 +59,17 @@ export async function monitoringStory(lab: Lab): Promise<void> {
   await eventually(() => expect(apps.map(verdictOf)).toEqual(Array(2).fill({ state: "Running" })));
   expect(await user.readyPods(2), "no pod was written to").toEqual(pods);
 
-  await user.kubectl("delete alertreceivers,telemetryexports --all");
+  for (const { metadata, spec } of pods) {
+    const text = await user.kubectl(`get --raw /api/v1/nodes/${spec.nodeName}/proxy/metrics/cadvisor`);
+    const labels = `container="[^"]+",image="[^"]+",.*namespace="${user.namespace}",pod="${metadata.name}".*`;
+    for (const name of ["container_cpu_usage_seconds_total", "container_memory_working_set_bytes"])
+      expect(Number(new RegExp(`^${name}\\{${labels}\\} (\\S+) \\d{13}$`, "m").exec(text)?.[1])).toBeGreaterThan(0);
+  }
+
+  await home.client.publishAsync("homeassistant/device/lamp/config", "{}", { qos: 1, retain: true });
+  expect(await user.bramble("telemetry unpublish")).toContain("has cleared its retained topics");
+  expect(await home.listRetained()).toEqual(["homeassistant/device/lamp/config"]);
+
+  await user.kubectl("delete alertreceivers --all");
   await user.leave();
 }

@@ -60,18 +60,26 @@ export async function writeDestination<T extends ApiObject>(
   return written;
 }
 
-/** Polls `read` until it returns a value. Throws `UsageError`. */
-export async function waitForLeaderResult<T>(io: CliContext, read: () => Promise<T | undefined>): Promise<T> {
+/** Polls `read` until it returns a value. `done` names the leader's task, for the message. Throws `UsageError`. */
+export async function waitForLeaderResult<T>(
+  io: CliContext,
+  read: () => Promise<T | undefined | false>,
+  done = "tested it",
+): Promise<T> {
   const timeoutError = () =>
     new UsageError(
-      `the leader has not tested it within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
+      `the leader has not ${done} within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
     );
   return poll(io, { everyMs: askEveryMs, timeoutMs: answerMsMax, timeoutError }, read);
 }
 
 async function createOrReplace<T extends ApiObject>(client: ApiClient, resource: Resource<T>, object: T): Promise<T> {
   const known = await client.find(resource, object.metadata);
-  return known === undefined ? client.create(resource, object) : client.update(resource, object);
+  if (known === undefined) return client.create(resource, object);
+  return client.update(resource, {
+    ...object,
+    metadata: { ...object.metadata, finalizers: known.metadata.finalizers },
+  });
 }
 
 function readCredentialFile(path: string | undefined): string | undefined {

@@ -1,6 +1,7 @@
-/** `bramble telemetry publish`: writes a TelemetryExport, which sends the public topics to a user's broker. */
+/** `bramble telemetry publish` and `unpublish`: write and delete a TelemetryExport, which sends the public topics to a user's broker. */
 
 import { type Command, Option } from "commander";
+import { eventResource } from "../../../api/kinds/event.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import { nameParser } from "../../../cli/option-values.ts";
@@ -10,7 +11,12 @@ import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { telemetryRoot } from "../../../protocol/telemetry/topics.ts";
 import { brokerSchemes, buildDestination, deliveringCondition } from "../contract/destination-settings.ts";
-import { telemetryExportResource } from "../contract/telemetry-export.ts";
+import {
+  hasRetainedTopics,
+  notClearedReason,
+  type TelemetryExport,
+  telemetryExportResource,
+} from "../contract/telemetry-export.ts";
 import {
   addCredentialOptions,
   type CredentialFlags,
@@ -42,13 +48,38 @@ export function addPublishCommands(telemetry: Command, actions: CliActions, io: 
   addConnectionOptions(
     telemetry
       .command("unpublish")
-      .description("stop publishing on your broker; the broker then shows the fleet as offline"),
+      .description("stop publishing on your broker, and clear the fleet's retained topics there"),
   )
     .addOption(nameOption())
-    .action(async ({ name, ...files }: PublishFlags) => {
-      await new ApiClient((await actions.connect(files)).api).delete(telemetryExportResource, { name });
-      io.out(`the fleet no longer publishes on ${name}\n`);
-    });
+    .action(async ({ name, ...files }: PublishFlags) =>
+      deleteTelemetryExport(new ApiClient((await actions.connect(files)).api), name, io),
+    );
+}
+
+async function deleteTelemetryExport(client: ApiClient, name: string, io: CliContext): Promise<void> {
+  const known = await client.get(telemetryExportResource, { name });
+  const warnOfLeftTopics = await followLeftTopics(client, known, io);
+  await client.remove(telemetryExportResource, known);
+  await waitUntilGone(client, known, io);
+  const isCleared = !(await warnOfLeftTopics()) && hasRetainedTopics(known);
+  io.out(`the fleet no longer publishes on ${name}${isCleared ? ", and has cleared its retained topics there" : ""}\n`);
+}
+
+async function waitUntilGone(client: ApiClient, { metadata }: TelemetryExport, io: CliContext): Promise<void> {
+  const isGone = async () => (await client.find(telemetryExportResource, metadata))?.metadata.uid !== metadata.uid;
+  await waitForLeaderResult(io, isGone, "cleared the broker");
+}
+
+/** Returns a function that prints the leader's new warnings of topics that stay, and resolves with whether it had any. */
+async function followLeftTopics(client: ApiClient, { metadata }: TelemetryExport, io: CliContext) {
+  const fieldSelector = `involvedObject.uid=${metadata.uid},reason=${notClearedReason}`;
+  const list = async () => (await client.list(eventResource, { namespace: "default", fieldSelector })).items;
+  const earlier = new Set((await list()).map((event) => event.metadata.name));
+  return async (): Promise<boolean> => {
+    const events = (await list()).filter((event) => !earlier.has(event.metadata.name));
+    for (const { message = "" } of events) io.err(`Warning: ${message}\n`);
+    return events.length > 0;
+  };
 }
 
 async function createTelemetryExport(
@@ -62,6 +93,8 @@ async function createTelemetryExport(
   const known = await client.find(telemetryExportResource, { name });
   const settings = { name, url, credentials: readCredentials(flags) };
   const objects = buildDestination("TelemetryExport", settings, brokerSchemes, { homeAssistant });
+  const warnOfLeftTopics = known && (await followLeftTopics(client, known, io));
+  if (known?.metadata.deletionTimestamp !== undefined) await waitUntilGone(client, known, io);
   const written = await writeDestination(client, telemetryExportResource, objects);
   // Clear the old conditions, so that the next result belongs to the new settings.
   if (known !== undefined)
@@ -69,6 +102,7 @@ async function createTelemetryExport(
   const { status, message = "" } = await waitForLeaderResult(io, async () =>
     findCondition((await client.get(telemetryExportResource, { name })).status.conditions, deliveringCondition),
   );
+  await warnOfLeftTopics?.();
   if (status !== "True")
     throw new UsageError(
       `${toOneLine(message)}. The fleet keeps trying: repeat this command with other settings, or run \`bramble telemetry unpublish\``,

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import { type ApiObject, objectMetaSchema } from "../../../api/meta/object-meta.ts";
 import { define, definitionPrefix } from "../../../api/meta/schema.ts";
 import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
@@ -17,6 +17,16 @@ import {
 import { brokerSchemes } from "./destination-settings.ts";
 
 const prefix = definitionPrefix.bramble;
+
+/** The leader sets this finalizer once it publishes, and removes it when it has cleared the broker or has given up. */
+export const retainedTopicsFinalizer = "bramble.io/retained-topics";
+
+/** The reason of the warning event that an export gets when topics stay on a broker that it has left. */
+export const notClearedReason = "TopicsNotCleared";
+
+export function hasRetainedTopics({ metadata }: ApiObject): boolean {
+  return metadata.finalizers?.includes(retainedTopicsFinalizer) === true;
+}
 
 const telemetryExportSchema = define(
   `${prefix}.TelemetryExport`,

@@ -17,7 +17,7 @@ export interface DestinationContext extends Omit<LeaderContext, "clientAs" | "fa
   readonly carrier: Carrier;
 }
 
-/** The job for one object. It ends when the object is deleted, or when this voter no longer leads. */
+/** The job for one object. It ends when the object is gone, or when this voter no longer leads. */
 export interface DestinationJob<T> {
   /** Returns the latest cached version of the object. */
   current(): T;
@@ -58,7 +58,7 @@ export class WakeSignal {
 
 type Conditions = TelemetryExport["status"]["conditions"];
 
-const causeLengthMax = 300;
+export const causeLengthMax = 300;
 
 /** Sets the condition `Delivering`: false with `cause` as its message, or true if `cause` is undefined. */
 export function withDeliveryCondition(conditions: Conditions, cause: string | undefined, nowMs: number): Conditions {

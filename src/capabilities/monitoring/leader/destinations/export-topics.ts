@@ -8,12 +8,18 @@ import { backoffMs } from "../../../../lib/backoff.ts";
 import { epochMs } from "../../../../lib/dates.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { telemetryRoot, telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
+import { telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
 import { BrokerOutlet } from "../../../../telemetry/broker-outlet.ts";
-import { discoveryFilter, isDiscoveryOf } from "../../../../telemetry/topics/discovery.ts";
+import { isDiscoveryOf } from "../../../../telemetry/topics/discovery.ts";
 import { brokerSchemes, deliveringCondition } from "../../contract/destination-settings.ts";
-import type { TelemetryExport } from "../../contract/telemetry-export.ts";
+import {
+  hasRetainedTopics,
+  retainedTopicsFinalizer,
+  type TelemetryExport,
+  telemetryExportResource,
+} from "../../contract/telemetry-export.ts";
 import type { BrokerSession, Destination } from "../ports.ts";
+import { clearBroker, exportClientId, listFleetTopics } from "./clear-broker.ts";
 import {
   type DestinationContext,
   type DestinationJob,
@@ -35,18 +41,32 @@ const connectMsMax = 10_000;
 const stableMs = 60_000;
 /** Failures before one is reported; enough for a broker to restart. */
 const failuresMin = 3;
+/** The finalizer is refused while a voter has an earlier release. */
+const finalizerRetryMs = 60_000;
 
 export async function exportTopics(context: DestinationContext, job: Job): Promise<void> {
   const { clock, random } = context;
+  const isDeleted = () => job.current().metadata.deletionTimestamp !== undefined;
+  /** The broker that has the fleet's topics. Its credentials are kept, because the Secret may change or go first. */
+  let used = hasRetainedTopics(job.current()) ? resolveSettings(context, job) : undefined;
   let failures = 0;
-  while (!job.signal.aborted) {
-    const beganMs = clock.monotonicMs();
+  while (!job.signal.aborted && !isDeleted()) {
     const settings = resolveSettings(context, job);
-    const isSame = () => !job.signal.aborted && sameJson(settings, resolveSettings(context, job));
+    if (isOtherBroker(used, settings)) {
+      // Clear first: both addresses may lead to the same broker.
+      await clearBroker(context, job, used.destination);
+      used = undefined;
+      await writeFinalizer(context, job, false);
+    }
+    const beganMs = clock.monotonicMs();
+    const isSame = () => !job.signal.aborted && !isDeleted() && sameJson(settings, resolveSettings(context, job));
+    const onConnected = () => {
+      used = settings;
+    };
     const cause =
       typeof settings === "string"
         ? settings
-        : await publishUntilDisconnected(context, job, settings, isSame).catch(messageOf);
+        : await publishUntilDisconnected(context, job, settings, { isSame, onConnected }).catch(messageOf);
     failures = clock.monotonicMs() - beganMs >= stableMs ? 1 : failures + 1;
     const isLasting = failures >= failuresMin || !isDelivering(job);
     if (cause !== undefined && isLasting && isSame()) await writeDeliveryCondition(context, job, cause);
@@ -54,6 +74,15 @@ export async function exportTopics(context: DestinationContext, job: Job): Promi
     while (isSame() && clock.monotonicMs() < retryAtMs) await job.bell.wait(clock, retryAtMs - clock.monotonicMs());
     if (!isSame()) failures = 0;
   }
+  if (job.signal.aborted) return;
+  if (used !== undefined) await clearBroker(context, job, typeof used === "string" ? used : used.destination);
+  while (!job.signal.aborted && !(await writeFinalizer(context, job, false)))
+    await job.bell.wait(clock, retry.delayMsMin);
+}
+
+/** Unusable settings name no broker. */
+function isOtherBroker(used: Settings | string | undefined, next: Settings | string): used is Settings {
+  return typeof used === "object" && typeof next === "object" && used.destination.url !== next.destination.url;
 }
 
 /** Returns the settings, or why they are unusable. */
@@ -71,12 +100,13 @@ async function publishUntilDisconnected(
   context: DestinationContext,
   job: Job,
   { destination, homeAssistant }: Settings,
-  isSame: () => boolean,
+  { isSame, onConnected }: { readonly isSame: () => boolean; readonly onConnected: () => void },
 ): Promise<string | undefined> {
   const { clock, fleet, telemetry } = context;
   const session = await withTimeout(clock, connectMsMax, job.signal, (signal) =>
     openSession(context, destination, signal),
   );
+  onConnected();
   const outlet = new BrokerOutlet({
     publishRetained: (topic, payload) => session.send(topic, payload, true),
     publish: (topic, payload) => session.send(topic, payload, false),
@@ -89,14 +119,16 @@ async function publishUntilDisconnected(
   });
   try {
     // Finds retained topics to clear: objects, entities and problems may have gone while the fleet was disconnected.
-    const retained = await session.retainedTopics([`${telemetryRoot(fleet)}/#`, discoveryFilter], (topic, payload) => {
+    const retained = await listFleetTopics(session, fleet, (topic, payload) => {
       if (isDiscoveryOf(fleet, topic)) telemetry.outlets.recallDiscovery(outlet, topic, payload);
     });
     outlet.setPublishing(true);
-    for (const topic of retained) if (isFleetTopic(fleet, topic) && !outlet.has(topic)) outlet.retain(topic, undefined);
+    for (const topic of retained) if (!outlet.has(topic)) outlet.retain(topic, undefined);
     while (cause === undefined && isSame()) {
+      const isHeld = await writeFinalizer(context, job, true);
       const isWritten = await writeDeliveryCondition(context, job, undefined);
-      await job.bell.wait(clock, isWritten ? Number.POSITIVE_INFINITY : retry.delayMsMin);
+      const settledMs = isHeld ? Number.POSITIVE_INFINITY : finalizerRetryMs;
+      await job.bell.wait(clock, isWritten ? settledMs : retry.delayMsMin);
     }
     return cause;
   } finally {
@@ -114,7 +146,7 @@ async function openSession(
   const topic = telemetryTopic(fleet, { about: "fleetAvailability" });
   const session = await carrier.connect(
     destination,
-    { clientId: `bramble-${fleet}`, will: { topic, payload: "offline" } },
+    { clientId: exportClientId(fleet), will: { topic, payload: "offline" } },
     signal,
   );
   try {
@@ -124,10 +156,6 @@ async function openSession(
     session.close();
     throw thrown;
   }
-}
-
-function isFleetTopic(fleet: string, topic: string): boolean {
-  return topic.startsWith(`${telemetryRoot(fleet)}/`) || isDiscoveryOf(fleet, topic);
 }
 
 function isDelivering(job: Job): boolean {
@@ -147,6 +175,23 @@ async function writeDeliveryCondition(
     return true;
   } catch (thrown) {
     log.debug("cannot write the status of an export", { reason: messageOf(thrown) });
+    return false;
+  }
+}
+
+/** Adds or removes the finalizer. Resolves with whether the object is now as wanted. */
+async function writeFinalizer({ client, log }: DestinationContext, job: Job, isWanted: boolean): Promise<boolean> {
+  const current = job.current();
+  if (hasRetainedTopics(current) === isWanted) return true;
+  const { resourceVersion, finalizers: present = [] } = current.metadata;
+  const others = present.filter((each) => each !== retainedTopicsFinalizer);
+  const finalizers = isWanted ? [...others, retainedTopicsFinalizer] : others;
+  const patch = { metadata: { resourceVersion, finalizers } };
+  try {
+    await client.mergePatch(telemetryExportResource, current.metadata, patch, job.signal);
+    return true;
+  } catch (thrown) {
+    log.debug("cannot write the finalizer of an export", { reason: messageOf(thrown) });
     return false;
   }
 }
