@@ -4,7 +4,6 @@ import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamFailure, StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { boardUsageSchema } from "../../protocol/board-usage.ts";
 import { RuntimeUnavailableError } from "../ports/runtime.ts";
 import { serveConnect } from "./serve-connect.ts";
 import { serveLog } from "./serve-log.ts";
@@ -49,8 +48,8 @@ async function dispatchRequest(
       );
       break;
     case "usage": {
-      const counters = await context.usage.measure();
-      await replyWithText(stream, JSON.stringify(request.withCounters ? counters : boardUsageSchema.parse(counters)));
+      const meter = await context.usage();
+      await replyWithText(stream, JSON.stringify(await meter.answer(request.withCounters === true)));
       break;
     }
     default: {

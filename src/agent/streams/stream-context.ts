@@ -13,7 +13,8 @@ export interface StreamContext {
   readonly node: string;
   readonly runtime: Runtime;
   readonly dialler: PodDialler;
-  readonly usage: UsageMeter;
+  /** Loaded with the first request for it. */
+  readonly usage: () => Promise<UsageMeter>;
   readonly servers: StreamServers;
   /** The directory with the logs of removed containers; undefined if none are kept. */
   readonly keptLogs?: () => Promise<string>;

@@ -93,6 +93,13 @@ describe("UsageMeter", () => {
     expect(await measured(meter, clock)).toMatchObject({ windowMs: 1_000 });
   });
 
+  it("sends counters only to those who ask for them", async () => {
+    const { clock, meter } = open(() => ({ cpuNs: 1, memoryBytes: 1 }));
+    await measured(meter, clock);
+    expect((await meter.answer(true)).board).toHaveProperty("cpuNs");
+    expect(JSON.stringify(await meter.answer(false))).not.toMatch(/cpuNs|image/);
+  });
+
   it("counts on for a pod whose container has restarted", async () => {
     let cpuNs = 900;
     const { clock, meter, restart } = open(() => ({ cpuNs, memoryBytes: 1 }));

@@ -4,7 +4,7 @@
  */
 import { type Clock, delay, kernelLeadMs } from "../../lib/clock.ts";
 import { epochMs, kernelMs } from "../../lib/dates.ts";
-import type { BoardCounters } from "../../protocol/board-usage.ts";
+import { type BoardCounters, type BoardUsage, boardUsageSchema } from "../../protocol/board-usage.ts";
 import { label, type ObservedPod, observePods } from "../pod/observed-pod.ts";
 import type { BoardMeter, UsageReading } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";
@@ -41,6 +41,12 @@ export class UsageMeter {
 
   constructor(options: UsageMeterOptions) {
     this.#options = options;
+  }
+
+  /** The answer to a voter, which has the counters only on request. */
+  async answer(withCounters: boolean): Promise<BoardUsage> {
+    const counters = await this.measure();
+    return withCounters ? counters : boardUsageSchema.parse(counters);
   }
 
   /** Measures the usage. This takes a second, unless there is a recent result. */

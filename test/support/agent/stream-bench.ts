@@ -76,7 +76,7 @@ export function openStream(bench: StreamBench, request: StreamRequest) {
     node: "b1",
     runtime,
     dialler,
-    usage,
+    usage: async () => usage,
     slice: () => slice,
     hostAddress: "10.99.0.1",
     servers,
