@@ -36,6 +36,16 @@ describe("a feature that is newer than", () => {
     expect((await test.send("POST", deployments, deployment({ restartPolicyRules }))).status).toBe(403);
   });
 
+  it("a voter is refused for an export's finalizer, which that voter would never remove", async () => {
+    const exports = "/apis/bramble.io/v1/telemetryexports";
+    const metadata = { name: "broker", finalizers: ["bramble.io/retained-topics"] };
+    const held = { metadata, spec: { url: "mqtt://127.0.0.1" } };
+    await runs("b1", "0.8.0");
+    expect((await test.send("POST", exports, held)).status).toBe(403);
+    await runs("b1", "0.9.0");
+    expect((await test.send("POST", exports, held)).status).toBe(201);
+  });
+
   it("a voter leaves a controller's objects alone", async () => {
     await runs("b1", "0.5.0");
     const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
