@@ -3,12 +3,13 @@
 import { type Command, Option } from "commander";
 import { lifetimes } from "../lib/lifetimes.ts";
 import { resetKeepingData } from "../lib/reset-advice.ts";
+import { addBoardsListCommand } from "./boards-list-options.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import { showBoardLosses } from "./list-losses.ts";
-import { type Flags, outputOption, selectorOption, sessionOpener } from "./objects/object-options.ts";
+import type { Flags } from "./objects/object-options.ts";
 import { durationParser, nameParser, parseVoterName } from "./option-values.ts";
 import { formatOption, type OutputFormat } from "./output.ts";
 import { recoverFleet } from "./recover-command.ts";
@@ -95,14 +96,7 @@ export function addBoardsCommands(
   extensions: readonly CliExtension[],
 ): void {
   const boards = program.command("boards").description("list the fleet's boards, add boards, and remove them");
-  addConnectionOptions(boards.command("list").description("show the boards, as `bramble get boards` does"))
-    .addOption(outputOption())
-    .addOption(selectorOption())
-    .action(async (flags: Flags) => {
-      const view = { showLabels: false, headers: true, watch: false, ignoreNotFound: false };
-      const { getObjects } = await import("./objects/get-command.ts");
-      await getObjects(await sessionOpener(actions, io)(flags), ["nodes"], { ...view, ...flags });
-    });
+  addBoardsListCommand(boards, actions, io);
   for (const { commands } of extensions) commands?.underBoards?.(boards);
   const steps = extensions.flatMap(({ beforeBoardRemoval }) => beforeBoardRemoval ?? []);
   const remove = addConnectionOptions(

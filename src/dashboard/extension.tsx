@@ -3,7 +3,6 @@
 import { type ComponentType, createContext, h } from "preact";
 import { useContext } from "preact/hooks";
 import type { PlainObject } from "../api/rules/manifests/manifest-object.ts";
-import type { Labels } from "../api/selectors/label-selector.ts";
 import type { Fault } from "./link/apply-manifest.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
 import type { Action, KubeApi } from "./link/kube-api.ts";
@@ -11,6 +10,7 @@ import type { Manifest } from "./link/read-manifests.ts";
 import type { ConfigPlace, ObjectPlace, Route } from "./routes.ts";
 import type { ApplicationState } from "./state/applications.ts";
 import type { BoardState, ClaimState, WorkloadState } from "./state/fleet-state.ts";
+import type { LabelChange } from "./state/label-edits.ts";
 
 export interface DashboardExtension {
   readonly pages?: readonly AddedPage[];
@@ -34,7 +34,7 @@ export interface FirstStep {
   readonly doneBy: string | (() => boolean);
 }
 
-export type SectionName = "Fleet" | "Applications" | "Data" | "Network" | "Attention" | "History" | "Settings";
+export type SectionName = "Fleet" | "Boards" | "Applications" | "Data" | "Network" | "Attention" | "Settings";
 
 /** What the menu and the page Settings know about a page. */
 export interface MenuFacts {
@@ -68,7 +68,7 @@ interface SectionProps {
   readonly everyPage: { readonly facts: FleetFacts | undefined };
   /** Buttons beside the heading of the first page. */
   readonly fleetActions: object;
-  /** A section below the first page's verdict. */
+  /** The last section of the first page. */
   readonly news: object;
   /** A section below the open problems. */
   readonly attention: object;
@@ -78,12 +78,18 @@ interface SectionProps {
   readonly applicationPast: { readonly application: ApplicationState };
   /** Buttons beside the heading of a board's page. */
   readonly boardActions: { readonly board: BoardState };
+  /** Buttons for the ticked boards, each made with `GroupAction`. */
+  readonly boardGroupActions: { readonly boards: readonly string[] };
+  /** Notices above the list of boards. */
+  readonly boardsNotices: object;
+  /** Buttons beside the version of a workload on a board's page. */
+  readonly boardVersion: { readonly node: string; readonly workload: WorkloadState };
   /** Notices below the state of a board. */
   readonly boardNotices: { readonly board: BoardState };
-  /** The first card of a board's page. */
+  /** The charts of a board's page. */
   readonly boardCharts: { readonly node: string };
-  /** List items that explain the effects of new labels, in the form for a board's labels. */
-  readonly labelEffects: LabelChange;
+  /** List items that explain the effects of new labels, in the forms for labels. */
+  readonly labelEffects: { readonly changes: readonly LabelChange[] };
   /** A section on the page of an online board, before its hardware. */
   readonly boardHardware: { readonly node: string };
   /** A section on a board's page, after its pods. */
@@ -114,12 +120,6 @@ interface SectionProps {
   readonly trash: object;
   /** Notices and buttons below the description of a claim's safety. */
   readonly claimSafety: { readonly claim: ClaimState };
-}
-
-export interface LabelChange {
-  readonly node: string;
-  readonly before: Labels;
-  readonly after: Labels;
 }
 
 export interface PlacementChange {

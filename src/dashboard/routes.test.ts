@@ -13,6 +13,7 @@ describe("an address", () => {
     [{ view: "application", namespace: "shop", type: "helm", name: "till" }, "#/applications/shop/helm/till"],
     [{ view: "services" }, "#/services"],
     [{ view: "ingresses", filter: "shop/till" }, "#/ingresses/shop/till"],
+    [{ view: "boards", text: "a=b&c?/", marks: ["hot", "full"] }, "#/boards?q=a%3Db%26c%3F%2F&is=hot&is=full"],
     [{ view: "attention" }, "#/attention"],
     [{ view: "apply" }, "#/apply"],
     [

@@ -8,6 +8,7 @@ export type ConfigKind = "configmaps" | "secrets";
 
 export type Route =
   | { readonly view: "fleet" }
+  | ({ readonly view: "boards" } & BoardsQuery)
   | { readonly view: "board"; readonly node: string }
   | { readonly view: "workloads" }
   | ({ readonly view: "workload" } & ObjectPlace)
@@ -29,6 +30,15 @@ export type Route =
   /** The YAML editor. `edited` is the object to edit; absent for a new manifest. */
   | { readonly view: "apply"; readonly edited?: ObjectPlace };
 
+/** The filters of the page of boards, as in `#/boards?q=shop%3Dnorth&is=behind&is=hot`. */
+export interface BoardsQuery {
+  readonly text?: string;
+  /** A board must have all of these. */
+  readonly marks?: readonly string[];
+  /** Whether the columns show the load instead of the versions. */
+  readonly showsLoad?: boolean;
+}
+
 export interface ObjectPlace {
   readonly namespace: string;
   readonly resource: string;
@@ -41,7 +51,28 @@ export interface ConfigPlace extends ObjectPlace {
 
 /** Formats a route as a link, such as `#/pods/default/hello-x/log`. */
 export function hrefOf(route: Route): string {
-  return `#/${routeSegments(route).map(encodeURIComponent).join("/")}`;
+  const query = route.view === "boards" ? formatBoardsQuery(route) : "";
+  return `#/${routeSegments(route).map(encodeURIComponent).join("/")}${query && `?${query}`}`;
+}
+
+function formatBoardsQuery({ text = "", marks = [], showsLoad }: BoardsQuery): string {
+  return [
+    ...(text === "" ? [] : [`q=${encodeURIComponent(text.toWellFormed())}`]),
+    ...marks.map((mark) => `is=${encodeURIComponent(mark)}`),
+    ...(showsLoad ? ["show=load"] : []),
+  ].join("&");
+}
+
+function parseBoardsQuery(query: string): BoardsQuery {
+  const pairs = query.split("&").map((pair) => pair.split(/=(.*)/s).map(decodeSegment));
+  const read = (wanted: string) => pairs.flatMap(([name, value]) => (name === wanted && value ? value : []));
+  const [text] = read("q");
+  const marks = read("is");
+  return {
+    ...(text && { text }),
+    ...(marks.length > 0 && { marks }),
+    ...(read("show").includes("load") && { showsLoad: true }),
+  };
 }
 
 function routeSegments(route: Route): readonly string[] {
@@ -68,6 +99,7 @@ function routeSegments(route: Route): readonly string[] {
     case "added":
       return [route.name, ...(route.path ?? [])];
     case "fleet":
+    case "boards":
     case "add-board":
     case "workloads":
     case "pods":
@@ -81,13 +113,15 @@ function routeSegments(route: Route): readonly string[] {
 
 /** Parses a URL fragment into a route. `added` are the extensions' pages. An unknown route shows the fleet. */
 export function parseRoute(hash: string, added: readonly { readonly name: string }[] = []): Route {
-  const [first, ...path] = hash
+  const [address = "", query = ""] = hash.split(/\?(.*)/s);
+  const [first, ...path] = address
     .replace(/^#?\/?/, "")
     .split("/")
     .map(decodeSegment);
   const [second, third, fourth] = path;
   switch (first) {
     case "boards":
+      if (second === undefined) return { view: "boards", ...parseBoardsQuery(query) };
       return second ? { view: "board", node: second } : { view: "fleet" };
     case "workloads":
       return second && third && fourth

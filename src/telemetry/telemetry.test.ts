@@ -137,6 +137,8 @@ it("counts the versions that the boards run, not the one that the workload asks 
   await soon("daemonsets/web").toMatchObject({ images: ["kiosk:3"], versions });
   await soonAt("namespaces/default/pods/web-1").toMatchObject({ version: { hash: templateHash(set) } });
   expect(telemetry.overview(undefined).applications).toMatchObject([{ versions, offlineBoards: [] }]);
+  expect(telemetry.listBoards(undefined)).toMatchObject([{ node: "b1", versions: [{ isBehind: true }] }]);
+  expect(telemetry.listBoards("b2")).toEqual([]);
 });
 
 it("publishes the long topic of a large fleet's DaemonSet less often, and ends with its last state", async () => {

@@ -4,6 +4,7 @@ import { findCondition } from "../api/meta/condition.ts";
 import { parseVoterOnlyRecord } from "../api/rules/voter-only.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import type { Environment } from "../client/controller.ts";
+import type { ListedBoard } from "../protocol/telemetry/board-list.ts";
 import type { BoardTelemetry, BoardTelemetryCarrier, VoterTelemetryCarrier } from "../protocol/telemetry/carriers.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
@@ -14,6 +15,7 @@ import { BoardStates } from "./availability/board-states.ts";
 import type { LeaderContext } from "./extension.ts";
 import { FleetTopics, type FleetTopicsOptions, nodeTopics } from "./fleet-topics.ts";
 import { followEvents } from "./follow-events.ts";
+import { listBoards } from "./list-boards.ts";
 import { Outlets } from "./outlets.ts";
 import { buildOverview } from "./overview.ts";
 import { PacedTopics } from "./paced-topics.ts";
@@ -95,6 +97,11 @@ export class Telemetry {
   /** Returns the overview for `bramble status`; with `board`, only the entries that concern that board. */
   overview(board: string | undefined): Overview {
     return buildOverview(this.#topics, this.#attention.attentions, board);
+  }
+
+  /** Returns the list for `bramble boards list`; for a `board` that is no voter, only its own entry. */
+  listBoards(board: string | undefined): ListedBoard[] {
+    return listBoards(this.#topics, board);
   }
 
   /** Starts the work of the extensions that only the leader does. The signal must abort when the term ends. */

@@ -442,18 +442,15 @@ describe("once signed in, the page", () => {
     await page.keyboard.press("Enter");
     await page.keyboard.press("Tab");
     expect(await focused()).toBe("Add a board");
+    await go("#/boards");
+    await page.getByLabel("Tick all").waitFor();
     for (let presses = 0; presses < 40 && (await focusedLabel()) !== "Filter boards"; presses += 1) {
       await page.keyboard.press("Tab");
     }
     expect(await focusedLabel()).toBe("Filter boards");
     await page.keyboard.type("pi-2");
-    await page.keyboard.press("Tab");
-    await page.keyboard.press("ArrowRight");
-    await page.keyboard.press("ArrowLeft");
-    await page.keyboard.press("Tab");
-    expect(await focused()).toBe("Board");
-    // Past the headings, which sort.
-    for (let presses = 0; presses < 9 && (await focused()) !== "pi-2"; presses += 1) await page.keyboard.press("Tab");
+    // Past the filters, and the headings, which sort.
+    for (let presses = 0; presses < 20 && (await focused()) !== "pi-2"; presses += 1) await page.keyboard.press("Tab");
     expect(await focused()).toBe("pi-2");
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "pi-2" }).waitFor();

@@ -4,6 +4,7 @@ import type { Page } from "playwright-core";
 import type { FixtureFleet } from "./fixture-fleet.ts";
 import { fillReport, fillThermometer, openVariableForm } from "./pages/application-pages.ts";
 import { backupAnswers, fillBackups, fillInSchedule } from "./pages/backup-pages.ts";
+import { boardListPages } from "./pages/board-list-pages.ts";
 import { boardPages, fillBrowsers } from "./pages/board-pages.ts";
 import { fillDeployOffers, fillInDeployForm } from "./pages/deploy-pages.ts";
 import { filesHash, fillFiles } from "./pages/files-pages.ts";
@@ -27,7 +28,7 @@ export interface ListedPage {
   readonly name: string;
   readonly hash: string;
   /** Adds topics and objects to the sample fleet, which all pages share. Pages may name the same function. */
-  readonly fill?: (fixture: FixtureFleet) => Promise<void> | void;
+  readonly fill?: (fixture: FixtureFleet, boards: readonly string[]) => Promise<void> | void;
   /** The full page's answers to requests that only real boards or a leader can answer, by path. */
   readonly answers?: Readonly<Record<string, unknown>>;
   readonly emptyAnswers?: Readonly<Record<string, unknown>>;
@@ -36,6 +37,9 @@ export interface ListedPage {
 }
 
 export const everyPage: readonly ListedPage[] = [
+  // The list of boards comes first, so that the problems of other pages are added to its boards.
+  ...boardListPages,
+
   // Fleet
   { name: "fleet", hash: "#/fleet", fill: fillProblems },
   { name: "add-board", hash: "#/add-board" },
@@ -125,8 +129,8 @@ export const windowSizes = [
 
 /** Gives the fleet the boards from `pi-1` on, the DaemonSet `hello`, and the data of these pages. */
 export async function fillPages(fixture: FixtureFleet, pages: readonly ListedPage[], boards = 6): Promise<void> {
-  sampleFleet(fixture, boards, 2 * boards);
-  for (const fill of new Set(pages.map((page) => page.fill))) await fill?.(fixture);
+  const { nodes } = sampleFleet(fixture, boards, 2 * boards);
+  for (const fill of new Set(pages.map((page) => page.fill))) await fill?.(fixture, nodes);
 }
 
 /** Opens the page in a browser that is signed in, and waits until its content is there. */

@@ -57,7 +57,8 @@ describe("200 boards and 2,000 pods", () => {
   it("leave room for each board's figures on a tablet", async () => {
     const { page } = watched;
     await page.setViewportSize({ width: 820, height: 860 });
-    await openView(page, "Fleet");
+    await openView(page, "Boards");
+    await page.getByText("Load", { exact: true }).click();
     await page.getByRole("link", { name: "pi-1", exact: true }).waitFor();
     const overfull = `Array.from(document.querySelectorAll(".boards .cell-meter"))
       .filter((cell) => cell.scrollWidth > cell.clientWidth).length`;

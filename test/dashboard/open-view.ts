@@ -1,6 +1,6 @@
 import type { Page } from "playwright-core";
 
-const menuEntries = ["Fleet", "Applications", "Attention", "History", "Settings"];
+const menuEntries = ["Fleet", "Boards", "Applications", "Attention", "Settings"];
 
 /** Opens a page by the words of its link: from the menu, or else from Settings, which also has the unused ones. */
 export async function openView(page: Page, name: string): Promise<void> {

@@ -39,7 +39,7 @@ afterAll(async () => {
 describe("the menu", () => {
   it("shows a capability once it is used, and Settings leads to an unused one", async () => {
     await page.getByRole("heading", { name: "All is well" }).waitFor();
-    expect(await readMenu()).toEqual(["Fleet", "Applications", "Attention", "History", "Settings"]);
+    expect(await readMenu()).toEqual(["Fleet", "Boards", "Applications", "Attention", "Settings"]);
     await openView(page, "Bridges");
     await page.getByRole("heading", { level: 1, name: "MQTT bridges" }).waitFor();
     await fixture.create("/apis/bramble.io/v1/namespaces/default/mqttbridges", {
@@ -81,6 +81,7 @@ describe("the menu", () => {
       "#/secrets": "Secrets",
       "#/attention": "Attention",
       "#/alerts": "Alerts",
+      "#/history": "History",
     };
     for (const [hash, name] of Object.entries(headings)) {
       await go(hash);

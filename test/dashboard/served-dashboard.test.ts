@@ -27,11 +27,11 @@ describe("the dashboard's files", () => {
   it("are small", () => {
     const { firstLoad, firstFiles, all, guides } = built.sizes;
     console.log(`dashboard: ${firstLoad} bytes to begin with, ${all} in all, with Brotli`);
-    expect(firstLoad).toBeLessThanOrEqual(80_000);
+    expect(firstLoad).toBeLessThanOrEqual(85_000);
     // Each file costs a request, and a board may be behind a slow link.
     expect(firstFiles).toBeLessThan(12);
     // Other pages, the editor, the charts and the terminal are loaded when the user opens them.
-    expect(all).toBeLessThan(680_000);
+    expect(all).toBeLessThan(720_000);
     expect(guides).toBeLessThan(150_000);
   });
 

@@ -21,6 +21,7 @@ import {
   transferPath,
   votersPath,
 } from "../../protocol/operations-exchange.ts";
+import { boardListPath, type ListedBoard } from "../../protocol/telemetry/board-list.ts";
 import { encodeOverview, type Overview, overviewOfNamespace, overviewPath } from "../../protocol/telemetry/overview.ts";
 import type { ApiPlugin, OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import { listCertificates, revokeCertificates } from "../authentication/certificate-records.ts";
@@ -53,6 +54,8 @@ export type OperationsOptions = RejoinOptions &
     readonly pluginSources: OperationSources;
     /** Builds the fleet overview for a board, or for an administrator if `board` is undefined. Throws `ApiError`. */
     readonly overview: (board: string | undefined) => Promise<Overview>;
+    /** Lists the boards for the same callers. */
+    readonly listBoards: (board: string | undefined) => Promise<readonly ListedBoard[]>;
   };
 
 export interface OperationsRequest {
@@ -130,6 +133,8 @@ export function createOperations(options: OperationsOptions): Operations {
       const asked = `${method} ${path}`;
       if (asked === `GET ${overviewPath}`)
         return json(encodeOverview(await options.overview(isAdministrator ? undefined : board?.node)));
+      if (asked === `GET ${boardListPath}`)
+        return json({ boards: await options.listBoards(isAdministrator ? undefined : board?.node) });
       const boardAction = Object.hasOwn(boards, asked) ? boards[asked] : undefined;
       if (boardAction !== undefined) {
         if (board === undefined) throw forbiddenError(path, "only a board may ask about itself");

@@ -124,6 +124,7 @@ async function startParts(
     telemetry: telemetryService(board, telemetry),
     metrics,
     overview,
+    listBoards: async (asker) => (await work.promise).listBoards(asker),
   });
   void certificates.follow(state.store, stopping.signal);
   await pause();

@@ -129,7 +129,7 @@ export function createVoterApi(
   return { server, client, boardStreams, silentSince, history };
 }
 
-interface HttpParts extends Pick<OperationsOptions, "overview"> {
+interface HttpParts extends Pick<OperationsOptions, "overview" | "listBoards"> {
   readonly http: Pick<HttpListener, "serve">;
   readonly telemetry: TelemetryService;
   readonly metrics: MetricRegistry;
@@ -140,7 +140,7 @@ export async function serveVoterApi(
   board: Board,
   state: VoterState,
   { server, client, boardStreams }: VoterApi,
-  { http, telemetry, metrics, overview }: HttpParts,
+  { http, telemetry, metrics, overview, listBoards }: HttpParts,
 ): Promise<void> {
   const { identity, credentials, environment, time } = board;
   const { keyring, replicated, store } = state;
@@ -179,6 +179,7 @@ export async function serveVoterApi(
       store: replicated,
       providerTokens: server.access.providerTokens,
       overview,
+      listBoards,
       pluginSources: {
         api: client.transport,
         boards: waitForReconnects(boardStreams, clock),

@@ -39,7 +39,7 @@ export interface VoterWorkOptions {
   readonly fail: (error: unknown) => void;
 }
 
-export type VoterWork = Pick<OperationsOptions, "overview"> & { readonly charts: ChartsReader };
+export type VoterWork = Pick<OperationsOptions, "overview" | "listBoards"> & { readonly charts: ChartsReader };
 
 const syncMsMax = 5_000;
 
@@ -133,6 +133,10 @@ export function startVoterWork(
     async charts(subject, range) {
       await whenSynced();
       return charts.read(subject, range);
+    },
+    async listBoards(asker) {
+      await whenSynced();
+      return published.listBoards(asker);
     },
     async overview(asker) {
       await whenSynced();

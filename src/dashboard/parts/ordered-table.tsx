@@ -6,6 +6,8 @@ export interface Column<T> {
   /** The column's key in its CSS class, `col-<key>`. */
   readonly key: string;
   readonly words: string;
+  /** Whether only screen readers get the heading. */
+  readonly isHeadUnseen?: boolean;
   /** Absent if the table cannot be sorted by this column. */
   readonly sortBy?: (item: T) => SortValue;
   /** Whether the first click sorts in descending order. */
@@ -44,12 +46,12 @@ export function OrderedHeads<T>({ table, columns }: HeadsProps<T>) {
     <thead>
       <tr>
         {columns.map((column) => {
-          const { key, words, sortBy } = column;
+          const { key, words, isHeadUnseen, sortBy } = column;
           const direction = order?.key === key ? (order.isDescending ? "descending" : "ascending") : undefined;
           return (
             <th key={key} scope="col" class={`col-${key}`} aria-sort={direction}>
               {sortBy === undefined ? (
-                words
+                <span class={isHeadUnseen ? "unseen" : undefined}>{words}</span>
               ) : (
                 <button type="button" class="sort" onClick={() => press(column)}>
                   {words}

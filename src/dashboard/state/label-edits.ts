@@ -9,6 +9,19 @@ export interface LabelRow {
   readonly value: string;
 }
 
+export interface LabelChange {
+  readonly node: string;
+  readonly before: Labels;
+  readonly after: Labels;
+}
+
+/** Finds the boards that a selector begins to select through the changes, and those that it ceases to select. */
+export function findFlips(changes: readonly LabelChange[], selects: (node: string, labels: Labels) => boolean) {
+  const flipped = changes.filter(({ node, before, after }) => selects(node, before) !== selects(node, after));
+  const groups = Map.groupBy(flipped, ({ node, after }) => selects(node, after));
+  return Array.from(groups, ([isSelected, some]) => ({ isSelected, boards: some.map(({ node }) => node) }));
+}
+
 export function listLabelRows(labels: Labels): LabelRow[] {
   return Object.entries(labels)
     .map(([key, value]) => ({ key, value }))

@@ -1,5 +1,5 @@
 /** A table of applications, or of the services or Jobs of one. Those with the worst verdict come first. */
-import { describeVersions } from "../../protocol/telemetry/describe-versions.ts";
+import { describeVersions, summarizeVersions } from "../../protocol/telemetry/describe-versions.ts";
 import { verdictStates } from "../../protocol/telemetry/verdict.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
@@ -19,7 +19,7 @@ const columns: readonly Column<ApplicationState>[] = [
   { key: "age", words: "Age", sortBy: (application) => -findCreatedMs(application) },
   { key: "open", words: "Address" },
 ];
-const cardHeight = 174;
+const cardHeight = 180;
 
 export interface ApplicationTableProps {
   readonly applications: readonly ApplicationState[];
@@ -48,7 +48,7 @@ export function ApplicationTable({
 function Row({ application }: { readonly application: ApplicationState }) {
   const { namespace, name, verdict, addresses } = application;
   const count = countReady(application.workloads);
-  const versions = describeVersions(application.workloads);
+  const versions = summarizeVersions(application.workloads, Date.now());
   return (
     <tr>
       <td class="cell-name">
@@ -67,7 +67,7 @@ function Row({ application }: { readonly application: ApplicationState }) {
         {count && `${count.ready} / ${count.desired}`}
       </td>
       <td class="cell-image" title={versions}>
-        <span>{versions}</span>
+        <span class="two-lines">{versions}</span>
       </td>
       <td class="cell-number cell-age" data-label="Age">
         <Age atMs={findCreatedMs(application)} />

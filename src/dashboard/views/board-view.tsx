@@ -16,6 +16,8 @@ import { boards, currentMoment, hidden, podsByName, session } from "../store.ts"
 import { BoardDrain } from "./board-drain.tsx";
 import { Hardware } from "./board-hardware.tsx";
 import { BoardLabels } from "./board-labels.tsx";
+import { BoardVersions } from "./boards/board-versions.tsx";
+import { lastQuery } from "./boards/listed-boards.ts";
 import { Peers } from "./mesh-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 
@@ -45,7 +47,7 @@ export function BoardView({ node }: { readonly node: string }) {
     </div>
   );
   return (
-    <Page title={node} back={{ to: { view: "fleet" }, label: "Fleet" }} aside={actions}>
+    <Page title={node} back={{ to: { view: "boards", ...lastQuery.value }, label: "Boards" }} aside={actions}>
       {board && <BoardCondition board={board} />}
       {board && (opened.value === "drain" || board.status?.cordoned === true) && (
         <BoardDrain
@@ -97,6 +99,7 @@ function BoardDetails({ board }: { readonly board: BoardState }) {
   const own = podsByName.value.filter((pod) => pod.node === node);
   return (
     <>
+      <BoardVersions node={node} />
       <Sections at="boardCharts" props={{ node }} />
       <Sections at="boardPast" props={{ node }} />
       <div class={hasCurrentData(board, currentMoment()) ? "stack" : "stack is-stale"}>

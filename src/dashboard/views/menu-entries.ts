@@ -27,12 +27,12 @@ const mayList = (resource: string): Action => ({ verb: "list", group: groupOf(re
 
 const builtInEntries: readonly MenuEntry[] = [
   { to: { view: "fleet" }, words: "Overview", section: "Fleet", guide: "dashboard#find-your-way" },
+  { to: { view: "boards" }, words: "Boards", section: "Boards", guide: "dashboard#boards" },
   {
     to: { view: "add-board" },
     words: "Add a board",
-    section: "Fleet",
+    section: "Boards",
     guide: "adding-and-replacing-a-board",
-    also: "boards",
     isUnlisted: true,
   },
   {
@@ -108,13 +108,13 @@ export function useMenu(route: Route): Menu {
     () => [...builtInEntries, ...pages.map((page): MenuEntry => ({ ...page, to: { view: "added", name: page.name } }))],
     [],
   );
-  const [, segment] = hrefOf(route).split("/");
+  const [, segment] = hrefOf(route).split(/[/?]/);
   const current = all.find(({ to, also }) => hrefOf(to) === `#/${segment}` || also === segment);
   const namespaces = seenNamespaces.value;
   const permitted = useAnswer((api) => listPermitted(api, all, namespaces ?? []), `${namespaces}`).value;
   const allowed = all
     .filter((entry) => entry.needs === undefined || permitted?.includes(entry))
-    .filter(({ section }) => section !== "Fleet" || !hidden.value.has("nodes"));
+    .filter(({ section }) => (section !== "Fleet" && section !== "Boards") || !hidden.value.has("nodes"));
   // A first object is usually made on its own page, or together with a workload.
   const occasion = [allowed.length, namespaces, workloads.value.size, typeof current?.usedBy === "string" && segment];
   const filled = useAnswer((api) => listFilled(api, allowed, namespaces), occasion.join(), usageEveryMs).value;

@@ -9,11 +9,11 @@ import type { Menu } from "./menu-entries.ts";
 /** Seven entries fit the foot of a phone. A new page joins one of them. */
 const sections: readonly (readonly [SectionName, IconName])[] = [
   ["Fleet", "fleet"],
+  ["Boards", "board"],
   ["Applications", "workloads"],
   ["Data", "storage"],
   ["Network", "mesh"],
   ["Attention", "attention"],
-  ["History", "clock"],
   ["Settings", "config"],
 ];
 
@@ -50,7 +50,7 @@ export function Navigation({ menu: { shown, current } }: { readonly menu: Menu }
 /** The pages of the open section. A page below them, such as that of one board, has a link back instead. */
 export function SectionTabs({ menu: { shown, current }, route }: { readonly menu: Menu; readonly route: Route }) {
   const tabs = shown.filter(({ section }) => section === current?.section);
-  const open = tabs.find(({ to }) => hrefOf(to) === hrefOf(route));
+  const open = tabs.find(({ to }) => hrefOf(to) === hrefOf(route).split("?")[0]);
   // Settings lists its pages itself.
   if (open === undefined || tabs.length < 2 || route.view === "settings") return null;
   return (

@@ -133,7 +133,7 @@ const PodRow = memo(({ pod, index, version, usage, isLastKnown }: PodRowProps) =
       </td>
       <td class="cell-namespace">{namespace}</td>
       <td class="cell-image" title={version}>
-        <span>{version}</span>
+        <span class="two-lines">{version}</span>
       </td>
       <td class="cell-state">
         <PodBadge pod={pod} isLastKnown={isLastKnown} />

@@ -5,7 +5,7 @@ import { hrefOf } from "../routes.ts";
 import type { MenuEntry } from "./menu-entries.ts";
 
 const groups: readonly { readonly heading: string; readonly sections: readonly SectionName[] }[] = [
-  { heading: "The fleet", sections: ["Settings", "Fleet"] },
+  { heading: "The fleet", sections: ["Settings", "Boards", "Attention"] },
   { heading: "Applications", sections: ["Applications"] },
   { heading: "Data", sections: ["Data"] },
   { heading: "Network", sections: ["Network"] },

@@ -21,6 +21,7 @@ const ApplicationView = onDemand(() => import("./application-view.tsx").then((co
 const ApplyView = onDemand(() => import("./apply-view.tsx").then((code) => code.ApplyView));
 const AttentionView = onDemand(() => import("./attention-view.tsx").then((code) => code.AttentionView));
 const BoardView = onDemand(() => import("./board-view.tsx").then((code) => code.BoardView));
+const BoardsView = onDemand(() => import("./boards/boards-view.tsx").then((code) => code.BoardsView));
 const BrowsersView = onDemand(() => import("./browsers-view.tsx").then((code) => code.BrowsersView));
 const ConfigsView = onDemand(() => import("./config-views.tsx").then((code) => code.ConfigsView));
 const ConfigView = onDemand(() => import("./config-views.tsx").then((code) => code.ConfigView));
@@ -86,6 +87,8 @@ function View({ route: { ...at }, pages, menu }: RouteProps) {
   switch (at.view) {
     case "fleet":
       return <FleetView />;
+    case "boards":
+      return <BoardsView query={at} />;
     case "board":
       return <BoardView key={at.node} node={at.node} />;
     case "workloads":

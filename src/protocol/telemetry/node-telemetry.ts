@@ -22,6 +22,7 @@ export const nodeStatusSchema = z.object({
   voter: z.boolean(),
   leader: z.boolean(),
   address: z.string().optional(),
+  site: z.string().optional().meta({ description: "The label `bramble.io/site`, or else the LAN of the board." }),
   model: z
     .string()
     .optional()

@@ -4,7 +4,7 @@ import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import type { BoardPins } from "../../api/rules/daemon-set/board-pins.ts";
 import { templateHashLabel } from "../../api/rules/deployment/names.ts";
 import { shortDigest } from "../../api/rules/images/image-name.ts";
-import { shortenImage } from "./describe-versions.ts";
+import { isOfVersion, nameImages } from "./describe-versions.ts";
 import type { PodVersion, RunningVersion } from "./workload-telemetry.ts";
 
 export interface VersionFacts {
@@ -35,15 +35,6 @@ export function findPodVersion(pod: Pod): PodVersion | undefined {
     images: spec.containers.map(({ image = "" }) => image),
     builds: spec.containers.map(({ name }) => findBuild(name)),
   };
-}
-
-/** Whether a pod belongs to a version. A build that the pod does not report matches any. */
-export function isOfVersion(own: PodVersion, { hash, images, builds }: PodVersion): boolean {
-  return (
-    own.hash === hash &&
-    own.images.join() === images.join() &&
-    own.builds.every((build, index) => build === "" || build === builds[index])
-  );
 }
 
 /** Lists the versions that run: the earlier ones first, by their number of boards, and then the current one. */
@@ -88,16 +79,15 @@ type UnnamedVersion = Omit<RunningVersion, "name">;
 
 /** Names a version by its images, and adds only as much as tells it from the others. */
 function nameVersion(own: UnnamedVersion, all: readonly UnnamedVersion[], wished: readonly string[]): string {
-  const nameImages = ({ images }: Pick<VersionFacts, "images">) => [...new Set(images.map(shortenImage))].join(" + ");
-  const name = nameImages(own);
-  const namesakes = all.filter((each) => nameImages(each) === name);
+  const name = nameImages(own.images);
+  const namesakes = all.filter((each) => nameImages(each.images) === name);
   const differs = (build: string, index: number) =>
     build !== "" && namesakes.some(({ builds }) => builds[index] && builds[index] !== build);
   const nameBuild = ({ builds }: UnnamedVersion) => builds.filter(differs).map(shortDigest).join(" + ");
   const build = nameBuild(own);
   const twins = namesakes.filter((each) => nameBuild(each) === build);
   const earlier = twins.filter(({ current }) => !current);
-  const isAmbiguous = twins.length > 1 || (build === "" && name === nameImages({ images: wished }));
+  const isAmbiguous = twins.length > 1 || (build === "" && name === nameImages(wished));
   const notes = [
     ...(build === "" ? [] : [`build ${build}`]),
     ...(own.current || !isAmbiguous ? [] : [`earlier settings${earlier.length > 1 ? ` ${own.hash}` : ""}`]),

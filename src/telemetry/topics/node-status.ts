@@ -1,3 +1,4 @@
+import { groupIntoSites } from "../../api/board-sites.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
@@ -12,8 +13,12 @@ const modelLabel = "bramble.io/board-model";
 export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "voters" | "presence">): NodeStatus {
   const { metadata, spec, status } = node;
   const { name, labels = {} } = metadata;
-  const { state, since } = view.presence(name);
   const ready = findCondition(status.conditions, "Ready");
+  const { state, since: seenChange } = view.presence(name);
+  // A voter that has started after a board left has not seen it go.
+  const since =
+    seenChange ?? (state === "offline" && ready?.status === "Unknown" ? ready.lastTransitionTime : undefined);
+  const [site] = groupIntoSites([node]);
   const isReady = ready?.status === "True" && state === "online";
   const reason = isReady ? undefined : notReadyReason(state, ready?.status === "True" ? undefined : ready?.message);
   const address = status.addresses?.find(({ type }) => type === "InternalIP")?.address;
@@ -30,6 +35,7 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
     voter: view.voters.some((voter) => voter.node === name && voter.role === "voter"),
     leader: view.leadership.node === name,
     ...(address !== undefined && { address }),
+    ...((site?.isLabelled || address !== undefined) && { site: site?.name }),
     ...(model !== undefined && { model }),
     arch: architecture,
     os: osImage,

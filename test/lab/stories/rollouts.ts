@@ -86,6 +86,10 @@ async function undoBadVersion(lab: Lab): Promise<void> {
     (await user.readyPods(3)).filter((pod) => pod.spec.nodeName !== "b2").map(({ metadata }) => metadata.uid);
   const others = await listOtherPods();
 
+  await eventually(async () =>
+    expect(await user.bramble("boards list --board b2")).toMatch(/^NAME .*\nb2 +Ready\S* .* \d+% .*\w:\w[^\n]*\n$/),
+  );
+
   await user.kubectl("set env daemonset/sensor BUS=9");
   await eventually(async () => {
     const { status } = await client.get(rolloutStateResource, { namespace, name: "daemonset.sensor" });

@@ -10,7 +10,7 @@ export const devicesDashboard: DashboardExtension = {
     {
       name: "hardware",
       words: "Devices",
-      section: "Fleet",
+      section: "Boards",
       purpose: "Give applications a USB stick, a camera or pins.",
       guide: "use-devices",
       usedBy: "devices",

@@ -3,6 +3,8 @@ import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
 
 export const rolloutsDashboard: DashboardExtension = {
   sections: {
+    boardGroupActions: onDemand(() => import("./group-actions.tsx").then((code) => code.GroupActions)),
+    boardVersion: onDemand(() => import("./group-actions.tsx").then((code) => code.BoardPin)),
     boardSettings: onDemand(() => import("./values/board-variants.tsx").then((code) => code.BoardVariants)),
     config: onDemand(() => import("./values/config-values.tsx").then((code) => code.ConfigValues)),
     rollout: onDemand(() => import("./workload-staging.tsx").then((code) => code.WorkloadStaging)),

@@ -14,7 +14,7 @@ export const sitesDashboard: DashboardExtension = {
     {
       name: "sites",
       words: "Sites",
-      section: "Fleet",
+      section: "Boards",
       purpose: "Boards in other places, and what runs there without a link.",
       guide: "offline-sites",
       usedBy: () => boards.value.values().some(({ status }) => status?.labels[siteLabel] !== undefined),

@@ -1,12 +1,15 @@
-/** The button that reboots a board, and the progress until the board is back. */
+/** The button that reboots a board, and the progress until a board or a group is back. */
+
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
 import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import type { BoardState } from "../../../dashboard/state/fleet-state.ts";
+import { formatCount } from "../../../dashboard/state/format-values.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
 import { connection, session, summary } from "../../../dashboard/store.ts";
+import { formatBoardNames } from "../../../lib/board-names.ts";
 import { isRebootUnfinished } from "../contract/reboot-request.ts";
 import { cancelReboot, readBootId, readReboot, requestReboot, type ShownReboot } from "./requested-reboot.ts";
 
@@ -18,6 +21,7 @@ const reboots = { group: "bramble.io", resource: "reboots" };
 const mayList = { verb: "list", ...reboots };
 const mayCreate = { verb: "create", ...reboots };
 const mayDelete = { verb: "delete", ...reboots };
+export const rebootRights = [mayList, mayCreate, mayDelete];
 const whileRunningMs = 2_000;
 const otherwiseMs = 15_000;
 
@@ -26,27 +30,28 @@ const followed = signal<string | undefined>(undefined);
 /** `RebootProgress` sets this, so that the button needs no requests of its own. */
 const isRunning = signal(false);
 
+export async function startReboot(api: KubeApi, boards: readonly string[]): Promise<void> {
+  followed.value = await requestReboot(api, boards);
+  isRunning.value = true;
+}
+
 export function RebootButton({ board: { node, status } }: BoardProps) {
-  const isAllowed = useIsAllowed(mayList, mayCreate, mayDelete);
+  const isAllowed = useIsAllowed(...rebootRights);
   const api = session.value?.api;
   if (isAllowed !== true || api === undefined || status?.state !== "online" || isRunning.value) return null;
-  const reboot = async () => {
-    followed.value = await requestReboot(api, node);
-    isRunning.value = true;
-  };
   const text = `Its applications stop until it is back. ${describeVoterEffect(node)}`;
   return (
     <ActionButton
       label="Reboot"
       action={mayCreate}
-      run={reboot}
+      run={() => startReboot(api, [node])}
       done={`The reboot of ${node} is requested.`}
       confirm={{ title: `Reboot ${node}?`, text }}
     />
   );
 }
 
-function describeVoterEffect(node: string): string {
+export function describeVoterEffect(node: string): string {
   const voters = summary.value?.voters ?? [];
   const own = voters.find((voter) => voter.node === node);
   if (own === undefined) return "";
@@ -59,16 +64,16 @@ export function RebootProgress({ board }: BoardProps) {
   return useIsAllowed(mayList) === true ? <PolledProgress board={board} /> : null;
 }
 
-async function readProgress(api: KubeApi, node: string) {
+async function readProgress(api: KubeApi, node: string | undefined) {
   const reboot = await readReboot(api);
   const own = reboot?.status.boards.find(({ name }) => name === node);
   // The state stays `Rebooting` for a while after the board is back, so that its pods can start.
-  const hasBooted = own?.state === "Rebooting" && (await readBootId(api, node)) !== own.bootID;
+  const hasBooted = own?.state === "Rebooting" && (await readBootId(api, own.name)) !== own.bootID;
   return { reboot, hasBooted };
 }
 
-function PolledProgress({ board }: BoardProps) {
-  const { node } = board;
+/** Returns the Reboot while it runs, and afterwards if this page has seen it run. */
+function useFollowedReboot(node: string | undefined) {
   const key = `${node} ${followed.value} ${isRunning.value}`;
   const { value } = useAnswer((api) => readProgress(api, node), key, isRunning.value ? whileRunningMs : otherwiseMs);
   const { reboot, hasBooted = false } = value ?? {};
@@ -77,11 +82,37 @@ function PolledProgress({ board }: BoardProps) {
     isRunning.value = isUnfinished;
     if (isUnfinished) followed.value = reboot?.metadata.uid;
   }, [value]);
-  if (reboot === undefined || !(isUnfinished || reboot.metadata.uid === followed.value)) return null;
-  const progress = describeProgress(reboot, board, hasBooted);
-  if (progress === undefined) return null;
-  const { tone, text } = progress;
-  const isCancellable = isUnfinished && !reboot.status.boards.some(({ state }) => state === "Rebooting");
+  return { reboot: isUnfinished || reboot?.metadata.uid === followed.value ? reboot : undefined, hasBooted };
+}
+
+function PolledProgress({ board }: BoardProps) {
+  const { reboot, hasBooted } = useFollowedReboot(board.node);
+  const progress = reboot && describeProgress(reboot, board, hasBooted);
+  return reboot && progress ? <Banner reboot={reboot} {...progress} /> : null;
+}
+
+export function GroupRebootProgress() {
+  return useIsAllowed(mayList) === true ? <PolledGroupProgress /> : null;
+}
+
+function PolledGroupProgress() {
+  const { reboot } = useFollowedReboot(undefined);
+  if (reboot === undefined) return null;
+  const { boards, message = "the leader has not answered yet" } = reboot.status;
+  const done = boards.filter(({ state }) => state === "Done").length;
+  const missed = boards.filter(({ state }) => !["Waiting", "Rebooting", "Done"].includes(state));
+  const causes = Array.from(
+    Map.groupBy(missed, (board) => board.message ?? board.state.toLowerCase()),
+    ([cause, some]) => ` Not on ${formatBoardNames(some.map(({ name }) => name))}: ${cause}.`,
+  );
+  const isUnfinished = isRebootUnfinished(reboot);
+  const total = boards.length || reboot.spec.nodeNames.length;
+  const text = `The reboot is done on ${done} of ${formatCount(total, "board")}${isUnfinished ? `: ${message}` : ""}.${causes.join("")}`;
+  return <Banner reboot={reboot} tone={missed.length > 0 ? "bad" : isUnfinished ? "busy" : "good"} text={text} />;
+}
+
+function Banner({ reboot, tone, text }: { readonly reboot: ShownReboot; readonly tone: Tone; readonly text: string }) {
+  const isCancellable = isRebootUnfinished(reboot) && !reboot.status.boards.some(({ state }) => state === "Rebooting");
   return (
     <div class={`banner reboot tone-${tone}`}>
       <p role="status">{text}</p>

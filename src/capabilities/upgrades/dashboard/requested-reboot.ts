@@ -33,12 +33,12 @@ export async function readBootId(api: KubeApi, node: string): Promise<string | u
 }
 
 /** Resolves with the new Reboot's uid. Throws `UsageError` if an earlier reboot has not ended. */
-export async function requestReboot(api: KubeApi, node: string): Promise<string> {
+export async function requestReboot(api: KubeApi, nodeNames: readonly string[]): Promise<string> {
   const before = await readReboot(api);
   if (before !== undefined && isRebootUnfinished(before))
     throw new UsageError("An earlier reboot has not ended. Wait for it, or cancel it.");
   if (before !== undefined) await cancelReboot(api, before);
-  const body = { metadata: { name: requestedRebootName }, spec: { nodeNames: [node] } };
+  const body = { metadata: { name: requestedRebootName }, spec: { nodeNames } };
   return rebootSchema.parse((await api.request({ method: "POST", path: apiPath({ resource }), body })).body).metadata
     .uid;
 }

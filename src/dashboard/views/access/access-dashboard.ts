@@ -11,7 +11,7 @@ export const accessDashboard: DashboardExtension = {
       words: "Access",
       section: "Settings",
       purpose: "Who can get in, and what they may do.",
-      guide: "dashboard#boards-devices-and-access",
+      guide: "dashboard#one-board-devices-and-access",
       View: AccessView,
       needs,
     },

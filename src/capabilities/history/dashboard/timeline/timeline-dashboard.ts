@@ -9,7 +9,8 @@ export const timelineDashboard: DashboardExtension = {
     {
       name: "history",
       words: "History",
-      section: "History",
+      section: "Attention",
+      purpose: "Problems, boots and changes of the last 90 days.",
       guide: "dashboard#what-has-happened",
       View: onDemand(() => import("./history-view.tsx").then((code) => code.HistoryView)),
     },

@@ -114,7 +114,10 @@ function describeDraft({ mode, name, reach, group }: ValueDraft): string {
 }
 
 /** Wrong input has no effects. The form's preview shows its message. */
-function explainDraft(draft: ValueDraft, explain: ValueCardProps["explain"]): ReturnType<ValueCardProps["explain"]> {
+export function explainDraft(
+  draft: ValueDraft,
+  explain: ValueCardProps["explain"],
+): ReturnType<ValueCardProps["explain"]> {
   try {
     return explain(readDraft(draft));
   } catch (error) {

@@ -2,9 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { listContainers } from "../../../../api/rules/template-containers.ts";
-import { Sections } from "../../../../dashboard/extension.tsx";
-import { buildPatchAction, isChangeable, readWorkload } from "../../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
+import { buildPatchAction, isChangeable } from "../../../../dashboard/link/change-workload.ts";
 import { useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
 import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
 import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
@@ -13,23 +11,12 @@ import { boards, hidden, podsByName } from "../../../../dashboard/store.ts";
 import { listVariantProblems } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Board } from "../../contract/values/variant.ts";
-import { describeRestarts } from "./describe-restarts.ts";
-import { type Application, listVariableReferences, listVariableRows } from "./list-variables.ts";
-import {
-  decideVariable,
-  mayBeShared,
-  needsRestartAnnotation,
-  planVariable,
-  type VariableEdit,
-} from "./plan-variable.ts";
-import { readFamily, type StoredFamily, unlessForbidden } from "./read-family.ts";
+import { listVariableReferences, listVariableRows } from "./list-variables.ts";
+import { planVariable } from "./plan-variable.ts";
 import { ValueCard } from "./value-card.tsx";
+import { explainVariable, readApplication, readPlanInput, type StoredApplication } from "./variable-change.tsx";
 
 const everyMs = 10_000;
-
-interface StoredApplication extends Application {
-  readonly families: ReadonlyMap<string, StoredFamily>;
-}
 
 export function WorkloadVariables({ workload }: { readonly workload: WorkloadState }) {
   return isChangeable(workload) ? <Variables workload={workload} /> : null;
@@ -46,14 +33,6 @@ function Variables({ workload }: { readonly workload: WorkloadState }) {
       )}
     </Answered>
   );
-}
-
-async function readApplication(api: KubeApi, workload: WorkloadState): Promise<StoredApplication> {
-  const object = await readWorkload(api, workload);
-  const refs = listVariableReferences(object);
-  const read = await Promise.all(refs.map((ref) => unlessForbidden(readFamily(api, workload.namespace, ref))));
-  const families = read.filter((family) => family !== undefined);
-  return { object, families: new Map(families.map((family) => [formatValuesRef(family), family])) };
 }
 
 interface VariableCardProps {
@@ -74,44 +53,6 @@ function VariableCard({ workload, application, onChanged }: VariableCardProps) {
     secrets: useIsAllowed(buildPatchAction({ namespace, resource: "secrets" })),
   };
   const containers = listContainers(object["spec"]).map(({ name }) => name);
-  const explain = (edit: VariableEdit) => {
-    const decision = decideVariable(application, edit);
-    const { source, stored, moved } = decision;
-    const resource = stored?.ref.kind === "Secret" ? "secrets" : "configmaps";
-    const needs = [
-      ...(source !== undefined || needsRestartAnnotation(object, decision) ? [buildPatchAction(workload)] : []),
-      ...(stored === undefined ? [] : [buildPatchAction({ namespace, resource, name: stored.ref.name })]),
-    ];
-    const effects = (
-      <>
-        <p>
-          {moved !== undefined &&
-            `${edit.name} moves to the ConfigMap ${stored?.ref.name}, with its value for the other boards. `}
-          {describeRestarts(application, decision, edit.selector, listBoardsWithPods(workload))}
-        </p>
-        {moved !== undefined && (
-          <p>
-            If you keep a manifest of this application, make the same change in it. Otherwise applying it fails, because
-            it still has a plain value for {edit.name}. A Compose file needs no change.
-          </p>
-        )}
-        {stored !== undefined && mayBeShared(object, edit, stored.ref) && (
-          <p>
-            Other applications that read the {stored.ref.kind} {stored.ref.name} get this change, too.
-          </p>
-        )}
-        <Sections at="workloadChange" props={{ workload }} />
-      </>
-    );
-    return { needs, effects };
-  };
-  const plan = async (api: KubeApi, edit: VariableEdit) => {
-    const current = await readApplication(api, workload);
-    const decision = decideVariable(current, edit);
-    const ref = decision.stored?.ref;
-    const family = ref && (current.families.get(formatValuesRef(ref)) ?? (await readFamily(api, namespace, ref)));
-    return planVariable({ object: current.object, edit, decision, family, time: new Date().toISOString() });
-  };
   return (
     <ValueCard
       id={workload.uid}
@@ -121,8 +62,8 @@ function VariableCard({ workload, application, onChanged }: VariableCardProps) {
       takesVariants
       newValue={mayPatch.workload ? { container: containers[0] ?? "" } : undefined}
       mayChange={({ from }) => mayPatch[from?.resource ?? "workload"] === true}
-      explain={explain}
-      plan={plan}
+      explain={(edit) => explainVariable(workload, application, edit, listBoardsWithPods(workload))}
+      plan={async (api, edit) => planVariable(await readPlanInput(api, workload, edit))}
       onChanged={onChanged}
     >
       {problems.map((problem) => (

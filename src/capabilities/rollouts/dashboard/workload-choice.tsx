@@ -1,0 +1,52 @@
+/** The choice of an application in the forms for several boards. */
+import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { SelectField } from "../../../dashboard/parts/form/fields.tsx";
+import { sortByName } from "../../../dashboard/state/by-name.ts";
+import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+
+interface WorkloadChoiceProps {
+  readonly offered: readonly WorkloadState[];
+  /** Shown if nothing is offered. */
+  readonly nothing: string;
+  readonly onClose: () => void;
+  readonly children: (workload: WorkloadState) => ComponentChildren;
+}
+
+export function WorkloadChoice({ offered, nothing, onClose, children }: WorkloadChoiceProps) {
+  const sorted = sortByName(offered, nameWorkload);
+  const key = useSignal(sorted[0]?.key);
+  // An application that is no longer offered is not replaced by another, which the user has not chosen.
+  const chosen = sorted.find((each) => each.key === key.value);
+  if (chosen === undefined)
+    return (
+      <>
+        <p>{nothing}</p>
+        <div class="actions">
+          <button type="button" class="button" onClick={onClose}>
+            Close
+          </button>
+        </div>
+      </>
+    );
+  const options = sorted.map((each) => ({ value: each.key, words: nameWorkload(each) }));
+  return (
+    <>
+      <div class="form">
+        <SelectField
+          label="Application"
+          value={chosen.key}
+          options={options}
+          onChange={(value) => (key.value = value)}
+        />
+      </div>
+      {children(chosen)}
+    </>
+  );
+}
+
+function nameWorkload({ namespace, name, application }: WorkloadState): string {
+  const whole = application?.name ?? name;
+  const words = whole === name ? name : `${whole}: ${name}`;
+  return namespace === "default" || namespace === whole ? words : `${words} (${namespace})`;
+}

@@ -1,0 +1,80 @@
+import { expect, it } from "vitest";
+import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
+import { sampleMetrics, sampleStatus } from "../../test/support/dashboard/sample-messages.ts";
+import type { ApiTransport } from "../api/exchange.ts";
+import { boardListPath, type ListedBoard } from "../protocol/telemetry/board-list.ts";
+
+const nowMs = Date.UTC(2026, 0, 21);
+const boards: ListedBoard[] = [
+  {
+    node: "till-10",
+    status: sampleStatus({ state: "offline", ready: false, labels: { shop: "10" } }),
+    metrics: sampleMetrics({ disk: { usedBytes: 95, totalBytes: 100 } }),
+    versions: [{ name: "kiosk:2", isBehind: true }],
+    seenMs: nowMs - 5 * 3_600_000,
+  },
+  {
+    node: "till-9",
+    status: sampleStatus({ site: "leeds", labels: { shop: "1" } }),
+    metrics: sampleMetrics({ temperatureCelsius: 82 }),
+    versions: [{ name: "kiosk:1", isBehind: false, pinnedSince: "2026-01-01T00:00:00Z" }],
+    seenMs: nowMs - 3_000,
+  },
+];
+
+const nodeTable = {
+  columnDefinitions: [{ name: "Name" }],
+  rows: [{ cells: ["till-9"], object: { metadata: { name: "till-9" } } }],
+};
+
+async function list(options: string, status = 200) {
+  const test = await TestApi.open();
+  for (const { node } of boards) await test.send("POST", "/api/v1/nodes", { metadata: { name: node } });
+  const real = test.api.asTransport(administrator);
+  const api: ApiTransport = {
+    watch: (...given) => real.watch(...given),
+    async request(request) {
+      if (request.accept?.includes("as=Table")) return { status: 200, body: nodeTable };
+      return request.path === boardListPath ? { status, body: { boards } } : real.request(request);
+    },
+  };
+  return brambleCommand(`boards list ${options}`.trim(), {
+    actions: { connect: async () => connectionTo(api) },
+    nowMs,
+  });
+}
+
+it("shows each board's site, measurements, labels and versions", async () => {
+  expect((await list("")).out.split("\n")).toEqual([
+    "NAME      STATUS             SITE    SEEN   TEMP   DISK   LABELS    VERSIONS",
+    "till-9    Ready              leeds   3s     82°C   38%    shop=1    kiosk:1 (pinned for 20d)",
+    "till-10   NotReady,Offline   -       5h     51°C   95%    shop=10   last known: kiosk:2 (behind)",
+    "",
+  ]);
+});
+
+it.each([
+  ["--behind --offline --full", "till-10"],
+  ["--pinned --hot", "till-9"],
+  ["--search shop=1", "till-9"],
+  ["--search KIOSK:2", "till-10"],
+  ["--boards shop=10", "till-10"],
+  ["--troubled -l shop=1", "till-9"],
+])("%s finds %s", async (options, name) => {
+  expect((await list(`${options} -o name`)).out).toBe(`node/${name}\n`);
+});
+
+it("says that nothing matches, and prints the Nodes themselves as JSON", async () => {
+  expect(await list("--hot --offline")).toMatchObject({ out: "", err: "No board matches.\n" });
+  expect((await list("--board till-8")).err).toContain("there is no board till-8");
+  const { items } = JSON.parse((await list("--hot -o json")).out);
+  expect(items).toMatchObject([{ kind: "Node", metadata: { name: "till-9" } }]);
+});
+
+it.each([403, 404])("lists the Nodes if the voter answers %i, but ignores no filter", async (status) => {
+  const { out, err } = await list("", status);
+  expect(err).toContain("Note: versions and measurements need an administrator");
+  expect(out).toBe("NAME\ntill-9\n");
+  expect((await list("--hot", status)).err).toContain("leave out the filters");
+});

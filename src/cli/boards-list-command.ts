@@ -1,0 +1,126 @@
+/** `bramble boards list`: the dashboard's page of boards, with the same filters. */
+import { z } from "zod";
+import { formatTime } from "../api/meta/time.ts";
+import { formatAge } from "../api/printing.ts";
+import { versionOfKubelet } from "../api/release-version.ts";
+import { listObjects } from "../api/requests/plain-objects.ts";
+import { matchesRequirements } from "../api/selectors/label-selector.ts";
+import { httpStatus, ignoreStatus } from "../api/send-request.ts";
+import { formatBoardNames } from "../lib/board-names.ts";
+import { UsageError } from "../lib/errors.ts";
+import {
+  type BoardMark,
+  boardListPath,
+  boardMarks,
+  findSite,
+  type ListedBoard,
+  listedBoardSchema,
+  listMarks,
+  listOwnLabels,
+} from "../protocol/telemetry/board-list.ts";
+import { sortNotableFirst } from "../protocol/telemetry/board-versions.ts";
+import { createBoardSearch } from "../protocol/telemetry/search-boards.ts";
+import { type BoardChoice, compareBoardNames, parseBoardSelector } from "./board-choice.ts";
+import { getObjects } from "./objects/get-command.ts";
+import type { PlaceFlags } from "./objects/object-options.ts";
+import type { ObjectSession } from "./objects/object-session.ts";
+import { formatObjects, type OutputForm } from "./objects/output-form.ts";
+import { textTable } from "./output.ts";
+
+export interface BoardsListFlags extends PlaceFlags, BoardChoice, Partial<Record<BoardMark, boolean>> {
+  readonly output?: OutputForm;
+  readonly selector?: string;
+  readonly search?: string;
+}
+
+const answerSchema = z.object({ boards: z.array(listedBoardSchema) });
+const unanswered = "versions and measurements need an administrator, and voters of release 0.9.0 or later";
+
+export async function showBoards(session: ObjectSession, flags: BoardsListFlags): Promise<void> {
+  const { io } = session;
+  const { output } = flags;
+  const isTable = output === undefined || output === "wide";
+  const hasFilter = [...boardMarks, "search", "board", "boards"].some((name) => name in flags);
+  const showNodes = () =>
+    getObjects(session, ["nodes"], { showLabels: false, headers: true, watch: false, ignoreNotFound: false, ...flags });
+  if (!isTable && !hasFilter) return showNodes();
+  const answer = await session
+    .request({ method: "GET", path: boardListPath })
+    .catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound));
+  if (answer === undefined) {
+    if (hasFilter) throw new UsageError(`${unanswered}: leave out the filters, apart from -l`);
+    io.err(`Note: ${unanswered}\n`);
+    return showNodes();
+  }
+  const boards = filterBoards(answerSchema.parse(answer).boards, flags);
+  if (boards.length === 0) io.err("No board matches.\n");
+  if (output === "name") return io.out(boards.map(({ node }) => `node/${node}\n`).join(""));
+  if (isTable) return io.out(boards.length === 0 ? "" : formatBoards(boards, output === "wide", io.nowMs()));
+  const nodes = await listObjects(session.request, { resource: "nodes" });
+  const chosen = nodes.filter(({ metadata }) => boards.some(({ node }) => node === metadata.name));
+  io.verbatim.out(formatObjects(chosen, output, false));
+}
+
+/** Throws `UsageError` for a name that no board has. */
+function filterBoards(all: readonly ListedBoard[], flags: BoardsListFlags): readonly ListedBoard[] {
+  const { board: names, boards: group, selector, search = "" } = flags;
+  const unknown = names?.filter((name) => !all.some(({ node }) => node === name)) ?? [];
+  if (unknown.length > 0)
+    throw new UsageError(`there is no board ${formatBoardNames(unknown)}: see \`bramble get boards\``);
+  const required = selector ? parseBoardSelector("--selector", selector) : [];
+  const isChosen = ({ node, status }: ListedBoard) =>
+    (names === undefined && group === undefined) ||
+    names?.includes(node) ||
+    (group !== undefined && matchesRequirements(group, status?.labels));
+  return all
+    .filter((board) => isChosen(board) && matchesRequirements(required, board.status?.labels))
+    .filter((board) => boardMarks.every((mark) => !flags[mark] || listMarks(board).includes(mark)))
+    .filter(createBoardSearch(search))
+    .sort((one, other) => compareBoardNames(one.node, other.node));
+}
+
+function formatBoards(boards: readonly ListedBoard[], isWide: boolean, nowMs: number): string {
+  const percent = ({ usedBytes = 0, totalBytes = 0 } = {}) =>
+    totalBytes === 0 ? undefined : `${Math.round((100 * usedBytes) / totalBytes)}%`;
+  type Column = readonly [string, (board: ListedBoard) => string | undefined];
+  const wide: readonly Column[] = [
+    ["MEMORY", ({ metrics }) => percent(metrics?.memory)],
+    ["ROLE", ({ status }) => (status?.leader ? "leader" : status?.voter ? "voter" : undefined)],
+    ["ADDRESS", ({ status }) => status?.address],
+    ["BRAMBLE", ({ status }) => versionOfKubelet(status?.version ?? "")],
+  ];
+  const columns: readonly Column[] = [
+    ["NAME", ({ node }) => node],
+    ["STATUS", describeStatus],
+    ["SITE", findSite],
+    [
+      "SEEN",
+      ({ seenMs }) => (seenMs === undefined ? undefined : formatAge(formatTime(Math.min(seenMs, nowMs)), nowMs)),
+    ],
+    ["TEMP", ({ metrics }) => metrics?.temperatureCelsius?.toFixed(0).concat("°C")],
+    ["DISK", ({ metrics }) => percent(metrics?.disk)],
+    ...(isWide ? wide : []),
+    ["LABELS", (board) => listOwnLabels(board).join(",")],
+    ["VERSIONS", (board) => describeVersions(board, nowMs)],
+  ];
+  const rows = boards.map((board) => columns.map(([, cell]) => cell(board) || "-"));
+  return textTable([columns.map(([head]) => head), ...rows]);
+}
+
+/** Begins with the words of `kubectl get nodes`. */
+function describeStatus({ status }: ListedBoard): string {
+  return [
+    status?.ready ? "Ready" : "NotReady",
+    ...(status?.state === "offline" ? ["Offline"] : []),
+    ...(status?.ready && status.health !== undefined ? ["Degraded"] : []),
+    ...(status?.cordoned ? ["SchedulingDisabled"] : []),
+  ].join(",");
+}
+
+function describeVersions({ status, versions }: ListedBoard, nowMs: number): string {
+  const texts = sortNotableFirst(versions).map(({ name, isBehind, pinnedSince }) => {
+    if (pinnedSince !== undefined) return `${name} (pinned for ${formatAge(pinnedSince, nowMs)})`;
+    return isBehind ? `${name} (behind)` : name;
+  });
+  return `${status?.state === "offline" && texts.length > 0 ? "last known: " : ""}${texts.join(", ")}`;
+}

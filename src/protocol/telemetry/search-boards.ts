@@ -1,0 +1,28 @@
+/** The search for boards by text, in the dashboard and in `bramble boards list --search`. Pure. */
+import { matchesRequirements } from "../../api/selectors/label-selector.ts";
+import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
+import { findSite, type ListedBoard, listOwnLabels } from "./board-list.ts";
+
+/**
+ * A board must match every word. A word with `=` is a label selector and matches exactly, so that `shop=1` does not tick
+ * the boards of shop 10. Any other word may be part of a name, site, label, version, model or address.
+ */
+export function createBoardSearch(text: string): (board: ListedBoard) => boolean {
+  const tests = (text.match(/\S+/g) ?? []).map((word) => {
+    if (!word.includes("=")) {
+      const wanted = word.toLowerCase();
+      return (board: ListedBoard) => joinWords(board).includes(wanted);
+    }
+    const selector = parseLabelSelector(word);
+    return ({ status }: ListedBoard) => selector.ok && matchesRequirements(selector.requirements, status?.labels);
+  });
+  return (board) => tests.every((matches) => matches(board));
+}
+
+function joinWords(board: ListedBoard): string {
+  const { node, status, versions } = board;
+  const names = versions.map(({ name }) => name);
+  return [node, findSite(board), status?.model, status?.address, ...listOwnLabels(board), ...names]
+    .join(" ")
+    .toLowerCase();
+}
