@@ -174,6 +174,20 @@ it("releases the room after a minute in which no successor could be created", as
   await runs("rival");
 });
 
+it("releases the room of a successor that waits for ever, also under a new leader", async () => {
+  await startWorkload("DaemonSet", "till", memory);
+  await createRival(memory);
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "missing" } }];
+  await patch(`${pathOf("DaemonSet")}/till`, { spec: { template: { spec: { volumes } } } });
+  await fleet.test.send("DELETE", `${pods}/${(await podOf("till"))?.metadata.name}`);
+  await fleet.pass(2_000);
+  await fleet.changeLeader();
+  await fleet.pass(19 * 60_000);
+  expect(await boardOf("rival")).toBeUndefined();
+  await fleet.pass(2 * 60_000);
+  expect(await boardOf("rival")).toBe("b1");
+});
+
 it("lets a more important pod take the room", async () => {
   const priorityClass = { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name: "vip" } };
   await create("/apis/scheduling.k8s.io/v1/priorityclasses", { ...priorityClass, value: 1000 });

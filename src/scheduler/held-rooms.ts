@@ -27,7 +27,7 @@ import { countWantedPods, successionOf, type Workload } from "./succession.ts";
 export const heldRoomsKey = "held rooms";
 
 /** How long a room is held in each state. */
-const heldMsMax = {
+export const heldMsMax = {
   /** No pod can be created or scheduled there. */
   boardAway: Number.POSITIVE_INFINITY,
   /** The successor waits to be scheduled, or for the removal of an old pod. The longest back-off is 15 minutes. */

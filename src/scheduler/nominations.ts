@@ -5,8 +5,11 @@ import { priorityOf } from "./preemption.ts";
 export class Nominations {
   /** The nominated pods by uid, stored as if they were already bound. */
   readonly #pods = new Map<string, Pod>();
+  readonly #untilMs = new Map<string, number>();
 
-  set(pod: Pod, nodeName: string): void {
+  /** `untilMs` is the monotonic time until which the pod keeps the reservation while it waits for something else. */
+  set(pod: Pod, nodeName: string, untilMs = Number.POSITIVE_INFINITY): void {
+    this.#untilMs.set(pod.metadata.uid ?? "", untilMs);
     this.#pods.set(pod.metadata.uid ?? "", { ...pod, spec: { ...pod.spec, nodeName } });
   }
 
@@ -14,8 +17,13 @@ export class Nominations {
     return this.#pods.get(metadata.uid ?? "")?.spec.nodeName;
   }
 
+  untilMs({ metadata }: Pod): number {
+    return this.#untilMs.get(metadata.uid ?? "") ?? Number.POSITIVE_INFINITY;
+  }
+
   /** Removes the pod's reservation, and returns whether it had one. */
   forget({ metadata }: Pod): boolean {
+    this.#untilMs.delete(metadata.uid ?? "");
     return this.#pods.delete(metadata.uid ?? "");
   }
 

@@ -30,7 +30,7 @@ import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
 import { type ClaimLookup, resolvePodClaims } from "./claims.ts";
 import { hostPathVolumeFilters } from "./filters/host-path-volumes.ts";
-import { HeldRooms, heldRoomsKey } from "./held-rooms.ts";
+import { HeldRooms, heldMsMax, heldRoomsKey } from "./held-rooms.ts";
 import { Nominations } from "./nominations.ts";
 import {
   changesSpreadCounts,
@@ -129,10 +129,7 @@ export function schedulerController(
   const namespaceLabels = (name: string) => namespaces.cache.get(name)?.metadata.labels;
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    if (key === heldRoomsKey)
-      return rooms.sweep(() => {
-        for (const waiting of allWaitingPodKeys()) controller.enqueue(waiting);
-      });
+    if (key === heldRoomsKey) return rooms.sweep(retryWaitingPods);
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
     const delayMs = (inheritedUntilMs.get(pod.metadata.uid) ?? 0) - clock.monotonicMs();
@@ -147,11 +144,9 @@ export function schedulerController(
     // A pod that has just been bound may still be pending in the cache.
     if (pod === undefined || !isPending(pod) || assumed.has(pod)) return done;
     const [waits] = plugins.flatMap((plugin) => plugin.whyWaits?.(pod) ?? []);
-    // In the status, the reservation outlasts this leader.
-    const reserved = nominations.nodeOf(pod) ?? rooms.boardOf(pod);
-    if (waits !== undefined) return reportUnschedulable(pod, waits, signal, reserved);
+    if (waits !== undefined) return reportWait(pod, waits, signal);
     const claimed = resolvePodClaims(pod, lookup);
-    if (claimed.kind === "wait") return reportUnschedulable(pod, claimed.message, signal, reserved);
+    if (claimed.kind === "wait") return reportWait(pod, claimed.message, signal);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
     const filters = [
       ...plugins.flatMap((plugin) => plugin.filterFor?.(pod) ?? []),
@@ -187,6 +182,18 @@ export function schedulerController(
     }
     recordScheduled(pod, decision.nodeName);
     return done;
+  }
+
+  /** Reports a pod that cannot be placed yet. Its reservation goes into the status, where it outlasts this leader. */
+  async function reportWait(pod: Pod, message: string, signal: AbortSignal): Promise<Outcome> {
+    const leftMs = nominations.untilMs(pod) - clock.monotonicMs();
+    if (leftMs <= 0 && nominations.forget(pod)) retryWaitingPods();
+    await reportUnschedulable(pod, message, signal, nominations.nodeOf(pod) ?? rooms.boardOf(pod));
+    return leftMs > 0 && Number.isFinite(leftMs) ? { kind: "after", delayMs: leftMs } : done;
+  }
+
+  function retryWaitingPods(): void {
+    for (const key of allWaitingPodKeys()) controller.enqueue(key);
   }
 
   /** Returns the advice for a pod that would fit if no room were held for a successor. */
@@ -328,7 +335,8 @@ export function schedulerController(
     const promised = object.status.nominatedNodeName;
     if (type !== "deleted" && isPending(object)) {
       // Restore a reservation that an earlier leader made.
-      if (type === "added" && promised !== undefined) nominations.set(object, promised);
+      if (type === "added" && promised !== undefined)
+        nominations.set(object, promised, clock.monotonicMs() + heldMsMax.successorComing);
       else if (type === "added" && findCondition(object.status.conditions, "PodScheduled")?.reason === "Unschedulable")
         inheritedUntilMs.set(object.metadata.uid, clock.monotonicMs() + successorsFirstMs);
     } else if (nominations.forget(object) && !isBound) keys.push(...waitingPods("for anything"));
