@@ -92,6 +92,22 @@ describe("bramble apply --prune", () => {
     },
   );
 
+  it("keeps the variants of a ConfigMap that stays, but not those of one that is still applied", async () => {
+    const variant = (base: string) => {
+      const annotations = { "bramble.io/nodes": "kubernetes.io/hostname=b1" };
+      const metadata = { name: `${base}-b1`, labels: { ...labels, "bramble.io/variant-of": base }, annotations };
+      return { ...configMap(base), metadata };
+    };
+    await apply([configMap("one"), variant("one"), workload("DaemonSet", "one")]);
+    await runsWith("one");
+    expect(await apply([configMap("two"), variant("two"), workload("DaemonSet", "two")])).toContain(
+      "configmap/one-b1 stays for an undo of daemonset/till",
+    );
+    await runsWith("two");
+    await apply([configMap("two"), workload("DaemonSet", "two")]);
+    expect(await configMaps()).toEqual(["one", "one-b1", "two"]);
+  });
+
   it("keeps what a pod on an offline board uses, however old its revision is", async () => {
     const version = (config: string) => [configMap(config), workload("DaemonSet", config)];
     await apply(version("one"));

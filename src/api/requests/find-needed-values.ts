@@ -2,6 +2,7 @@
 import type { Pod } from "../kinds/pod.ts";
 import type { PlainObject } from "../rules/manifests/manifest-object.ts";
 import { listNeedsOfPods, listNeedsOfWorkloads, type Need } from "../rules/manifests/needed-values.ts";
+import { variantOfLabel } from "../rules/variant-label.ts";
 import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "../send-request.ts";
 import { formatPlainName, listObjects } from "./plain-objects.ts";
 
@@ -38,8 +39,18 @@ export async function findNeededValues(
       const reason = `until a user who may list the pods, workloads and revisions of ${namespace} sees that it is unused`;
       for (const value of values) needed.set(value, needed.get(value) ?? reason);
     }
+    // Pods name only a variant's base, but get the keys of both.
+    for (const value of values) {
+      const base = values.find((other) => isVariantOf(value, other));
+      const reason = base && needed.get(base);
+      if (reason !== undefined && !needed.has(value)) needed.set(value, reason);
+    }
   }
   return needed;
+}
+
+function isVariantOf({ kind, metadata }: PlainObject, base: PlainObject): boolean {
+  return kind === base.kind && metadata.labels?.[variantOfLabel] === base.metadata.name;
 }
 
 /** Returns the leftovers that may be deleted now, and prints why each of the others stays. */

@@ -5,6 +5,7 @@ import { readEarlierFormName } from "../../../api/rules/applications/earlier-for
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { listContainers, unescapeDollars } from "../../../api/rules/template-containers.ts";
+import { variantOfLabel } from "../../../api/rules/variant-label.ts";
 import { readWorkloadState } from "../../../api/rules/workload-state.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
 import type { ObjectPlace } from "../../../dashboard/routes.ts";
@@ -12,7 +13,6 @@ import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
 import { nameKeptSecret, projectLabel } from "../../compose/contract/annotations.ts";
 import { type KeptProject, readKeptProject } from "../../compose/contract/kept-project.ts";
 import { resolvePath } from "../../compose/contract/project-files.ts";
-import { variantOfLabel } from "../../rollouts/contract/values/variant.ts";
 import { secretsFile } from "../contract/compose-data.ts";
 import { listEarlierObjects } from "../contract/earlier-objects.ts";
 import type { ImageForm } from "../contract/image-form.ts";

@@ -8,9 +8,10 @@ import type { Container } from "../../../../api/kinds/container.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
 import { defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
+import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
 import { memoize } from "../../../../lib/memoize.ts";
 import type { Family } from "./family.ts";
-import { nodesAnnotation, type Values, type ValuesKind, variantOfLabel } from "./variant.ts";
+import { nodesAnnotation, type Values, type ValuesKind } from "./variant.ts";
 
 /** Set by the fleet in a pod template: the stamped copies of its ConfigMaps and Secrets. A change of it is a new revision. */
 export const stampAnnotation = "bramble.io/values";

@@ -3,6 +3,7 @@
 import { apiPath, pathOfObject, resourceOfKind } from "../../../../api/api-path.ts";
 import type { ApiRequest } from "../../../../api/exchange.ts";
 import { base64OfBytes } from "../../../../api/meta/base64.ts";
+import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { decodeUtf8 } from "./family.ts";
@@ -14,7 +15,6 @@ import {
   type Selection,
   type Values,
   variantBaseName,
-  variantOfLabel,
   variantSelection,
 } from "./variant.ts";
 

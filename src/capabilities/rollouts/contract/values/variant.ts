@@ -1,13 +1,12 @@
 /** A variant: a ConfigMap or Secret whose keys replace those of another one, its base, on some boards. */
 
+import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
 import { type LabelRequirement, type Labels, matchesRequirements } from "../../../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../../../api/selectors/parse-label-selector.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { memoize } from "../../../../lib/memoize.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 
-/** A label on a ConfigMap or Secret: the name of the one in its namespace whose keys it replaces on some boards. */
-export const variantOfLabel = "bramble.io/variant-of";
 /**
  * On a variant: a label selector for the boards that get its values, such as `room=greenhouse`. In a Compose
  * service's `deploy.labels`: the boards that may run it.

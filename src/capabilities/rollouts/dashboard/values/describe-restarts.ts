@@ -1,16 +1,12 @@
 /** Says whether and where the change of a variable restarts pods. Pure. */
+
+import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
 import { describeDelay, describeRollout, isUpdatedOnDelete } from "../../../../dashboard/link/change-workload.ts";
 import { readBooleanAnnotation, wantsSafeRollouts } from "../../contract/annotations.ts";
 import { valuesOnBoard } from "../../contract/values/family.ts";
 import { variantPriority } from "../../contract/values/resolve.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
-import {
-  type Board,
-  nodesAnnotation,
-  restartAnnotation,
-  selectsBoard,
-  variantOfLabel,
-} from "../../contract/values/variant.ts";
+import { type Board, nodesAnnotation, restartAnnotation, selectsBoard } from "../../contract/values/variant.ts";
 import { formatNameList } from "../../contract/values/variant-faults.ts";
 import type { Application } from "./list-variables.ts";
 import { allBoards } from "./plan-value.ts";

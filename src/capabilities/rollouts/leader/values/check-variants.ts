@@ -4,6 +4,7 @@ import { ApiError } from "../../../../api/api-error.ts";
 import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
 import { type Cause, forbidden, invalid } from "../../../../api/validation/cause.ts";
 import { dnsSubdomain } from "../../../../api/validation/names.ts";
 import type {
@@ -24,7 +25,6 @@ import {
   toBoard,
   type Values,
   variantBaseName,
-  variantOfLabel,
   variantSelectorText,
 } from "../../contract/values/variant.ts";
 
