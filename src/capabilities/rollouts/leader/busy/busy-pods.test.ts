@@ -258,13 +258,21 @@ describe("a board that becomes busy after its yes", () => {
     expect((await fleet.pods()).map(imageOf)).toEqual(["v1", "v1", "v1", "v1"]);
   });
 
-  it("does not hold up the deletion of its DaemonSet", async () => {
-    await start("DaemonSet");
+  it.each([
+    ["deletion", "DaemonSet"],
+    ["deletion", "Deployment"],
+    ["deletion", "StatefulSet"],
+    ["stop", "Deployment"],
+    ["stop", "StatefulSet"],
+  ] as const)("does not hold up the %s of its %s", async (end, kind) => {
+    await start(kind);
     becomeBusy.add("b1");
     await update("v2");
-    await fleet.small.client.remove(fleet.resource, await fleet.small.client.get(fleet.resource, web));
+    expect((await listPods()).filter(isTerminating).map(boardOf)).toEqual(["b1"]);
+    if (end === "stop") await fleet.patch({ spec: { replicas: 0 } });
+    else await fleet.small.client.remove(fleet.resource, await fleet.small.client.get(fleet.resource, web));
     await settle();
-    expect(await listPods()).toEqual([]);
+    expect((await listPods()).map(boardOf)).toEqual([]);
   });
 });
 
@@ -305,4 +313,10 @@ it("the API refuses a mistake, and an annotation outside the template", async ()
   const limit = { metadata: { annotations: { "bramble.io/may-stop-limit": "2d" } } };
   await expect(fleet.patch({ spec: { template: limit } })).rejects.toThrow("must be a time from 1s to 24h");
   await expect(fleet.patch({ metadata: { annotations: question } })).rejects.toThrow("move it to spec.template");
+  const template = { ...limit, spec: { restartPolicy: "Never", containers: [{ name: "main", image: "v1" }] } };
+  const cronJob = { metadata: web, spec: { schedule: "@daily", jobTemplate: { spec: { template } } } };
+  const reply = await fleet.small.test.send("POST", "/apis/batch/v1/namespaces/default/cronjobs", cronJob);
+  expect(reply.body.message).toContain(
+    "spec.jobTemplate.spec.template.metadata.annotations[bramble.io/may-stop-limit]",
+  );
 });

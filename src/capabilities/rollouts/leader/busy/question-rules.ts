@@ -4,6 +4,7 @@ import type { KindRules } from "../../../../api/kind-rules.ts";
 import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "../../../../api/kinds/batch/cron-job.ts";
 import { jobResource } from "../../../../api/kinds/batch/job.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
@@ -12,7 +13,12 @@ import type { Feature } from "../../../../apiserver/admission/release-features.t
 import { hasStopQuestion, questionAnnotations } from "../../contract/busy/annotations.ts";
 import { type QuestionedPod, readStopQuestion } from "../../contract/busy/stop-question.ts";
 
-const workloadResources = [daemonSetResource, deploymentResource, statefulSetResource, jobResource];
+const workloadResources = [daemonSetResource, deploymentResource, statefulSetResource, jobResource, cronJobResource];
+
+interface WorkloadSpec {
+  readonly template?: QuestionedPod;
+  readonly jobTemplate?: { readonly spec?: WorkloadSpec };
+}
 
 export const stopQuestionRules: readonly KindRules[] = [
   { resource: podResource, validateSubmitted: (pod) => validateQuestion(pod as ApiObject & QuestionedPod, "") },
@@ -31,18 +37,18 @@ export const stopQuestionFeature: Feature = {
 
 function findTemplate(object: ApiObject): QuestionedPod | undefined {
   const isWorkload = workloadResources.some(({ kind }) => kind === object.kind);
-  const template = isWorkload ? (object as { spec?: { template?: QuestionedPod } }).spec?.template : undefined;
+  const spec = isWorkload ? (object as { spec?: WorkloadSpec }).spec : undefined;
+  const template = (spec?.jobTemplate?.spec ?? spec)?.template;
   return template?.metadata === undefined ? undefined : template;
 }
 
 function validateWorkload(workload: ApiObject): readonly Cause[] {
   const template = findTemplate(workload);
+  const path = workload.kind === "CronJob" ? "spec.jobTemplate.spec.template." : "spec.template.";
   const misplaced = questionAnnotations
     .filter((key) => workload.metadata.annotations?.[key] !== undefined)
-    .map((key) =>
-      forbidden(`metadata.annotations[${key}]`, "it has no effect here: move it to spec.template.metadata"),
-    );
-  return [...misplaced, ...(template === undefined ? [] : validateQuestion(template, "spec.template."))];
+    .map((key) => forbidden(`metadata.annotations[${key}]`, `it has no effect here: move it to ${path}metadata`));
+  return [...misplaced, ...(template === undefined ? [] : validateQuestion(template, path))];
 }
 
 function validateQuestion(pod: QuestionedPod, prefix: string): readonly Cause[] {
