@@ -221,6 +221,19 @@ it("rolls out past a pinned board whose pod cannot be created, and warns of no p
   await runs("- v3 v3 v3");
 });
 
+it("does not pass the first stage because its canary is pinned in the middle of its test", async () => {
+  await start(careful);
+  await send("PATCH", "/apis/bramble.io/v1/rolloutpolicies/careful", { spec: { deadlineSeconds: 60 } });
+  await fleet.setImage("unready");
+  await fleet.small.until("the canary has it", async () => fleet.reached.has("unready"));
+  await rollout("pin", "--board b3 --revision 1");
+  await fleet.small.pass(5_000);
+  expect(fleet.reached.get("unready")).toEqual(new Set(["b3"]));
+  await fleet.says("the stage canary has proved nothing, because its boards are pinned (b3)");
+  await fleet.setImage("v3");
+  await runs("v3 v3 v1 v3");
+});
+
 it("finds no version good while all boards are pinned", async () => {
   await start(careful);
   await rollout("pin", "--all-boards");

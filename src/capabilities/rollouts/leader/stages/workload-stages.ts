@@ -48,6 +48,8 @@ interface WorkloadStage extends Stage {
   readonly bar: Wait | undefined;
   /** The boards that could run a pod of this stage of a Deployment. */
   readonly hosts: readonly string[];
+  /** The pinned boards of a stage that has no others. */
+  readonly pinned: readonly string[];
 }
 
 /** Evaluates the stages in order. `failed` names the members on which the version has failed. */
@@ -66,6 +68,7 @@ export function evaluateStages(
   if (stage.bar !== undefined) return { type: "waits", stages, wait: stage.bar };
   if (stage.hasBegun || stage.members.length > 0) stages.push(stage.entry);
   if (reason === "failed") return { type: "failed", stages, failed: new Set(members) };
+  if (stage.pinned.length > 0) return { type: "waits", stages, wait: waits.canary(stage.entry.name, stage.pinned) };
   const obstacle = stage.members.length === 0 ? { reason, members: stage.hosts } : current;
   return {
     type: "waits",
@@ -108,9 +111,11 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
     const isFirst = all.length === 0;
     // A stage that has begun is never left out: that would pass it without proof.
     const isRequired = before !== undefined || (isFirst && (layout.type === "boards" || hosts.length > 0));
-    // Pinned boards hold no stage, and a stage that has only such boards could prove nothing.
-    if (own.length === 0 && nodeSelector !== undefined && nodesMatchingStage(rule, listPinned(layout)).length > 0)
-      continue;
+    const pinned = own.length === 0 && nodeSelector !== undefined ? nodesMatchingStage(rule, listPinned(layout)) : [];
+    // Pinned boards hold no stage. But a canary may be pinned because it fails, and that must not release the version.
+    const isOnlyTest =
+      isFirst && before !== undefined && !hasPassed && ![undefined, status.version].includes(status.good);
+    if (pinned.length > 0 && !isOnlyTest) continue;
     if (own.length === 0 && !isRequired) continue;
     const taken = new Set(own.map((member) => member.name));
     free = free.filter((member) => !taken.has(member.name));
@@ -140,6 +145,7 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
       hasPassed: hasPassed && !isLast,
       bar,
       hosts,
+      pinned: pinned.map(({ metadata }) => metadata.name),
     });
   }
   return { all, free };
@@ -186,6 +192,10 @@ const waits = {
   paused: { message: "paused, until `bramble rollout resume`" },
   pods: { message: "the workload has no pods, so its new version cannot be tested" },
   pins: { message: "all boards are pinned, so the new version waits for `bramble rollout unpin`" },
+  canary: (stage: string, boards: readonly string[]) => ({
+    message: `the stage ${stage} has proved nothing, because its boards are pinned (${formatBoardNames(boards)}); unpin one, or label another`,
+    needsAttention: true,
+  }),
   approval: (stage: string, approval: string) => ({
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,
