@@ -112,6 +112,14 @@ it("pins a project's services through applies, undos and stops, and shows it", a
   await runs("screen:3 till:5", "screen:3 till:5");
 });
 
+it("restarts a project without waiting for its pinned board", async () => {
+  await up(1, 1);
+  await run("rollout pin app/shop --board b2");
+  expect(await run("compose -p shop restart till")).toBe(
+    "till restarted\nWarning: till has not restarted on some boards (pinned: b2): see `bramble rollout status`\n",
+  );
+});
+
 it.each(["apply", "apply --server-side"])("keeps a pin through `%s`, without a conflict", async (apply) => {
   for (const tag of [1, 2, 3]) {
     changeFiles(home, { "till.yaml": manifest(tag) });

@@ -6,10 +6,10 @@ import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import { findUnheardBoards } from "../../../api/requests/ending-pods.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
 import { readRevisions } from "../../../api/requests/read-revisions.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { revisionResource, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -20,7 +20,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { boardSteps, markLeftBehind, type NodeStep } from "../contract/board-steps.ts";
 import { explainBusyPod } from "../contract/busy/stop-request.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";
-import { type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
+import { hasReachedOtherBoards, type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { describePin } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
@@ -66,9 +66,7 @@ export async function readPodProgress(
   const facts = { set, pods: own, isAway: (node: Node) => !isNodeReady(node) };
   const leftBehind = listLeftBehind({ ...facts, nodes, failures: status?.failures, nowMs: session.io.nowMs() });
   if (nodes === undefined) {
-    const version = templateHash(set);
-    const done = own.filter((pod) => isPodActive(pod) && isPodReady(pod) && versionOfPod(pod) === version).length;
-    const restIsDone = done > 0 && done + leftBehind.length >= set.status.desiredNumberScheduled;
+    const restIsDone = hasReachedOtherBoards(facts, leftBehind, await findUnheardBoards(session, own));
     return { steps: [], unready, busy, leftBehind, restIsDone };
   }
   const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);

@@ -5,7 +5,7 @@ import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
 import type { RefusedBoard } from "../../../api/kinds/apps/daemon-set-boards.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../api/kinds/pod-state.ts";
+import { isPodActive, isPodFinished, isPodReady } from "../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { define, definitionPrefix, requiredText, text } from "../../../api/meta/schema.ts";
 import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
@@ -117,6 +117,24 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
       return hindrance === undefined ? [] : { board, ...hindrance };
     })
     .sort((one, other) => (one.board < other.board ? -1 : 1));
+}
+
+/**
+ * Whether the current version is Ready on some boards, and all others were left behind or are `away`. It needs no
+ * Nodes, which a namespace's user may not list.
+ */
+export function hasReachedOtherBoards(
+  { set, pods }: Pick<LeftBehindFacts, "set" | "pods">,
+  behind: readonly LeftBehind[],
+  away: readonly string[],
+): boolean {
+  const version = templateHash(set);
+  const own = pods.filter((pod) => !isPodFinished(pod) && !isNoticePod(pod));
+  const done = own.filter((pod) => isPodActive(pod) && isPodReady(pod) && versionOfPod(pod) === version);
+  const settled = new Set([...done.map(boardOfPod), ...behind.map(({ board }) => board), ...away]);
+  // The count is for the boards that have no pod just now. It leaves out those that are away.
+  const isComplete = settled.size - away.length >= set.status.desiredNumberScheduled;
+  return done.length > 0 && isComplete && own.every((pod) => settled.has(boardOfPod(pod)));
 }
 
 /** Returns why a board that runs `old` cannot take its turn for `version`. The next board then gets the turn. */

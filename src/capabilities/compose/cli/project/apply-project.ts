@@ -6,12 +6,11 @@ import { applyBatch } from "../../../../cli/objects/apply-command.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
 import { type DataWorkload, isActive, parseWorkloads } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import { prepareProject } from "../run-project.ts";
 import { findAppliedNamespace, findProjectPaths, type ProjectChoice } from "./find-project.ts";
-import { restartWorkloads, type WaitFlags, waitUntilReady } from "./steer-services.ts";
+import { fetchWorkloads, restartWorkloads, type WaitFlags, waitUntilReady } from "./steer-services.ts";
 
 interface UpFlags extends ProjectChoice, WaitFlags {
   readonly build?: boolean;
@@ -40,19 +39,12 @@ export async function applyProject(session: ObjectSession, given: UpFlags, actio
     [],
   );
   const workloads = parseWorkloads(batch.objects);
-  const fetchWorkloads = async () =>
-    parseWorkloads(
-      await fetchLiveObjects(
-        session,
-        workloads.map(({ object }) => object),
-      ),
-    );
-  const before = given.forceRecreate ? (await fetchWorkloads()).filter(isActive) : [];
+  const before = given.forceRecreate ? (await fetchWorkloads(session, workloads)).filter(isActive) : [];
   await applyBatch(session, { ...batch, beforeObject: await actions.offerLogins(session, dryRun) }, flags);
   if (dryRun) return;
   if (before.length > 0) {
     const describePods = ({ object }: DataWorkload) => [object.metadata.uid, templateSchema.parse(object["spec"])];
-    const unchanged = (await fetchWorkloads()).filter((after) =>
+    const unchanged = (await fetchWorkloads(session, workloads)).filter((after) =>
       before.some((each) => sameJson(describePods(each), describePods(after))),
     );
     await restartWorkloads(session, unchanged, { names, force: forceConflicts, forceOption: "--force-conflicts" });

@@ -41,13 +41,14 @@ export async function listPodsToEnd(session: ObjectSession, workloads: readonly 
 
 /**
  * Waits until the pods have ended, except on boards that are away. Throws `UsageError` if that takes much longer than
- * their grace periods.
+ * their grace periods. `dropStaying` takes out the pods that will not end for now.
  */
 export async function waitUntilEnded(
   session: ObjectSession,
   workloads: readonly DataWorkload[],
   pods: readonly Pod[],
   { timeout }: EndFlags,
+  dropStaying = async (running: readonly Pod[]) => running,
 ): Promise<void> {
   const client = new ApiClient(session.api);
   // Zero would delete the pod without waiting for its board, and its successor could then run beside it.
@@ -65,11 +66,10 @@ export async function waitUntilEnded(
       );
     const polling = { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError };
     left = await poll(session.io, polling, async () => {
-      const running = await ending.listAwaited(
-        (await listPods(session, workloads)).filter((pod) =>
-          before.some(({ metadata }) => metadata.uid === pod.metadata.uid),
-        ),
+      const listed = (await listPods(session, workloads)).filter((pod) =>
+        before.some(({ metadata }) => metadata.uid === pod.metadata.uid),
       );
+      const running = await ending.listAwaited(await dropStaying(listed));
       if (gracePeriodSeconds !== undefined)
         for (const pod of running.filter(isTerminating)) await client.remove(podResource, pod, { gracePeriodSeconds });
       return running.length < before.length && running;

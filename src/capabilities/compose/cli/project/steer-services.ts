@@ -1,6 +1,6 @@
 /** `bramble compose stop`, `start` and `restart`. */
 
-import { podStatusText } from "../../../../api/kinds/pod.ts";
+import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import {
   findReasonToRest,
@@ -13,6 +13,8 @@ import { askEveryMs } from "../../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { poll } from "../../../../lib/poll.ts";
+import { rollbackWarnings } from "../../../rollouts/contract/annotations.ts";
+import { type LeftBehind, summarizeLeftBehind } from "../../../rollouts/contract/left-behind.ts";
 import { annotationItems } from "../../contract/annotations.ts";
 import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
 import { deleteFailedRuns } from "../../contract/apply/run-again.ts";
@@ -29,6 +31,7 @@ import {
   listServiceNames,
   type ProjectChoice,
 } from "./find-project.ts";
+import { findRemainingBoards, findRestartObstacle } from "./remaining-boards.ts";
 
 export interface WaitFlags {
   readonly wait?: boolean;
@@ -36,6 +39,8 @@ export interface WaitFlags {
 }
 
 const settleMs = 2_000;
+/** How long `--wait` gives the boards that were left behind: the version may repair one, and a busy one may soon be free. */
+const remainingMs = 10_000;
 
 export async function stopServices(
   session: ObjectSession,
@@ -98,8 +103,28 @@ export async function restartWorkloads(
     if (!isActive(workload)) await startService(session, workload, flags.names.length > 0);
     else await restartWorkload(session.request, workload.object, session.io.nowMs());
   }
-  await waitUntilEnded(session, active, pods, flags);
+  const staying = new Map<string, LeftBehind[]>();
+  await waitUntilEnded(session, active, pods, flags, async (running) => {
+    const live = await fetchWorkloads(session, active);
+    return running.filter((pod) => {
+      const workload = live.find((each) => isPodOf(pod, each));
+      const obstacle = workload && findRestartObstacle(workload, pod);
+      if (workload === undefined || obstacle === undefined) return true;
+      staying.set(workload.service, [...(staying.get(workload.service) ?? []), obstacle]);
+      return false;
+    });
+  });
   for (const workload of active) printOutcome(session, workload, "restarted");
+  for (const [service, boards] of staying) warnOfRemainingBoards(session, `${service} has not restarted`, boards);
+}
+
+function warnOfRemainingBoards({ io }: ObjectSession, subject: string, boards: readonly LeftBehind[]): void {
+  io.err(`Warning: ${subject} on some boards (${summarizeLeftBehind(boards)}): see \`bramble rollout status\`\n`);
+}
+
+export async function fetchWorkloads(session: ObjectSession, workloads: readonly DataWorkload[]) {
+  const objects = workloads.map(({ object }) => object);
+  return parseWorkloads(await fetchLiveObjects(session, objects));
 }
 
 /** Starts a workload that is stopped or has ended. One that has completed, or has no replicas, must be named for that. */
@@ -109,36 +134,60 @@ async function startService(session: ObjectSession, workload: DataWorkload, isNa
   printOutcome(session, workload, reason === undefined ? "started" : `${reason}: name it to start it`);
 }
 
-/** With `--wait`, waits until each workload is ready or has completed. Throws `UsageError` if one fails. */
+/**
+ * With `--wait`, waits until each workload is ready or has completed, except on boards that were left behind. Throws
+ * `UsageError` if one fails, or is undone.
+ */
 export async function waitUntilReady(
   session: ObjectSession,
   workloads: readonly DataWorkload[],
   { wait, waitTimeout }: WaitFlags,
 ): Promise<void> {
   if (!wait) return;
+  const { io } = session;
+  const earlierUndos = (await fetchWorkloads(session, workloads)).flatMap(({ object }) => rollbackWarnings(object));
   // The first pause lets the fleet replace the pods that failed before this command.
-  await session.io.pause(settleMs);
+  await io.pause(settleMs);
+  let awaitedMs = io.nowMs();
   const polling = { everyMs: askEveryMs, ...(waitTimeout && { timeoutMs: waitTimeout * 1_000 }) };
-  await poll(session.io, polling, async (isLate) => {
-    const live = parseWorkloads(
-      await fetchLiveObjects(
-        session,
-        workloads.map(({ object }) => object),
-      ),
+  const remaining = await poll(io, polling, async (isLate) => {
+    const live = await fetchWorkloads(session, workloads);
+    for (const workload of live) requireNoFailure(workload, earlierUndos);
+    const starting = await readStartingServices(session, live);
+    const awaited = starting.find(({ restIsDone }) => !restIsDone);
+    if (awaited !== undefined && isLate())
+      throw new UsageError(`${awaited.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
+    if (awaited !== undefined) awaitedMs = io.nowMs();
+    return (
+      awaited === undefined && (starting.length === 0 || isLate() || io.nowMs() - awaitedMs >= remainingMs) && starting
     );
-    const starting = live.filter((workload) => readWorkloadState(workload.object) === "starting");
-    const crashing = (await listPods(session, starting)).filter(
-      (pod) => !isTerminating(pod) && podStatusText(pod) === "CrashLoopBackOff",
-    );
-    const failed = live.find(
-      (workload) => readWorkloadState(workload.object) === "failed" || crashing.some((pod) => isPodOf(pod, workload)),
-    );
-    if (failed !== undefined)
-      throw new UsageError(`${failed.service} has failed: see \`bramble compose logs ${readMainService(failed)}\``);
-    if (starting.length > 0 && isLate())
-      throw new UsageError(`${starting[0]?.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
-    return starting.length === 0;
   });
+  for (const { service, excused } of remaining) warnOfRemainingBoards(session, `${service} is not up to date`, excused);
+}
+
+function requireNoFailure(workload: DataWorkload, earlierUndos: readonly string[]): void {
+  const undo = rollbackWarnings(workload.object).find((text) => !earlierUndos.includes(text));
+  if (undo !== undefined) throw new UsageError(`${workload.service} has failed: ${undo}`);
+  if (readWorkloadState(workload.object) === "failed") throw serviceFailedError(workload);
+}
+
+/** Throws `UsageError` if a pod keeps crashing on a board that is not excused. */
+async function readStartingServices(session: ObjectSession, live: readonly DataWorkload[]) {
+  const starting = live.filter(({ object }) => readWorkloadState(object) === "starting");
+  const pods = await listPods(session, starting);
+  const read = async (workload: DataWorkload) => {
+    const own = pods.filter((pod) => isPodOf(pod, workload));
+    const remaining = await findRemainingBoards(session, workload, own);
+    const isExcused = ({ spec }: Pod) => remaining.excused.some(({ board }) => board === spec.nodeName);
+    if (own.some((pod) => !isTerminating(pod) && podStatusText(pod) === "CrashLoopBackOff" && !isExcused(pod)))
+      throw serviceFailedError(workload);
+    return { service: workload.service, ...remaining };
+  };
+  return Promise.all(starting.map(read));
+}
+
+function serviceFailedError(workload: DataWorkload): UsageError {
+  return new UsageError(`${workload.service} has failed: see \`bramble compose logs ${readMainService(workload)}\``);
 }
 
 export function warnOfSharedPods({ io }: ObjectSession, workloads: readonly DataWorkload[], names: readonly string[]) {

@@ -1,0 +1,69 @@
+/** `bramble compose up --wait` in a fleet that is not all well, with the real controllers and simulated boards. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { administrator } from "../support/apiserver/test-api.ts";
+import { RolloutFleet } from "../support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import { changeFiles } from "../support/git-server.ts";
+
+let fleet: RolloutFleet;
+let home: string;
+
+beforeEach(async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  home = mkdtempSync(join(tmpdir(), "bramble-unwell-"));
+});
+afterEach(async () => {
+  rmSync(home, { recursive: true });
+  await fleet.small.stop();
+});
+
+function up(image: string, version: number, options = "--wait --wait-timeout 60", labels = {}) {
+  const web = { image, environment: { VERSION: version }, deploy: { mode: "global", labels } };
+  changeFiles(home, { "compose.yaml": JSON.stringify({ name: "shop", services: { web } }) });
+  const { test } = fleet.small;
+  return brambleCommand(`compose -f ${home} up -d ${options}`.trim(), {
+    actions: { connect: async () => connectionTo(test.api.asTransport(administrator)) },
+    nowMs: test.clock.nowMs(),
+    meanwhile: (ms) => fleet.small.pass(ms),
+  });
+}
+
+/** Lets a board answer for each image as it does for `image`. */
+function behaveAs(board: string, image: string): void {
+  const simulated = fleet.small.boards.get(board);
+  const statusOf = simulated?.statusOf;
+  if (simulated !== undefined && statusOf !== undefined)
+    simulated.statusOf = (pod) => statusOf({ ...pod, spec: { containers: [{ name: "web", image }] } });
+}
+
+it("ends past a board that did not work before, and names it", async () => {
+  behaveAs("b2", "crashes");
+  await up("till", 1, "");
+  await fleet.small.pass(3_000);
+  expect(await up("till", 2)).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("web is not up to date on some boards (did not work before: b2)"),
+  });
+});
+
+it.each([
+  ["an update", true],
+  ["a first version", false],
+])("fails if %s crashes on the boards", async (_, isUpdate) => {
+  if (isUpdate) await up("till", 1);
+  expect(await up("crashes", 2)).toMatchObject({ code: 1, err: expect.stringContaining("web has failed") });
+});
+
+it("fails if the update is undone", async () => {
+  await fleet.setPolicy({ deadlineSeconds: 3 });
+  const labels = { "bramble.io/rollout-policy": "careful" };
+  await up("till", 1, "", labels);
+  await fleet.small.pass(10_000);
+  expect(await up("unready", 2, undefined, labels)).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/web has failed: .*undone/),
+  });
+});
