@@ -79,13 +79,13 @@ export class FixtureFleet implements AsyncDisposable {
     };
     const history = new FixtureHistory();
     const services: Partial<ApiServices> = {
-      // Merged logs are read in rounds.
-      clock: systemClock,
+      // Merged logs need real timers. Links and tokens expire by the date of the API's clock.
+      clock: { ...systemClock, now: () => https.fleet.clock.now() },
       dashboard: { assets: built.assets, facts: { fleet, version: "0.0.0", caSha256: "ab".repeat(32) } },
       telemetry: { connections: door, isOwnHost: (host) => isOwnHost(host) },
     };
     const charts = chartsRoutePlugin(async (subject, range) => sampleCharts(subject, range));
-    const https = await TestHttps.open(0, new MetricRegistry(), boards, undefined, services, {
+    const https: TestHttps = await TestHttps.open(0, new MetricRegistry(), boards, undefined, services, {
       addPlugins: (store) => [history.open(store), charts],
     });
     const isOwnHost = createHostCheck({ certPem: https.board.cert });
