@@ -71,7 +71,7 @@ export async function printMergedLogs(
 /** Lines without a prefix are a program's own output. Behind one they are escaped, so that none can pass for another board's. */
 function printLines(io: CliContext, lines: readonly (LogLine & { readonly prefix: string })[], flags: LogsFlags): void {
   const text = lines
-    .map(({ prefix, time, text }) => `${prefix}${flags.timestamps ? `${time} ` : ""}${text}\n`)
+    .map(({ prefix, time, text }) => `${prefix}${flags.timestamps && time !== "" ? `${time} ` : ""}${text}\n`)
     .join("");
   if (lines.every(({ prefix }) => prefix === "")) io.verbatim.out(text);
   else io.out(text.replace(colours, ""));
