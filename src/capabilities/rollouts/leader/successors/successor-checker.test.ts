@@ -386,3 +386,14 @@ it("a DaemonSet keeps the pods of boards that lack the memory or the device for 
   await setContainer({ image: "v3", resources: { requests: { memory: "700Mi" } } });
   await fleet.runs(all("v3"));
 });
+
+it("a DaemonSet keeps pods that are only starting, if their successors lack a value", async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.create({}, "v1");
+  const uids = await readUids();
+  await interruptPods();
+  await setContainer({ envFrom: [{ secretRef: { name: "absent" } }] });
+  await fleet.small.pass(1_000);
+  expect(await readUids()).toEqual(uids);
+  expect(await readWait()).toMatchObject({ reason: "ValuesMissing" });
+});

@@ -105,7 +105,10 @@ export class SuccessorChecker implements SuccessorChecks {
     const waits = new Map<Pod, SuccessorWait>();
     const admitted: Replacement[] = [];
     const answers = new Map<string, Pod | ApiError>();
-    for (const replacement of replacements.filter(({ old }) => waitsForSuccessor(old, workload.status.conditions))) {
+    // A DaemonSet's pod may only be starting. And a successor that cannot start on one board would be held against its version.
+    const isChecked = ({ old }: Replacement) =>
+      workload.kind === "DaemonSet" || waitsForSuccessor(old, workload.status.conditions);
+    for (const replacement of replacements.filter(isChecked)) {
       const { old, version } = replacement;
       const next = answers.get(version) ?? (await this.#tryCreating(replacement, signal));
       answers.set(version, next);
