@@ -140,7 +140,7 @@ export function withWorkedWith(pod: Pod, past: Past | undefined): Pod {
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-function readPasts(boards: DaemonSetBoards = {}): Pasts {
+export function readPasts(boards: DaemonSetBoards = {}): Pasts {
   return new Map([
     ...(boards.broken ?? []).map((name) => [name, broken] as const),
     ...(boards.changing ?? []).map(({ name, workedWith }) => [name, changing(workedWith)] as const),

@@ -141,15 +141,19 @@ function compareByAge(a: Pod, b: Pod): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** Returns a function that picks each board's version. Falls back to the current one if a revision is gone. */
+/**
+ * Returns a function that picks each board's version. Falls back to the current one if a revision is gone. `returns` has
+ * the versions of stranded boards.
+ */
 export function createTargetSelector(
   set: DaemonSet,
   hash: string,
   gate: DaemonSetRules | undefined,
   templateOf: (version: string) => PodTemplateSpec | undefined = () => undefined,
+  returns: ReadonlyMap<string, string> = new Map(),
 ): TargetOf {
   const current = { hash, set, isCurrent: true, isPinned: false };
-  if (gate === undefined) return () => current;
+  if (gate === undefined && returns.size === 0) return () => current;
   const known = new Map<string, Target>([[hash, current]]);
   const pinned = new Map<string, Target>();
   const findTarget = (version: string): Target | undefined => {
@@ -175,9 +179,9 @@ export function createTargetSelector(
     return target;
   };
   return (node, pods) => {
-    const pin = gate.pinnedVersionOf?.(node);
+    const pin = gate?.pinnedVersionOf?.(node);
     if (pin !== undefined) return findPinned(pin);
     const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
-    return findTarget(gate.versionFor(node, live)) ?? current;
+    return findTarget(returns.get(node.metadata.name) ?? gate?.versionFor(node, live) ?? hash) ?? current;
   };
 }

@@ -25,14 +25,18 @@ export async function planCheckedTurns(
 ): Promise<{ readonly plan: DaemonSetPlan; readonly refusals: Refusals }> {
   const refusals = new Map<string, SuccessorWait>();
   /** Returns whether it has found a refusal. */
-  const findRefusals = async (boards: readonly BoardView[]) => {
+  const findRefusals = async (boards: readonly BoardView[], unstarted: readonly BoardView[] = []) => {
     const due = boards.filter((board) => isOutdated(board) && !refusals.has(board.name));
-    const waits = due.length === 0 ? undefined : await check(due.flatMap(listReplacements));
+    const replacements = [...due.flatMap(listReplacements), ...unstarted.map(imagineReplacement)];
+    const waits = replacements.length === 0 ? undefined : await check(replacements);
     for (const [{ spec }, wait] of waits ?? []) refusals.set(spec.nodeName ?? "", wait);
-    return due.some(({ name }) => refusals.has(name));
+    return [...due, ...unstarted].some(({ name }) => refusals.has(name));
   };
   let planned = plan(refusals);
-  if (await findRefusals(planned.boards.filter(({ name }) => refusedBefore.has(name)))) planned = plan(refusals);
+  const wasRefused = ({ name }: BoardView) => refusedBefore.has(name);
+  // A board between two pods is the usual case, and has just passed the check.
+  const doubtful = planned.unstarted.filter((board) => board.updated !== undefined || wasRefused(board));
+  if (await findRefusals(planned.boards.filter(wasRefused), doubtful)) planned = plan(refusals);
   // Each round refuses a further board, so this ends.
   while (await findRefusals(planned.turns)) {
     // All at once, or a value that every board lacks would cost one plan for each board.
@@ -47,4 +51,11 @@ function listReplacements({ name, live, target: { set, hash } }: BoardView): Rep
   return live
     .filter(({ spec }) => spec.nodeName !== undefined)
     .map((old) => ({ old, next: podForBoard(set, name, hash, old.metadata.name), version: hash }));
+}
+
+/** The check is about an old pod's board, so a board without one gets a stand-in for it. */
+function imagineReplacement({ name, updated, target: { set, hash } }: BoardView): Replacement {
+  const next = podForBoard(set, name, hash, updated?.metadata.name ?? set.metadata.name);
+  const old = updated ?? next;
+  return { old: { ...old, spec: { ...old.spec, nodeName: name } }, next, version: hash };
 }

@@ -10,7 +10,7 @@ import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import { endsWritersFirst } from "../../api/rules/one-writer.ts";
 import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { judgePasts, listBrokenBefore, type Pasts, withTurnsBegun } from "./board-pasts.ts";
+import { judgePasts, listBrokenBefore, type Pasts, readPasts, withTurnsBegun } from "./board-pasts.ts";
 import {
   type BoardView,
   buildBoardViews,
@@ -21,6 +21,7 @@ import {
 import { withoutHeldPins } from "./pinned-turns.ts";
 import { canSurge, isOutdated, isSurging, planRollout, withoutSurge } from "./rollout.ts";
 import { daemonSetStatus, withBoardRecords } from "./status.ts";
+import { chooseReturns, listUnstarted } from "./stranded-boards.ts";
 
 export interface DaemonSetSnapshot extends Times {
   readonly set: DaemonSet;
@@ -44,6 +45,8 @@ export interface DaemonSetPlan {
   readonly pasts: Pasts;
   /** Boards whose update begins with this plan. */
   readonly turns: readonly BoardView[];
+  /** Boards that have lost their working pod, and have no pod yet, or one that fails. */
+  readonly unstarted: readonly BoardView[];
   /** Boards that need a pod. */
   readonly create: readonly string[];
   readonly remove: readonly Pod[];
@@ -57,16 +60,18 @@ export interface DaemonSetPlan {
 export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   const { nodes, pods, gate, templateOf, refusals = new Map(), nowMs } = snapshot;
   const hash = templateHash(snapshot.set);
-  const { boards, withoutBoard } = buildBoardViews(
-    createTargetSelector(snapshot.set, hash, gate, templateOf),
-    nodes,
-    pods,
-    snapshot,
-  );
+  const viewBoards = (returns?: ReadonlyMap<string, string>) =>
+    buildBoardViews(createTargetSelector(snapshot.set, hash, gate, templateOf, returns), nodes, pods, snapshot);
+  const asWanted = viewBoards();
+  const known = snapshot.pasts ?? readPasts(snapshot.set.status.boards);
+  const isKept = ([, version]: readonly [string, string]) => templateOf?.(version) !== undefined;
+  const returns = new Map(chooseReturns(asWanted.boards, known, refusals, nowMs).entries().filter(isKept));
+  const { boards, withoutBoard } = returns.size === 0 ? asWanted : viewBoards(returns);
   // A board where a version has failed returns to the good one, whatever the template says.
   const versions = [...pods, ...new Set(boards.map(({ target }) => target.set.spec.template))];
   const set = endsWritersFirst(snapshot.set, versions) ? withoutSurge(snapshot.set) : snapshot.set;
-  const passesTurn = (board: BoardView) => refusals.has(board.name) || gate?.passesTurn(board) === true;
+  const passesTurn = (board: BoardView) =>
+    !returns.has(board.name) && (refusals.has(board.name) || gate?.passesTurn(board) === true);
   const waiting = boards.filter((board) => isOutdated(board) && !board.away && !passesTurn(board));
   const judged = judgePasts(boards, {
     status: set.status,
@@ -129,6 +134,7 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
     boards,
     pasts,
     turns: rollout.turns,
+    unstarted: listUnstarted(boards, judged.pasts, nowMs),
     create,
     remove: Array.from(new Set(remove)).filter((pod) => !isTerminating(pod)),
     failed,

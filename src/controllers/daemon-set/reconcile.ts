@@ -165,13 +165,14 @@ export function daemonSetController(
 
   function syncRevisions(
     set: DaemonSet,
-    { hash }: DaemonSetPlan,
+    { hash, pasts }: DaemonSetPlan,
     gate: DaemonSetGate | undefined,
     signal: AbortSignal,
   ) {
     const needed = new Set([
       ...podsByController.get(set.metadata.uid ?? "").map(versionOfPod),
       ...(gate?.versions ?? []),
+      ...pasts.values().flatMap((past) => (past.type === "changing" ? [past.workedWith] : [])),
     ]);
     return revisions.syncRevisions(set, hash, (revision) => needed.has(versionOfPod(revision)), signal);
   }

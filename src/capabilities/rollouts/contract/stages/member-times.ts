@@ -3,6 +3,7 @@
  * pod's timestamps are plausible: otherwise nightly power cuts would keep a day-long stage from ever ending.
  */
 import type { Pod } from "../../../../api/kinds/pod.ts";
+import { boardRestartsOf } from "../../../../api/kinds/pod-disruption.ts";
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { parseTime } from "../../../../api/meta/time.ts";
@@ -19,6 +20,8 @@ export interface Times {
   readonly presenceMs: number;
   /** How much longer the leader must watch the member before it can rely on its state. */
   readonly unconfirmedMs: number;
+  /** How often the board has restarted with this pod, since the pod last ran for `calmMs`. */
+  readonly bootsInRow: number;
 }
 
 export interface Moment {
@@ -32,6 +35,8 @@ interface Seen extends Times {
   readonly run: string | undefined;
   /** Like `run`, but also set while the board is away, if the containers were ready. */
   readonly containersRun: string | undefined;
+  /** The pod's uid, and the restarts of its board that do not count for `bootsInRow`. */
+  readonly calm: { readonly uid: string | undefined; readonly boots: number };
   readonly isLate: boolean;
   readonly isAway: boolean;
 }
@@ -40,6 +45,8 @@ interface Seen extends Times {
 const settleMs = 5_000;
 /** A new leader needs 10 s to notice that a board has died. Until then, the board's stored state is Ready. */
 const newLeaderMs = 15_000;
+/** A board that is switched off each night runs for much longer than this in between. */
+const calmMs = 600_000;
 
 export class MemberTimes {
   #version: string | undefined;
@@ -69,7 +76,9 @@ export class MemberTimes {
         if (seen.steadyMs > 0) seen.unconfirmedMs = newLeaderMs;
       }
       const totalSteadyMs = Math.max(seen.steadyMs, continueSteadyMs(before, containersRun, passedMs));
-      return [member.name, { ...seen, containersRun, totalSteadyMs }];
+      const now = { uid: pod?.metadata.uid, boots: pod === undefined ? 0 : boardRestartsOf(pod) };
+      const calm = before === undefined || before.calm.uid !== now.uid || totalSteadyMs >= calmMs ? now : before.calm;
+      return [member.name, { ...seen, containersRun, totalSteadyMs, calm, bootsInRow: now.boots - calm.boots }];
     });
     this.#version = version;
     this.#atMs = monotonicMs;

@@ -146,6 +146,8 @@ function withUndoProgress(
     // A board that the undone version has broken is waited for, also if the good one fails there by now.
     if (wasBroken && !status.failures?.some((failure) => failure.member === name && !failure.wasBroken))
       return undefined;
+    // It keeps its pod, because the good version cannot start there. It is listed as left behind.
+    if (member.passesTurn && member.refusal !== undefined) return undefined;
     if (old !== undefined && status.abandoned?.includes(versionOf(old) ?? ""))
       return isAway ? "the board is offline, and still has the failed version" : "the failed version is being replaced";
     // A pod of an even earlier version was not touched by the update.

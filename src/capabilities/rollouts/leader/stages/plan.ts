@@ -27,6 +27,8 @@ export interface NewFailure {
 }
 
 const causeLengthMax = 400;
+const bootsInRowMax = 5;
+const lastingMs = 120_000;
 
 export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
@@ -83,8 +85,16 @@ export function fallbackVersionOf({ good, failures = [] }: RolloutStatus, member
   return failures.find((failure) => failure.member === member && failure.version === good)?.returnsTo ?? good;
 }
 
-function findFailureCause(member: Member, { status, terms, times }: RolloutSnapshot): Cause | undefined {
-  const failure = findMemberFailure(member);
+/** Boards also restart for causes of their own, so this counts only while the version has not lasted anywhere. */
+function findBootLoop({ name, wasBroken }: Member, { times }: RolloutSnapshot): Cause | undefined {
+  if (wasBroken || (times.get(name)?.bootsInRow ?? 0) < bootsInRowMax) return undefined;
+  if (times.values().some(({ steadyMs }) => steadyMs >= lastingMs)) return undefined;
+  return { words: `its board has restarted ${bootsInRowMax} times in a row with this version` };
+}
+
+function findFailureCause(member: Member, snapshot: RolloutSnapshot): Cause | undefined {
+  const { status, terms, times } = snapshot;
+  const failure = findMemberFailure(member) ?? findBootLoop(member, snapshot);
   if (failure !== undefined || member.wasBroken || (times.get(member.name)?.lateMs ?? 0) < terms.deadlineSeconds * 1000)
     return failure;
   const obstacle = findNotReadyCause(member, status.version);

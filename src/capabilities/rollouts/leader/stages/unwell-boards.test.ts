@@ -243,6 +243,88 @@ it("passes a board that has no room for its pod, and says so", async () => {
   expect(boardSteps({ ...facts, pods, status: undefined, isAway: () => false })[0]?.why).toContain("memory");
 });
 
+describe.each(ways.filter(([title]) => title !== "with maxSurge"))(
+  "a board that has lost its pod, %s,",
+  (_, annotations) => {
+    const needsCamera = { image: "v3", resources: { limits: { "example.com/camera": "1" } } };
+    const applyNeedy = () =>
+      fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", ...needsCamera }] } } } });
+    const giveOthersCameras = async () => {
+      const status = { capacity: { "example.com/camera": "1" } };
+      for (const name of ["b2", "b3", "b4"])
+        await fleet.small.client.mergePatchStatus(nodeResource, { name }, { status });
+    };
+
+    it("returns to the version that worked if it cannot run the fix of a bad one", async () => {
+      await start(annotations, { revisionHistoryLimit: 0 });
+      await giveOthersCameras();
+      const b1 = fleet.small.boards.get("b1");
+      if (b1 === undefined) throw new Error("there is no board b1");
+      const containerStatuses = [{ ...container, ...faults["lacks a device"] }];
+      b1.statusOf = (pod) => (imageOf(podSchema.parse(pod)) === "v2" ? { containerStatuses } : undefined);
+      await fleet.setImage("v2");
+      await fleet.runs(["v1", "v1", "v1", "v2"]);
+      await applyNeedy();
+      await fleet.runs(["v1", "v3", "v3", "v3"]);
+    });
+
+    it("returns to the version that worked if the next one arrives between its two pods", async () => {
+      await start(annotations);
+      await giveOthersCameras();
+      const b1 = fleet.small.boards.get("b1");
+      if (b1 === undefined) throw new Error("there is no board b1");
+      b1.keeps = () => true;
+      await fleet.setImage("v2");
+      await fleet.runs(["v1", "v1", "v1"]);
+      await applyNeedy();
+      await fleet.small.pass(500);
+      b1.keeps = () => false;
+      b1.act();
+      await fleet.runs(["v1", "v3", "v3", "v3"]);
+      await fleet.small.pass(15_000);
+      expect([await fleet.images(), await fleet.events("VersionFailed")]).toEqual([["v1", "v3", "v3", "v3"], []]);
+    });
+  },
+);
+
+it("ends an undo although a board cannot run the good version", async () => {
+  const resources = { requests: { memory: "600Mi" } };
+  const setContainer = (more: object) =>
+    fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", ...more }] } } } });
+  await start(policy);
+  await fleet.small.client.mergePatchStatus(
+    nodeResource,
+    { name: "b1" },
+    { status: { allocatable: { memory: "500Mi" } } },
+  );
+  await setContainer({ image: "v2", resources });
+  await fleet.runs(["v1", "v2", "v2", "v2"]);
+  await fleet.is("Complete");
+  await setContainer({ image: "crashes@b4" });
+  await fleet.is("Undone");
+  await fleet.runs(["crashes@b4", "v2", "v2", "v2"]);
+});
+
+it("undoes a version that keeps restarting its board", async () => {
+  await start(policy);
+  const b1 = fleet.small.boards.get("b1");
+  if (b1 === undefined) throw new Error("there is no board b1");
+  let restarts = 0;
+  b1.statusOf = (pod) =>
+    imageOf(podSchema.parse(pod)) === "v2"
+      ? { conditions: [{ type: "bramble.io/BoardRestarts", status: "True", message: `${restarts}` }] }
+      : undefined;
+  await fleet.setImage("v2");
+  await fleet.runs(["v1", "v1", "v1", "v2"]);
+  for (restarts = 1; restarts <= 5; restarts += 1) {
+    expect((await fleet.status())?.phase).toBe("Progressing");
+    b1.reportPods();
+    await fleet.small.pass(500);
+  }
+  await fleet.says("failed on b1: its board has restarted 5 times in a row");
+  await fleet.runs(all("v1"));
+});
+
 it("tries a version on all boards if all are broken, and says what it waits for", async () => {
   await start(policy);
   await fleet.is("Complete");
