@@ -5,6 +5,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 const longestRepeated = [
   "rehearsal.lab.test.ts",
   "rehearsal.test.ts",
+  "rollouts.test.ts",
   "faults.lab.test.ts",
   "copied-databases.root.test.ts",
   "images.lab.test.ts",

@@ -17,7 +17,6 @@ export const slowFiles: readonly string[] = [
   "src/capabilities/rollouts/leader/values/{restart,stamped}/fleet.test.ts",
   "src/capabilities/volumes/board/kept/kept-data.test.ts",
   "test/simulation/copies/{copies,pod-copies,standby-copies}.test.ts",
-  "test/simulation/rollouts/rollouts.test.ts",
 
   // They move many files or bytes, or go to a limit. Other files test the same code with less.
   "src/apiserver/{http/hostile-requests,streams/upgrades}.test.ts",

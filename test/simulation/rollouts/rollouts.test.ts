@@ -1,26 +1,59 @@
+/** Runs `scripts/simulate-rollouts.ts`, which needs a process of its own: it replaces Node's file functions for the boards. */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { repetitions } from "../../support/repetitions.ts";
-import { simulateRollouts } from "./simulate-rollouts.ts";
+import { substitutionsOf } from "../rehearsal/known-faults.ts";
+import { knownFaults } from "./known-faults.ts";
 
-const seedsATest = 10;
-const seeds = repetitions({ usual: 10, long: 1_000 });
+const seeds = repetitions({ usual: 12, long: 2_000, variable: "BRAMBLE_ROLLOUT_SEEDS" });
+const script = join(import.meta.dirname, "../../../scripts/simulate-rollouts.ts");
+const seedMsMax = 10_000;
 
-it.each(Array.from({ length: Math.ceil(seeds / seedsATest) }, (_, test) => test * seedsATest + 1))(
-  "no bad version passes its stage, no board switches outside its hours, and all end on the last good version: 10 seeds from %i",
-  (from) => {
-    const reports = Array.from({ length: seedsATest }, (_, index) => ({
-      seed: from + index,
-      ...simulateRollouts(from + index),
-    }));
-    expect(
-      reports.flatMap(({ seed, violations }) => violations.slice(0, 3).map((text) => `seed ${seed}: ${text}`)),
-    ).toEqual([]);
-    // Only the usual run is required to see each rare event: among many groups of seeds, one may lack it by chance.
-    if (from > 1) return;
-    for (const what of ["undone", "proved", "leaders", "overdue", "switches"] as const)
-      expect(
-        reports.some(({ seen }) => seen[what] > 0),
-        what,
-      ).toBe(true);
+/** With fewer seeds, some of these may not occur. */
+const manySeeds = 200;
+const alwaysSeen = ["a release is stopped", "power cut", "the budget is spent"];
+const seenInMany = [
+  "a board goes back by itself",
+  "a board switches within its hours",
+  "bramble rollout pin",
+  "bramble rollout unpin",
+  "dies",
+  "is replaced",
+  "leaves",
+  "loses its pod",
+  "new leader",
+  "pulled cable",
+  "sale",
+  "stays busy",
+  "uncertain clock",
+];
+
+function simulate(args: string): Promise<string> {
+  return new Promise((resolve) => {
+    execFile(process.execPath, [script, ...args.split(" ")], { maxBuffer: 2 ** 26 }, (_, out, err) =>
+      resolve(out + err),
+    );
+  });
+}
+
+it("good releases arrive, bad ones stay within the budget, and no rollout waits silently", {
+  timeout: 120_000 + seeds * seedMsMax,
+}, async () => {
+  const text = await simulate(`--seeds ${seeds} --stop`);
+  expect(text.endsWith("failed: none\n"), text).toBe(true);
+  for (const what of seeds < manySeeds ? alwaysSeen : [...alwaysSeen, ...seenInMany])
+    expect(text).toContain(` ${what}\n`);
+});
+
+it.for(Object.entries(knownFaults))(
+  "finds the fault %s when it is put back",
+  { tags: ["long"], timeout: manySeeds * seedMsMax },
+  async ([name, { story }]) => {
+    expect(await simulate(`--seeds ${manySeeds} --fault ${name} --stop`)).toMatch(story);
   },
 );
+
+it("the known faults still fit the source", () => {
+  for (const name of Object.keys(knownFaults)) expect(substitutionsOf(name, knownFaults)).not.toEqual([]);
+});

@@ -32,7 +32,7 @@ import { ApiClient } from "../../../../src/client/api-client.ts";
 import type { Controller, Environment } from "../../../../src/client/controller.ts";
 import type { ControllerContext } from "../../../../src/client/controller-context.ts";
 import { SharedInformers } from "../../../../src/client/shared-informers.ts";
-import type { ControllerExtension } from "../../../../src/controllers/controller-extension.ts";
+import type { ControllerExtension, LeaderContext } from "../../../../src/controllers/controller-extension.ts";
 import { deploymentController } from "../../../../src/controllers/deployment/reconcile.ts";
 import { garbageCollectorController } from "../../../../src/controllers/garbage-collector/reconcile.ts";
 import { namespaceController } from "../../../../src/controllers/namespace/reconcile.ts";
@@ -94,9 +94,13 @@ const withoutKeptBoards: NewFleet = {
   isSecondFleet: false,
 };
 
-/** What a longer story needs beyond pods and volumes. */
+export type SimulatedLeader = LeaderContext & { readonly boardStreams: VoterStreams };
+
+/** What a story needs beyond pods and volumes. */
 export interface VoterAdditions {
   controllers?(context: ControllerContext): readonly Controller[];
+  /** Replaces all controllers of the rehearsal. */
+  lead?(leader: SimulatedLeader): readonly Controller[];
   readonly eventLimits?: Partial<EventLimits>;
   readonly boards?: Pick<BoardsOptions, "trustedNowMs" | "onTimeChange">;
 }
@@ -272,6 +276,11 @@ export class SimulatedVoter {
       boardStreams: this.#run.streams,
       timeMs: () => epochMs(environment.clock.now()),
     };
+    void runControllers(context, this.#additions.lead?.(leader) ?? this.#makeControllers(leader), signal);
+  }
+
+  #makeControllers(leader: SimulatedLeader): readonly Controller[] {
+    const context: ControllerContext = leader;
     const has = (part: LeaderPart) => this.#parts.has(part);
     // Those that pods and volumes depend on. The others would only cost time.
     const extensions: readonly (ControllerExtension & SchedulerExtension)[] = [
@@ -284,7 +293,7 @@ export class SimulatedVoter {
       ...(has("sites") ? [awayLeader(leader, "voter"), standbysLeader(leader)] : []),
     ];
     const hooks = mergeHooks(extensions);
-    const controllers = [
+    return [
       deploymentController(context, hooks),
       replicaSetController(context, hooks),
       nodeIpamController(context, leader.podCidr),
@@ -298,7 +307,6 @@ export class SimulatedVoter {
       ...(this.#additions.controllers?.(context) ?? []),
       schedulerController(context, extensions),
     ];
-    void runControllers(context, controllers, signal);
   }
 }
 

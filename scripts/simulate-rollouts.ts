@@ -1,0 +1,80 @@
+/**
+ * Simulates rollouts in fleets that are never all well: `node scripts/simulate-rollouts.ts --seeds 2000 --from 1`.
+ *
+ * Prints the story of each seed that breaks a rule, without the mishaps that do not matter, and exits with 1 if there was
+ * any. `--stop` ends with the first, and `--whole` leaves the stories as long as they are. `--tell` prints every story,
+ * and `--log` also the fleet's log. `--fault NAME` puts a fault of test/simulation/rollouts/known-faults.ts back first.
+ */
+import { enableCompileCache } from "node:module";
+import { join } from "node:path";
+import { silentLogger } from "../src/lib/logger.ts";
+import { prepareProcess } from "../test/simulation/rehearsal/fleet/prepare-process.ts";
+import { printingLog } from "../test/simulation/rehearsal/fleet/printing-log.ts";
+import { substitutionsOf } from "../test/simulation/rehearsal/known-faults.ts";
+import { inventStory } from "../test/simulation/rollouts/invent-story.ts";
+import { knownFaults } from "../test/simulation/rollouts/known-faults.ts";
+import type { Outcome } from "../test/simulation/rollouts/play-story.ts";
+import type { Story } from "../test/simulation/rollouts/story.ts";
+import { Sightings } from "../test/simulation/sometimes.ts";
+import { readArguments } from "./script-arguments.ts";
+
+const { values } = readArguments(import.meta.filename, 0, {
+  seeds: { type: "string", default: "100" },
+  from: { type: "string", default: "1" },
+  fault: { type: "string" },
+  stop: { type: "boolean", default: false },
+  whole: { type: "boolean", default: false },
+  tell: { type: "boolean", default: false },
+  log: { type: "boolean", default: false },
+});
+enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
+const directory = prepareProcess(values.fault === undefined ? [] : substitutionsOf(String(values.fault), knownFaults));
+const { playStory } = await import("../test/simulation/rollouts/play-story.ts");
+const { RolloutFleet } = await import("../test/simulation/rollouts/fleet/rollout-fleet.ts");
+
+const logWith = values.log ? printingLog : () => silentLogger;
+
+async function play(seed: number, story: Story, isTold: boolean): Promise<Outcome> {
+  using fleet = await RolloutFleet.open(seed, story, join(directory, "fleet"), logWith);
+  return await playStory(fleet, story, isTold ? console.log : undefined);
+}
+
+/** Leaves out each mishap without which the same harm is done. */
+async function shorten(seed: number, story: Story, outcome: Outcome): Promise<Outcome> {
+  let best = { steps: story.steps, outcome };
+  for (const step of story.steps.filter(({ type }) => type !== "release").toReversed()) {
+    const steps = best.steps.filter((other) => other !== step);
+    const next = await play(seed, { ...story, steps }, false);
+    if (next.violation?.harm === outcome.violation?.harm) best = { steps, outcome: next };
+  }
+  return best.outcome;
+}
+
+// Expected refusals make hundreds of errors in each story.
+if (!values.log) Error.stackTraceLimit = 0;
+const sightings = new Sightings();
+const failed: number[] = [];
+const usedBefore = process.cpuUsage();
+const cpuSeconds = () => Object.values(process.cpuUsage(usedBefore)).reduce((sum, one) => sum + one) / 1e6;
+let count = 0;
+for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); count += 1) {
+  const seed = Number(values.from) + count;
+  const story = inventStory(seed);
+  const isTold = values.tell === true || values.log === true;
+  if (isTold) console.log(`\nSeed ${seed}:`);
+  const outcome = await play(seed, story, isTold).catch((cause) =>
+    Promise.reject(new Error(`seed ${seed}`, { cause })),
+  );
+  sightings.add(outcome.sightings);
+  if (count % 100 === 99)
+    console.log(`${count + 1} seeds, ${cpuSeconds().toFixed(0)} s of CPU, ${failed.length} failed`);
+  if (outcome.violation === undefined) continue;
+  failed.push(seed);
+  const { lines } = values.whole ? outcome : await shorten(seed, story, outcome);
+  console.log(`\nSeed ${seed} fails (${outcome.violation.harm}):\n${lines.join("\n")}\n`);
+}
+for (const [what, times] of [...sightings.counts].sort()) console.log(`${String(times).padStart(6)} ${what}`);
+console.log(
+  `${count} seeds, ${(cpuSeconds() / count).toFixed(2)} s of CPU each; failed: ${failed.join(" ") || "none"}`,
+);
+process.exit(failed.length > 0 ? 1 : 0);

@@ -1,0 +1,276 @@
+/**
+ * Follows a story from the outside: what runs in the boards' engines, and what the API shows. It judges the rules that
+ * must hold at every moment, and uses none of the product's functions for that.
+ */
+import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
+import type { Pod } from "../../../src/api/kinds/pod.ts";
+import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
+import type { Sightings } from "../sometimes.ts";
+import type { Run } from "./fleet/release-engine.ts";
+import type { BoardEvents } from "./fleet/rollout-board.ts";
+import { isInHours } from "./hours.ts";
+import { type BoardPlan, hasHours, hasStages, isLate, lateMs, type Release, type Story } from "./story.ts";
+
+/** A rollout waits a minute for a board that goes away during its turn. Then it must go on without that board. */
+const awaitedMs = 59_000;
+/** A new value becomes a revision a second later. Until then, the fleet's verdicts are about the release before. */
+const noticeMs = 3_000;
+
+export interface Violation {
+  readonly harm:
+    | "over budget"
+    | "past its stage"
+    | "outside the hours"
+    | "sale interrupted"
+    | "pin broken"
+    | "undone"
+    | "not reached"
+    | "down"
+    | "silent";
+  readonly message: string;
+}
+
+/** From the moment in which a board's working pod is given up, until another one serves. */
+interface Outage {
+  /** How often the template had changed when it began. */
+  readonly change: number;
+  /** The fleet has not chosen it, or could not know of it. */
+  isExcused: boolean;
+}
+
+interface BoardRecord {
+  readonly plan: BoardPlan;
+  /** The pods that have served and were not given up, by uid. A power cut only interrupts them. */
+  readonly working: Set<string>;
+  /** Its pods in the API, by uid. */
+  readonly pods: Map<string, Pod>;
+  outage: Outage | undefined;
+  awaySinceMs: number | undefined;
+  /** Pods whose end the rollout has not chosen, or that the board heard of too late. */
+  readonly excused: Set<string>;
+  /** The bad releases that it has run since it first worked. */
+  readonly tried: Set<Release>;
+  isPinned: boolean;
+  /** How often the template had changed when the fleet last made or deleted a pod for it. */
+  lastTurn: number;
+}
+
+export class Observer {
+  violation: Violation | undefined;
+  /** The status of the RolloutState, if the DaemonSet has one. */
+  rollout: RolloutStatus | undefined;
+  /** When a working pod last came or went, or a release first ran on a board. */
+  lastChangeMs = 0;
+  readonly #story: Story;
+  readonly #nowMs: () => number;
+  readonly #tell: (line: string) => void;
+  readonly #sightings: Sightings;
+  readonly #boards = new Map<string, BoardRecord>();
+  readonly #pushes: { readonly release: Release; readonly atMs: number }[] = [];
+  readonly #podVersions = new Map<string, string>();
+  readonly #proved = new Set<string>();
+  readonly #started = new Set<string>();
+  #template = "";
+  #changes = 0;
+
+  constructor(story: Story, nowMs: () => number, tell: (line: string) => void, sightings: Sightings) {
+    this.#story = story;
+    this.#nowMs = nowMs;
+    this.#tell = tell;
+    this.#sightings = sightings;
+  }
+
+  /** Whether the application has served on this board. */
+  hasWorked(board: string): boolean {
+    const record = this.#boards.get(board);
+    return record !== undefined && (record.working.size > 0 || record.outage !== undefined);
+  }
+
+  /** Whether the board's turn for the present template has begun. */
+  hasHadTurn(board: string): boolean {
+    return this.#boards.get(board)?.lastTurn === this.#changes;
+  }
+
+  /** Forgets the past of a board with that name. */
+  boardAdded(plan: BoardPlan): BoardEvents {
+    const board: BoardRecord = {
+      plan,
+      working: new Set(),
+      pods: this.#boards.get(plan.name)?.pods ?? new Map(),
+      outage: undefined,
+      awaySinceMs: undefined,
+      excused: new Set(),
+      tried: new Set(),
+      isPinned: false,
+      lastTurn: 0,
+    };
+    this.#boards.set(plan.name, board);
+    return {
+      started: (run) => this.#runStarted(board, run),
+      serves: (run) => this.#runServes(board, run),
+      givenUp: (run, wasBusy) => this.#runGivenUp(board, run, wasBusy),
+      linkChanged: (hasLink) => {
+        this.#excuseIfLongAway(board);
+        board.awaySinceMs = hasLink ? undefined : (board.awaySinceMs ?? this.#nowMs());
+      },
+    };
+  }
+
+  pushed(release: Release): void {
+    this.#pushes.push({ release, atMs: this.#nowMs() });
+    this.lastChangeMs = this.#nowMs();
+  }
+
+  /** Returns the names of the board's pods, which a person is about to delete. */
+  excusePodsOf(name: string): readonly string[] {
+    const board = this.#boards.get(name);
+    if (board === undefined) return [];
+    for (const uid of board.pods.keys()) board.excused.add(uid);
+    return Array.from(board.pods.values(), ({ metadata }) => metadata.name);
+  }
+
+  /** Whether the board has a link and one pod, which works and is not being replaced. */
+  isAtRest(name: string): boolean {
+    const board = this.#boards.get(name);
+    const [first, ...others] = board?.pods.values() ?? [];
+    if (board === undefined || first === undefined || others.length > 0 || board.awaySinceMs !== undefined)
+      return false;
+    return first.metadata.deletionTimestamp === undefined && board.working.has(first.metadata.uid ?? "");
+  }
+
+  pinChanged(name: string, isPinned: boolean): void {
+    const board = this.#boards.get(name);
+    if (board !== undefined) board.isPinned = isPinned;
+  }
+
+  setChanged({ spec }: DaemonSet): void {
+    const template = JSON.stringify(spec.template);
+    if (template !== this.#template) this.#changes += 1;
+    this.#template = template;
+  }
+
+  podChanged(pod: Pod, isGone: boolean): void {
+    const { uid = "", labels } = pod.metadata;
+    this.#podVersions.set(uid, labels?.["controller-revision-hash"] ?? "");
+    const board = this.#boards.get(pod.spec.nodeName ?? "");
+    if (board === undefined) return;
+    const before = board.pods.get(uid);
+    if (before === undefined || before.metadata.deletionTimestamp !== pod.metadata.deletionTimestamp)
+      board.lastTurn = this.#changes;
+    if (isGone) board.pods.delete(uid);
+    else board.pods.set(uid, pod);
+  }
+
+  /** A good release is never undone, nor stopped. */
+  rolloutChanged(status: RolloutStatus): void {
+    const before = this.rollout;
+    this.rollout = status;
+    if (status.good !== undefined) this.#proved.add(status.good);
+    if (status.message !== before?.message || status.phase !== before?.phase)
+      this.#tell(`  the rollout is ${status.phase}${status.message === undefined ? "" : `: ${status.message}`}`);
+    if (status.phase !== "Stopped" || (before?.phase === "Stopped" && before.attempt === status.attempt)) return;
+    this.#sightings.sometimes("a release is stopped");
+    const suspects = this.#pushes.filter(
+      (_, at) => (this.#pushes[at + 1]?.atMs ?? Infinity) > this.#nowMs() - noticeMs,
+    );
+    if (suspects.every(({ release }) => release.flaw === undefined))
+      this.#fail("undone", `the good release ${suspects.at(-1)?.release.number} is given up: ${status.message}`);
+  }
+
+  #runStarted(board: BoardRecord, { release, flaw, podUid }: Run): void {
+    if (this.#started.has(podUid)) return;
+    this.#started.add(podUid);
+    this.lastChangeMs = this.#nowMs();
+    this.#tell(`  ${board.plan.name} starts release ${release.number}${flaw === undefined ? "" : ` (${flaw})`}`);
+    if (flaw === undefined || !this.hasWorked(board.plan.name)) return;
+    board.tried.add(release);
+    this.#checkStage(release);
+  }
+
+  #runServes(board: BoardRecord, { podUid }: Run): void {
+    if (!board.working.has(podUid)) this.lastChangeMs = this.#nowMs();
+    if (!this.#podVersions.has(podUid)) this.#sightings.sometimes("a board goes back by itself");
+    board.working.add(podUid);
+    board.outage = undefined;
+  }
+
+  #runGivenUp(board: BoardRecord, { podUid, release }: Run, wasBusy: boolean): void {
+    if (!board.working.delete(podUid)) return;
+    this.lastChangeMs = this.#nowMs();
+    this.#tell(`  ${board.plan.name} stops release ${release.number}`);
+    const version = this.#podVersions.get(podUid);
+    // A board without a link acts alone, and the API has never seen the pod that it runs meanwhile.
+    const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
+    const isExcused = isOwnDeed || board.excused.has(podUid);
+    if (board.working.size === 0) board.outage = { change: this.#changes, isExcused };
+    if (isExcused) return;
+    if (board.isPinned) this.#fail("pin broken", `${board.plan.name} is pinned, but loses its pod`);
+    // The end of a version that has not passed its rollout may be an undo, which waits for nothing.
+    const isUpdate = this.rollout === undefined || this.#proved.has(version);
+    if (isUpdate && wasBusy) this.#fail("sale interrupted", `${board.plan.name} is stopped although it says "not now"`);
+    if (board.outage === undefined) return;
+    this.#checkBudget();
+    if (isUpdate) this.#checkHours(board.plan);
+  }
+
+  /** Once the API shows that a pod keeps crashing, its board's absence excuses nothing. */
+  #excuseIfLongAway(board: BoardRecord): void {
+    if (board.awaySinceMs === undefined || this.#nowMs() - board.awaySinceMs < awaitedMs) return;
+    for (const [uid, { metadata }] of board.pods) if (metadata.deletionTimestamp !== undefined) board.excused.add(uid);
+    const isKnownToCrash = board.pods
+      .values()
+      .some(({ status }) => status.containerStatuses?.some(({ restartCount, ready }) => restartCount >= 3 && !ready));
+    if (board.outage !== undefined && !isKnownToCrash) board.outage.isExcused = true;
+  }
+
+  /**
+   * Each change of the template takes down no more working boards at a time than the budget. A pod that is Ready for
+   * longer than `minReadySeconds` before it fails has passed the test that the user has set, so only stages limit it.
+   */
+  #checkBudget(): void {
+    const { settings, boards } = this.#story;
+    const flaw = this.#pushes.at(-1)?.release.flaw;
+    if (isLate(flaw) && (flaw !== "fails-late" || settings.minReadySeconds * 1_000 <= lateMs)) return;
+    for (const board of this.#boards.values()) this.#excuseIfLongAway(board);
+    const down = [...this.#boards.values()].filter(
+      ({ outage }) => outage?.change === this.#changes && !outage.isExcused,
+    );
+    const { surges, care, pace: own = 1 } = settings;
+    // The API fills in a `maxUnavailable` of 1, so `gradual` cannot tell that somebody has chosen it.
+    const pace = care === "gradual" && own === 1 && !surges ? "25%" : own;
+    const budget = typeof pace === "number" ? pace : Math.ceil((Number.parseInt(pace, 10) * boards.length) / 100);
+    if (down.length === budget) this.#sightings.sometimes("the budget is spent");
+    if (down.length > (surges ? 0 : budget))
+      this.#fail(
+        "over budget",
+        `the rollout has taken down ${listNames(down)}, but its budget is ${surges ? 0 : budget}`,
+      );
+  }
+
+  /** A release that is bad everywhere reaches no working board beyond the first stage. */
+  #checkStage(release: Release): void {
+    const { settings } = this.#story;
+    if (!hasStages(settings) || release.flaw === undefined || release.only !== undefined) return;
+    const first = typeof settings.care === "string" ? 1 : settings.care.first;
+    const reached = [...this.#boards.values()].filter(({ tried }) => tried.has(release));
+    const isPast = first === "canaries" ? reached.some(({ plan }) => !plan.isCanary) : reached.length > first;
+    if (isPast) this.#fail("past its stage", `the bad release ${release.number} has reached ${listNames(reached)}`);
+  }
+
+  /** A version that has passed its rollout is replaced only within the hours. */
+  #checkHours({ name, zone }: BoardPlan): void {
+    if (!hasHours(this.#story.settings)) return;
+    this.#sightings.sometimes("a board switches within its hours");
+    if (!isInHours(zone, this.#nowMs())) this.#fail("outside the hours", `${name} switches outside its hours`);
+  }
+
+  #fail(harm: Violation["harm"], message: string): void {
+    if (this.violation !== undefined) return;
+    this.violation = { harm, message };
+    this.#tell(`WRONG: ${message}`);
+  }
+}
+
+function listNames(boards: readonly BoardRecord[]): string {
+  return boards.map(({ plan }) => plan.name).join(", ");
+}
