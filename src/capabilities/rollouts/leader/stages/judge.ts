@@ -43,7 +43,11 @@ export class RolloutJudge {
     const all = view
       .membersFor(version, status.good)
       .map((member) => (member.isMissing && !admitted.has(member.name) ? { ...member, isMissing: false } : member));
-    const members = limitExcuses(all, status, admitted);
+    const members = limitExcuses(
+      view.layout.type === "boards" ? passOverAwayBoards(all, status, admitted) : all,
+      status,
+      admitted,
+    );
     const times = this.#times.observe(version, members, moment);
     const plan = planRollout({
       status,
@@ -57,6 +61,22 @@ export class RolloutJudge {
     });
     return withUndoProgress(plan, members, times, view);
   }
+}
+
+/**
+ * A board that is away may still have this version from an earlier rollout, as after `rollout undo`. It has not gone away
+ * because of this rollout, and can prove nothing, so it passes its turn on.
+ */
+function passOverAwayBoards(
+  members: readonly Member[],
+  { version, good = version, stages = [] }: RolloutStatus,
+  admitted: ReadonlySet<string>,
+): readonly Member[] {
+  if (good === version) return members;
+  const placed = admitted.difference(new Set(stages.flatMap(({ passedOver = [] }) => passedOver)));
+  return members.map((member) =>
+    member.isAway && member.pod !== undefined && !placed.has(member.name) ? { ...member, passesTurn: true } : member,
+  );
 }
 
 /**

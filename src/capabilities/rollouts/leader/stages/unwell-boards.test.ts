@@ -337,6 +337,20 @@ it("tries a version on all boards if all are broken, and says what it waits for"
   await fleet.is("Complete");
 });
 
+it.each([1, 3])("returns to the version that an offline board still has, in a first stage of %i", async (count) => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.setPolicy({ ...oneFirst, stages: [{ name: "some", count, waitSeconds: 2 }, { name: "rest" }] });
+  await fleet.create(policy);
+  await fleet.is("Complete");
+  fleet.small.boards.get("b1")?.cable.unplug();
+  await fleet.small.pass(20_000);
+  await fleet.setImage("v2");
+  await fleet.is("Complete");
+  await fleet.setImage("v1");
+  await fleet.runs(all("v1"));
+  await fleet.is("Complete");
+});
+
 it("undoes a version whose value no board has", async () => {
   await start(policy);
   const envFrom = [{ configMapRef: { name: "absent" } }];

@@ -128,7 +128,7 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
     );
     // A stage that has only got the boards which the earlier ones could not use does not wait for them.
     const isLeftOver = (isLast || nodeSelector === undefined) && states.every(({ state }) => state === "absent");
-    const passedOver = rule.count === undefined ? [] : own.filter(({ passesTurn }) => passesTurn);
+    const passedOver = own.filter(({ passesTurn, isAway }) => passesTurn && (isAway || rule.count !== undefined));
     all.push({
       entry: {
         name,
