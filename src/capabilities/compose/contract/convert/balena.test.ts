@@ -39,7 +39,8 @@ it.each([
   ["labels: [io.resin.features.resin-api=1]", "io.resin.features.resin-api has no effect: there is no balenaCloud"],
   ["labels: [io.balena.features.gpu=1]", "/dev/dri"],
   ["labels: [io.balena.features.requires.hw.device-type=raspberrypi3]", "deploy.placement.constraints"],
-  ["labels: [io.balena.update.strategy=hand-over]", "order: start-first"],
+  ["labels: [io.balena.update.strategy=hand-over]", "ends its old container before"],
+  ["labels: [io.balena.update.handover-timeout=9]", "ends its old container before"],
   ["labels: [io.balena.update.strategy=kill-then-download]", "room for both"],
   ["labels: [io.balena.features.dbus=yes]", 'write "1"'],
   ["labels: [io.balena.features.constructor=1]", "only balena reads it"],
@@ -55,6 +56,13 @@ it.each([
   "command: [sh, -c, 'meter $$BALENA_DEVICE_UUID'], environment: {BALENA_DEVICE_UUID: '{{.Node.Hostname}}'}",
 ])("stops warning once the remedy is applied: {%s}", (keys) => {
   expect(convert(keys).notes).toEqual([]);
+});
+
+it("advises `order: start-first` only where it has an effect", () => {
+  const { notes } = converted(
+    "services: {a: {image: a, deploy: {replicas: 1}, labels: [io.balena.update.strategy=hand-over]}}",
+  );
+  expect(notes).toEqual([expect.stringContaining("order: start-first")]);
 });
 
 it("says once that services do not run on every board", () => {

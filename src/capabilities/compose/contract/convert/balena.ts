@@ -44,8 +44,6 @@ const lockRemedy =
   "to delay an update, list /tmp/balena under tmpfs, and add the label `bramble.io/may-stop-command: test ! -e /tmp/balena/updates.lock`";
 const chooseBoards =
   "label the boards that qualify, and choose them with node.labels.NAME in deploy.placement.constraints";
-const handOver =
-  "to start the new container before the old one ends, write `order: start-first` in deploy.update_config";
 
 /** By the beginning of the label's name. */
 const remedies: readonly (readonly [string, string])[] = [
@@ -60,7 +58,6 @@ const remedies: readonly (readonly [string, string])[] = [
   ["features.gpu", "list the GPU under devices, as /dev/dri"],
   ["features.extra-firmware", "mount /lib/firmware with the label io.balena.features.firmware"],
   ["features.requires.", chooseBoards],
-  ["update.handover-timeout", handOver],
   ["update.requires-reboot", "run `bramble reboot` after the update"],
 ];
 
@@ -100,7 +97,8 @@ function obeyLabel(name: string, label: Value, service: Value, conversion: Conve
   if (/^(0|false|off)$/i.test(text)) return undefined;
   // A service that no board can run never holds the others back.
   if (name === "features.optional") return undefined;
-  if (name === "update.strategy") return judgeStrategy(text);
+  if (name === "update.strategy") return judgeStrategy(text, service);
+  if (name === "update.handover-timeout") return describeHandOver(service);
   const architecture = name === "features.requires.arch.sw" ? ownValue(architectures, text) : undefined;
   const feature = ownValue(features, name);
   if (architecture !== undefined)
@@ -117,10 +115,16 @@ function obeyLabel(name: string, label: Value, service: Value, conversion: Conve
   return undefined;
 }
 
-function judgeStrategy(strategy: string): string | undefined {
+function judgeStrategy(strategy: string, service: Value): string | undefined {
   if (strategy === "download-then-kill") return undefined;
-  if (strategy === "hand-over") return handOver;
+  if (strategy === "hand-over") return describeHandOver(service);
   return "a board downloads the new image while the old container runs, so it needs room for both. Remove the label";
+}
+
+function describeHandOver(service: Value): string {
+  return service.get("deploy", "mode")?.text() === "global"
+    ? "a global service ends its old container before the new one starts. Remove the label, and let the container choose the moment with the label bramble.io/may-stop-command"
+    : "to start the new container before the old one ends, write `order: start-first` in deploy.update_config, and remove the label";
 }
 
 /** The service's own mounts and variables win. */
