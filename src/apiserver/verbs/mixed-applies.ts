@@ -15,7 +15,7 @@ import { brambleApplier, kubectlApplier, lastAppliedField, readLastApplied } fro
 export const clientSideApplier = "kubectl-client-side-apply";
 
 /** The field managers of bramble's commands that change an object without a manifest. */
-const directCommands = /^bramble-(create|set|edit|patch)$/;
+const directCommands = /^bramble-(create|set|edit|patch|undo)$/;
 
 /** Whether the manager is `bramble apply`, the dashboard, or `kubectl apply --server-side`. */
 function isManifestApplier({ manager, operation, subresource }: ManagerKey): boolean {

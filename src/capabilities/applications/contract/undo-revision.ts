@@ -4,6 +4,7 @@ import { z } from "zod";
 import { pathOfObject, resourceOfKind } from "../../../api/api-path.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
 import { readRevisions } from "../../../api/requests/read-revisions.ts";
+import { restoreRevision } from "../../../api/requests/restore-revision.ts";
 import { changedValuesAnnotation } from "../../../api/rules/changed-values.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { stoppedLabel } from "../../../api/rules/stopped-workload.ts";
@@ -65,7 +66,7 @@ export function planRevisionUndo(session: RequestSession, histories: readonly Wo
       if ((await readObject(session.request, path)).metadata.generation !== generation)
         throw new UsageError(`somebody has changed ${name} meanwhile: look at it, and undo again`);
       const body = { ...Object(previous.data), spec: { template: { ...restored, $patch: "replace" } } };
-      await session.request({ method: "PATCH", path, contentType: "application/strategic-merge-patch+json", body });
+      await restoreRevision(session.request, path, body);
     },
   };
 }

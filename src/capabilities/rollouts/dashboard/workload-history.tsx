@@ -1,6 +1,7 @@
 /** The revisions of a workload with their changes and fates, and a button to return to each. */
 
 import { apiPath } from "../../../api/api-path.ts";
+import { restoreRevision } from "../../../api/requests/restore-revision.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { ActionButton } from "../../../dashboard/parts/actions.tsx";
 import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
@@ -49,14 +50,13 @@ export function WorkloadHistory({ workload }: { readonly workload: WorkloadState
 
 function RollBack({ workload, row }: { readonly workload: WorkloadState; readonly row: HistoryRow }) {
   const { namespace, resource, name } = workload;
-  const contentType = "application/strategic-merge-patch+json";
   return (
     <ActionButton
       label={row.label}
       changedField="spec.template"
       action={{ verb: "patch", group: "apps", resource, namespace, name }}
       run={async () => {
-        await session.value?.api.request({ method: "PATCH", path: apiPath(workload), body: row.patch, contentType });
+        if (session.value !== undefined) await restoreRevision(session.value.api.send, apiPath(workload), row.patch);
       }}
       done={`${name} returns to revision ${row.revision}.`}
       confirm={row.confirm}
