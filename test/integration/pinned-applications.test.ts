@@ -133,6 +133,18 @@ it.each(["apply", "apply --server-side"])("keeps a pin through `%s`, without a c
   await runs("", "");
 });
 
+it.each(["daemonset/till", "app/till --yes"])(
+  "applies a corrected manifest after `rollout undo %s`",
+  async (undone) => {
+    for (const tag of [1, 2, 3]) {
+      changeFiles(home, { "till.yaml": manifest(tag) });
+      await run(`apply -f ${home}`);
+      await runs(`till:${tag}`, `till:${tag}`);
+      if (tag === 2) await run(`rollout undo ${undone}`);
+    }
+  },
+);
+
 it("lets those pin who may change the workload", async () => {
   changeFiles(home, { "till.yaml": manifest(1) });
   await run(`apply -f ${home}`);

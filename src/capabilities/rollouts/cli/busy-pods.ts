@@ -1,6 +1,7 @@
 /** Shows the pods whose containers say "not now", and overrides them with `--even-if-busy`. */
 
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { readRevisions } from "../../../api/requests/read-revisions.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
@@ -17,7 +18,7 @@ import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/busy/annotati
 import { explainBusyPod, stopRequest } from "../contract/busy/stop-request.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
-import { listRevisions, type PodProgress, readRevisedWorkload } from "./rollout-objects.ts";
+import { type NamedWorkload, type PodProgress, readRevisedWorkload } from "./rollout-objects.ts";
 
 /** The printed command names at most so many boards. */
 const namedBoardsMax = 5;
@@ -40,29 +41,33 @@ export function formatBusyPods(
 }
 
 /** Marks the pods that the current update has yet to stop. The mark ends with them, or with the next change. */
-export async function overrideBusyPods(
-  session: ObjectSession,
-  words: readonly string[],
-  choice: BoardChoice,
-): Promise<void> {
+export async function overrideBusyPods(workloads: readonly NamedWorkload[], choice: BoardChoice): Promise<void> {
   const isNarrowed = hasBoardChoice(choice) && !choice.allBoards;
-  const chosen = isNarrowed ? await chooseBoards(new ApiClient(session.api), choice) : undefined;
+  let marked = 0;
+  for (const workload of workloads) marked += await overrideWorkload(workload, isNarrowed ? choice : undefined);
+  if (marked === 0)
+    throw new UsageError(
+      `no update waits for a container${isNarrowed ? " on these boards" : ""}: see \`bramble rollout status\``,
+    );
+}
+
+/** Returns the number of pods that it has marked. */
+async function overrideWorkload({ session, words }: NamedWorkload, choice: BoardChoice | undefined): Promise<number> {
+  const chosen = choice && (await chooseBoards(new ApiClient(session.api), choice));
   const target = parseTarget(session.kinds, words);
   const workload = await readRevisedWorkload(session, target);
   const all = await readSelectedPods(session.request, workload);
   if (all === undefined) throw new UsageError("--even-if-busy needs the right to list and patch the workload's pods");
-  const current = (await listRevisions(session, target)).at(-1);
+  const current = (await readRevisions(session.request, target.kind.plural, workload.metadata)).at(-1);
   const pods = all
     .filter((pod) => stopRequest.read(pod).state !== "absent" || isAskedFor(current, pod, workload))
     .filter(({ spec }) => chosen?.some(({ name }) => name === spec.nodeName) ?? true);
-  if (pods.length === 0)
-    throw new UsageError(
-      `no update waits for a container${isNarrowed ? " on these boards" : ""}: see \`bramble rollout status\``,
-    );
+  if (pods.length === 0) return 0;
   await markPods(session, workload, pods);
   const shown = formatObjectName(target.kind, target.name);
   const boards = formatBoardNames(listBoards(pods));
   session.io.out(`${shown}: this update no longer waits for busy containers on ${boards}\n`);
+  return pods.length;
 }
 
 /** The leader takes only a return to an earlier revision for an undo, but `rollout undo` may also choose a later one. */

@@ -18,8 +18,9 @@ import { UsageError } from "../../../lib/errors.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
 import { pinBoards, readNamedWorkload, unpinBoards } from "./pin-commands.ts";
 import { type HistoryFlags, showHistoryOfWorkloads, showRolloutHistory } from "./rollout-history.ts";
+import { type NamedWorkload, nameWorkload } from "./rollout-objects.ts";
 import { showRolloutStatus, showStatusOfWorkloads } from "./rollout-status.ts";
-import { approveStage, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
+import { approveStages, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
 
 export function rolloutCommands(applications: ApplicationCommands): CommandSet {
@@ -96,26 +97,38 @@ function addRolloutCommands(program: Command, open: Open, applications: Applicat
       if (flags.toRevision !== 0) throw new UsageError("--to-revision is for one workload, as in `deployment/web`");
       return applications.undo(named);
     });
+  addSteeringCommands(rollout, open, applications);
+  addPinCommands(rollout, open, applications);
+}
+
+function addSteeringCommands(rollout: Command, open: Open, applications: ApplicationCommands): void {
+  const nameWorkloads = async (words: readonly string[], flags: Flags): Promise<readonly NamedWorkload[]> => {
+    const session = await open(flags);
+    const named = parseApplications(session, words, flags);
+    if (named === undefined) return [{ session, words }];
+    return (await applications.listWorkloads(named)).map((workload) => nameWorkload(session, workload));
+  };
   namespacedCommand(rollout.command("approve").description("start the stage that is waiting for approval"))
-    .argument("<object...>", "as in daemonset/web")
-    .action(async (words: string[], flags: Flags) => approveStage(await open(flags), words));
+    .argument("<object...>", "as in daemonset/web or app/notes")
+    .action(async (words: string[], flags: Flags) => approveStages(await nameWorkloads(words, flags)));
   namespacedCommand(
     rollout.command("pause").description("keep a workload's pods as they are while its template changes"),
   )
-    .argument("<object...>", "as in deployment/web")
-    .action(async (words: string[], flags: Flags) => setPaused(await open(flags), words, true));
+    .argument("<object...>", "as in deployment/web or app/notes")
+    .action(async (words: string[], flags: Flags) => {
+      for (const workload of await nameWorkloads(words, flags)) await setPaused(workload, true);
+    });
   addBoardChoiceOptions(
     namespacedCommand(rollout.command("resume").description("let a paused workload roll out its changes")),
   )
-    .argument("<object...>", "as in deployment/web")
+    .argument("<object...>", "as in deployment/web or app/notes")
     .addOption(evenIfBusyOption("update"))
     .action(async (words: string[], flags: Flags & OverrideFlags) => {
       requireOverrideForBoards(flags);
-      const session = await open(flags);
-      await setPaused(session, words, false);
-      if (flags.evenIfBusy) await overrideBusyPods(session, words, flags);
+      const workloads = await nameWorkloads(words, flags);
+      for (const workload of workloads) await setPaused(workload, false);
+      if (flags.evenIfBusy) await overrideBusyPods(workloads, flags);
     });
-  addPinCommands(rollout, open, applications);
 }
 
 function addPinCommands(rollout: Command, open: Open, applications: ApplicationCommands): void {

@@ -26,6 +26,12 @@ import { describePin } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { explainUnreadyPod, type UnreadyCause } from "../contract/unready-pod.ts";
 
+/** The words that name one workload, with a session in its namespace. */
+export interface NamedWorkload {
+  readonly session: ObjectSession;
+  readonly words: readonly string[];
+}
+
 export interface UnreadyPod extends UnreadyCause {
   readonly pod: Pod;
 }
@@ -114,6 +120,10 @@ async function readProbeEvents(
     .list(eventResource, { namespace, fieldSelector: "reason=Unhealthy" })
     .catch(ignoreStatus(httpStatus.forbidden));
   return events?.items ?? [];
+}
+
+export function nameWorkload(session: ObjectSession, { kind, metadata }: PlainObject): NamedWorkload {
+  return { session: session.inNamespace(metadata.namespace ?? ""), words: [`${kind}/${metadata.name}`] };
 }
 
 /** Throws `UsageError` for kinds without revisions. */

@@ -29,17 +29,17 @@ export function formatUnreadyPods({ steps, unready }: Pick<PodProgress, "steps" 
   return Array.from(Map.groupBy(others, ({ words }) => words).values(), (pods) => `Pod ${describeUnreadyPods(pods)}`);
 }
 
-/** Describes pods that have a problem of their own after an undo; undefined if they may still be starting. */
-export function describeTroubleAfterUndo(
-  unready: readonly UnreadyPod[],
-  isRestored: (pod: UnreadyPod["pod"]) => boolean,
-  nowMs: number,
-): string | undefined {
+/** Leaves out the pods that may still be starting. */
+export function listTroubledPods(unready: readonly UnreadyPod[], nowMs: number): readonly UnreadyPod[] {
   const isOld = ({ pod }: UnreadyPod) =>
     nowMs - (parseTime(pod.metadata.creationTimestamp ?? "") ?? nowMs) > startMsMax;
-  const troubled = unready.filter((each) => isRestored(each.pod) && (each.isFailure || isOld(each)));
+  return unready.filter((each) => each.isFailure || isOld(each));
+}
+
+/** Describes the first of these pods, together with those that have the same cause. */
+export function describeTroubledPods(troubled: readonly UnreadyPod[]): string {
   const alike = troubled.filter(({ words }) => words === troubled[0]?.words);
-  return alike.length === 0 ? undefined : `pod ${describeUnreadyPods(alike)}`;
+  return `pod ${describeUnreadyPods(alike)}`;
 }
 
 /** Describes pods that have the same cause. */

@@ -1,8 +1,14 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { imageOf, RolloutFleet } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import {
+  imageOf,
+  RolloutFleet,
+  web,
+} from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
+import { boardUnreachable } from "../../../api/rules/scheduling/board-taints.ts";
+import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
 
 let fleet: RolloutFleet;
 beforeEach(async () => {
@@ -10,12 +16,13 @@ beforeEach(async () => {
 });
 afterEach(() => fleet.small.stop());
 
-async function rollout(verb: string) {
-  const connect = async () => connectionTo(fleet.small.test.api.asTransport(administrator));
-  const result = await brambleCommand(`rollout ${verb} ds/web`, { actions: { connect } });
+async function bramble(line: string, api = fleet.small.test.api.asTransport(administrator)) {
+  const result = await brambleCommand(line, { actions: { connect: async () => connectionTo(api) } });
   await fleet.small.pass(500);
   return result;
 }
+
+const rollout = (verb: string) => bramble(`rollout ${verb} ds/web`);
 
 it("shows each board's step, and steers the stages", async () => {
   await fleet.setPolicy({
@@ -57,6 +64,58 @@ it("ends with the list of the boards that were left behind", async () => {
   expect(code).toBe(0);
   expect(out).toMatch(/b1 +switching +did not work before: the container main/);
   expect(out).toContain('daemonset "web" rolled out, except on boards that were left behind (did not work before: b1)');
+});
+
+it("steers an application by its name", async () => {
+  await fleet.setPolicy({ stages: [{ name: "all", approval: true }] });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  await fleet.setImage("v2");
+  await fleet.says("waits for `bramble rollout approve`");
+  expect((await bramble("rollout pause app/web")).out).toBe("daemonset.apps/web paused\n");
+  await fleet.says("paused");
+  expect((await bramble("rollout resume app/web")).out).toBe("daemonset.apps/web resumed\n");
+  expect((await bramble("rollout resume app/web --even-if-busy")).err).toContain("no update waits for a container");
+  expect((await bramble("rollout approve app/web")).out).toBe("daemonset.apps/web: stage all approved\n");
+  await fleet.runs(["v2", "v2", "v2", "v2"]);
+});
+
+it("lets a user of one namespace wait for the same boards, and names those that are offline", async () => {
+  await fleet.setPolicy({
+    stages: [
+      { name: "first", count: 1, waitSeconds: 1 },
+      { name: "rest", approval: true },
+    ],
+  });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" }, "crashes@b1");
+  await bramble("create serviceaccount team");
+  await bramble("create rolebinding team --clusterrole=edit --serviceaccount=default:team");
+  const team = accountTransport(fleet.small.test.api, { namespace: "default", name: "team" });
+  const status = async () => (await bramble("rollout status ds/web --watch=false", team)).out;
+  fleet.small.boards.get("b4")?.cable.unplug();
+  await fleet.small.pass(20_000);
+  await rollout("pin --board b4");
+  await fleet.patch({ spec: { template: { metadata: { annotations: { harmless: "change" } } } } });
+  await fleet.says("waits for `bramble rollout approve`");
+  expect(await status()).toContain("Waiting for daemonset");
+  await rollout("unpin --board b4");
+  await rollout("approve");
+  await fleet.small.pass(3_000);
+  expect(await status()).toContain("left behind (did not work before: b1)");
+  const { metadata = web } = (await fleet.pods()).find(({ spec }) => spec.nodeName === "b4") ?? {};
+  const conditions = [{ type: "Ready", status: "False", reason: boardUnreachable }];
+  await fleet.small.client.mergePatchStatus(podResource, metadata, { status: { conditions } });
+  expect(await status()).toContain("left behind (did not work before: b1; offline: b4)");
+});
+
+it("reports an undone version, once, although a board was broken before", async () => {
+  await fleet.create({ "bramble.io/auto-rollback": "true" }, "crashes@b4");
+  await fleet.small.pass(3_000);
+  await fleet.setImage("crashes");
+  await fleet.is("Undone");
+  await fleet.small.pass(3_000);
+  const { err } = await rollout("status");
+  expect(err).toContain("bramble: the update was undone: revision 2 failed on b1");
+  expect(err.match(/Warning: the last update was undone/g)).toHaveLength(1);
 });
 
 it("fails for a version that was undone, and does not go back to that one", async () => {

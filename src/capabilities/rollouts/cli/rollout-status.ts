@@ -1,6 +1,7 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
 import { ApiError } from "../../../api/api-error.ts";
+import { readRevisions } from "../../../api/requests/read-revisions.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -11,22 +12,23 @@ import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/error
 import { retry } from "../../../lib/poll.ts";
 import { rollbackWarnings, valuesWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
-import { findMainFailure } from "../contract/failure-text.ts";
+import { blamesRestoredVersion, findMainFailure } from "../contract/failure-text.ts";
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import { remindOfOldPins } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { formatBusyPods } from "./busy-pods.ts";
 import { findEnding } from "./remaining-boards.ts";
-import { listRevisions, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
+import { nameWorkload, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
 import {
-  describeTroubleAfterUndo,
+  describeTroubledPods,
   formatBoardSteps,
   formatRolloutFailure,
   formatUnreadyPods,
   formatWaitReason,
   indentLog,
+  listTroubledPods,
 } from "./rollout-report.ts";
 import { requireRollout } from "./steer-rollout.ts";
 import { confirmYoungContainers } from "./young-containers.ts";
@@ -74,8 +76,8 @@ export async function showStatusOfWorkloads(
   const endMs = session.io.nowMs() + timeoutMs;
   for (const workload of workloads) {
     const leftMs = timeoutMs === 0 ? 0 : Math.max(1, Math.round(endMs - session.io.nowMs()));
-    const own = session.inNamespace(workload.metadata.namespace ?? "");
-    await showRolloutStatus(own, [`${workload.kind}/${workload.metadata.name}`], { watch, timeoutMs: leftMs });
+    const own = nameWorkload(session, workload);
+    await showRolloutStatus(own.session, own.words, { watch, timeoutMs: leftMs });
   }
 }
 
@@ -168,7 +170,7 @@ function createProgressPrinter(
       const mayBeUndone = watch && known.phase === "Stopped" && !wasStopped;
       wasStopped = true;
       if (mayBeUndone) return false;
-      throw new UsageError((await reportFailure(session, target, known, pods.unready)) ?? failed);
+      throw new UsageError((await reportFailure(session, target, workload, known, pods.unready)) ?? failed);
     }
     const progress = describeRolloutProgress(kind, name, workload);
     const wait = known && formatWaitReason(known);
@@ -197,16 +199,18 @@ function createProgressPrinter(
 async function reportFailure(
   session: ObjectSession,
   target: Target,
+  { kind, metadata }: PlainObject,
   status: RolloutStatus,
   unready: readonly UnreadyPod[],
 ): Promise<string | undefined> {
   const { out, nowMs } = session.io;
   if (status.phase === "Undone" && unready.length > 0) {
-    const current = (await listRevisions(session, target)).at(-1);
-    const trouble = current && describeTroubleAfterUndo(unready, (pod) => isPodOfRevision(pod, current), nowMs());
-    if (trouble !== undefined) {
+    const current = (await readRevisions(session.request, target.kind.plural, metadata)).at(-1);
+    const troubled = listTroubledPods(unready, nowMs()).filter(({ pod }) => current && isPodOfRevision(pod, current));
+    const pods = troubled.map(({ pod }) => pod);
+    if (pods.length > 0 && blamesRestoredVersion(kind, status, pods)) {
       out(`These pods run revision ${current?.revision}, not the earlier update that was undone.\n`);
-      return trouble;
+      return describeTroubledPods(troubled);
     }
   }
   const log = findMainFailure(status)?.log;

@@ -1,4 +1,5 @@
 import { formatTime } from "../../../api/meta/time.ts";
+import { restoreRevision } from "../../../api/requests/restore-revision.ts";
 import { revisionResource } from "../../../api/rules/workload-revisions.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { parsePlainObject } from "../../../cli/objects/plain-object.ts";
@@ -8,7 +9,7 @@ import { toOneLine } from "../../../lib/one-line.ts";
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { overrideForUndo } from "./busy-pods.ts";
-import { listRevisions, requireRevision } from "./rollout-objects.ts";
+import { listRevisions, type NamedWorkload, requireRevision } from "./rollout-objects.ts";
 
 /** Throws `UsageError` for built-in kinds that have no rollouts. Custom kinds may have them. */
 export function requireRollout({ kind: { group, plural, singular } }: Target): void {
@@ -25,7 +26,7 @@ export async function restartRollout(session: ObjectSession, words: readonly str
 }
 
 /** Pauses or resumes a workload. A paused workload keeps its pods even if its template changes. */
-export async function setPaused(session: ObjectSession, words: readonly string[], isPaused: boolean): Promise<void> {
+export async function setPaused({ session, words }: NamedWorkload, isPaused: boolean): Promise<void> {
   const target = parseTarget(session.kinds, words);
   const { group, plural, singular } = target.kind;
   if (group !== "apps" || revisionResource(plural) === undefined)
@@ -34,16 +35,23 @@ export async function setPaused(session: ObjectSession, words: readonly string[]
   session.io.out(`${formatObjectName(target.kind, target.name)} ${isPaused ? "paused" : "resumed"}\n`);
 }
 
-export async function approveStage(session: ObjectSession, words: readonly string[]): Promise<void> {
-  const target = parseTarget(session.kinds, words);
-  requireRollout(target);
-  const shown = formatObjectName(target.kind, target.name);
-  const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
-  const { approval, message } = (await readRolloutStatus(session.request, workload)) ?? {};
-  if (approval === undefined)
-    throw new UsageError(`no stage of ${shown} waits for approval${message ? `: ${toOneLine(message)}` : ""}`);
-  await mergePatch(session, target, approvalPatch(approval));
-  session.io.out(`${shown}: stage ${approval.split("/").at(-1)} approved\n`);
+/** Approves the waiting stage of each workload that has one. Throws `UsageError` if none has. */
+export async function approveStages(workloads: readonly NamedWorkload[]): Promise<void> {
+  const refusals: string[] = [];
+  for (const { session, words } of workloads) {
+    const target = parseTarget(session.kinds, words);
+    requireRollout(target);
+    const shown = formatObjectName(target.kind, target.name);
+    const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
+    const { approval, message } = (await readRolloutStatus(session.request, workload)) ?? {};
+    if (approval === undefined) {
+      refusals.push(`no stage of ${shown} waits for approval${message ? `: ${toOneLine(message)}` : ""}`);
+      continue;
+    }
+    await mergePatch(session, target, approvalPatch(approval));
+    session.io.out(`${shown}: stage ${approval.split("/").at(-1)} approved\n`);
+  }
+  if (refusals.length === workloads.length) throw new UsageError(refusals.join("; "));
 }
 
 function mergePatch(session: ObjectSession, target: Target, body: object): Promise<unknown> {
@@ -63,12 +71,7 @@ export async function undoRollout(session: ObjectSession, words: readonly string
   const chosen = requireRevision(revisions, toRevision === 0 ? previous?.revision : toRevision);
   if (chosen.failure !== undefined)
     session.io.err(`Warning: this revision has failed before: ${toOneLine(chosen.failure)}\n`);
-  const restored = await session.request({
-    method: "PATCH",
-    path: session.pathOf(target),
-    contentType: "application/strategic-merge-patch+json",
-    body: chosen.data,
-  });
+  const restored = await restoreRevision(session.request, session.pathOf(target), chosen.data);
   await overrideForUndo(session, parsePlainObject(restored), chosen);
   session.io.out(`${formatObjectName(target.kind, target.name)} rolled back\n`);
 }

@@ -1,4 +1,5 @@
 /** Describes which version has failed, where and why. */
+import type { Pod } from "../../../api/kinds/pod.ts";
 import type { RolloutFailure, RolloutStatus } from "./rollout-state.ts";
 
 /** Returns a text such as `revision 3 failed on shed: …`. `others` is the number of further failures. */
@@ -11,6 +12,15 @@ export function describeFailure({ version, revision, node, cause }: RolloutFailu
 /** Adds the names of changed keys, such as `configmap/sensor: MODE`, to the cause of a failure. */
 export function withChangedValues(cause: string, changedValues: string | undefined): string {
   return changedValues === undefined ? cause : `${cause}, after a change of ${changedValues}`;
+}
+
+/**
+ * Whether these troubled pods, after an undo, count as a problem of the restored version. For a DaemonSet, only the board
+ * of the failure is known to have worked. Another one may have been broken all along, and must not hide the failure.
+ */
+export function blamesRestoredVersion(kind: string, status: RolloutStatus, troubled: readonly Pod[]): boolean {
+  const failedOn = kind === "DaemonSet" ? findMainFailure(status)?.node : undefined;
+  return failedOn === undefined || troubled.some(({ spec }) => spec.nodeName === failedOn);
 }
 
 /** Returns the failure that stopped or undid the rollout, or else the current version's first failure. */

@@ -6,13 +6,14 @@ import type { RefusedBoard } from "../../../api/kinds/apps/daemon-set-boards.ts"
 import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodFinished, isPodReady } from "../../../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
+import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
 import { define, definitionPrefix, requiredText, text } from "../../../api/meta/schema.ts";
 import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { isFailing } from "../../../api/rules/pod-health.ts";
+import { boardUnreachable } from "../../../api/rules/scheduling/board-taints.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { type Readiness, readNextVersionReadiness } from "./next-version.ts";
@@ -55,7 +56,7 @@ export type Hindrance = Omit<LeftBehind, "board">;
 
 export interface LeftBehindFacts {
   readonly set: DaemonSet;
-  /** Undefined for a user who may not list them. The boards are then those with a pod, and none is known to be away. */
+  /** Undefined for a user who may not list them. The boards are then those with a pod, and the pod shows which are away. */
   readonly nodes: readonly Node[] | undefined;
   /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[];
@@ -110,13 +111,21 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
     nodes
       ?.filter((node) => decidePlacement(set, node) === "run")
       .map((node) => ({ board: node.metadata.name, isOffline: isAway(node) })) ??
-    Array.from(broken.union(new Set(byBoard.keys())), (board = "") => ({ board, isOffline: false }));
+    Array.from(broken.union(new Set(byBoard.keys())), (board = "") => ({
+      board,
+      isOffline: byBoard.get(board)?.some(isOnOfflineBoard) ?? false,
+    }));
   return boards
     .flatMap(({ board, isOffline }) => {
       const hindrance = findHindrance(board, isOffline) ?? findPin(board);
       return hindrance === undefined ? [] : { board, ...hindrance };
     })
     .sort((one, other) => (one.board < other.board ? -1 : 1));
+}
+
+/** Only a pod that has lost its readiness with its board shows this. */
+function isOnOfflineBoard({ status }: Pod): boolean {
+  return findCondition(status.conditions, "Ready")?.reason === boardUnreachable;
 }
 
 /**
@@ -130,10 +139,14 @@ export function hasReachedOtherBoards(
 ): boolean {
   const version = templateHash(set);
   const own = pods.filter((pod) => !isPodFinished(pod) && !isNoticePod(pod));
-  const done = own.filter((pod) => isPodActive(pod) && isPodReady(pod) && versionOfPod(pod) === version);
-  const settled = new Set([...done.map(boardOfPod), ...behind.map(({ board }) => board), ...away]);
+  const { desiredNumberScheduled: reachable, updatedNumberScheduled: updated = 0, observedGeneration } = set.status;
+  const ready = own.filter((pod) => isPodActive(pod) && isPodReady(pod));
+  const done = ready.filter((pod) => versionOfPod(pod) === version);
+  // The old pod of a board that is away may stay Ready for a while. It holds nothing up once all others are updated.
+  const idle = observedGeneration === set.metadata.generation && updated >= reachable ? ready : done;
+  const settled = new Set([...idle.map(boardOfPod), ...behind.map(({ board }) => board), ...away]);
   // The count is for the boards that have no pod just now. It leaves out those that are away.
-  const isComplete = settled.size - away.length >= set.status.desiredNumberScheduled;
+  const isComplete = settled.size - away.length >= reachable;
   return done.length > 0 && isComplete && own.every((pod) => settled.has(boardOfPod(pod)));
 }
 

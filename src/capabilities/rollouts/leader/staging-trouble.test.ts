@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { application } from "../../../../test/support/telemetry/sample-troubles.ts";
+import { podSchema } from "../../../api/kinds/pod.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { findRolloutTrouble } from "./staging-trouble.ts";
 
@@ -22,4 +23,17 @@ it("does not offer an undone version's log as the cause of a later problem", () 
   const staging = { version: "good", good: "good", attempt: 3, phase: "Undone", failures } as const;
   const found = findRolloutTrouble(application({ verdict: { state: "Down" } }), { ...staging, failures });
   expect([found?.title, found?.log]).toEqual(["An earlier update of shop/till was undone", undefined]);
+});
+
+it.each([
+  ["b1", "An earlier update of shop/till was undone"],
+  ["b3", "An update of shop/till was undone"],
+])("blames a DaemonSet's restored version only on a board that is known to have worked: %s", (nodeName, title) => {
+  const failures = [{ version: "bad", member: "b1", node: "b1", cause: "it crashed" }];
+  const staging = { version: "good", good: "good", attempt: 3, phase: "Undone", failures } as const;
+  const pods = [
+    podSchema.parse({ apiVersion: "v1", kind: "Pod", metadata: { name: "till" }, spec: { nodeName, containers: [] } }),
+  ];
+  const till = application({ kind: "DaemonSet", verdict: { state: "Degraded" }, pods });
+  expect(findRolloutTrouble(till, { ...staging, failures })?.title).toBe(title);
 });

@@ -1,12 +1,13 @@
 /** Reports failed versions, and staged rollouts that need a user's action. Pure. */
 
+import { isPodReady } from "../../../api/kinds/pod-state.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { Application } from "../../../telemetry/verdicts/application.ts";
-import { describeFailure, findMainFailure } from "../contract/failure-text.ts";
+import { blamesRestoredVersion, describeFailure, findMainFailure } from "../contract/failure-text.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 export function findRolloutTrouble(
-  { namespace, resource, kind, name, verdict, offline }: Application,
+  { namespace, resource, kind, name, verdict, offline, pods }: Application,
   staging: RolloutStatus,
 ): Trouble | undefined {
   const { phase, message = "", needsAttention, good, undoing } = staging;
@@ -27,8 +28,11 @@ export function findRolloutTrouble(
   const failure = findMainFailure(staging);
   if (failure === undefined) return undefined;
   const { node, log } = failure;
+  const unready = pods.filter((pod) => !isPodReady(pod));
+  const hasOwnProblem =
+    verdict.state === "Down" || (verdict.state === "Degraded" && blamesRestoredVersion(kind, staging, unready));
   // The pods run the restored version, so the undone one's log would point to the wrong cause of their problem.
-  if (phase === "Undone" && offline.length === 0 && (verdict.state === "Down" || verdict.state === "Degraded"))
+  if (phase === "Undone" && offline.length === 0 && hasOwnProblem)
     return {
       ...about,
       title: `An earlier update of ${shown} was undone`,
