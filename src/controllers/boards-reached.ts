@@ -2,7 +2,7 @@
 
 import { type ConditionStatus, findCondition, withCondition } from "../api/meta/condition.ts";
 import { formatTime } from "../api/meta/time.ts";
-import { allBoardsReached, waitsForBoards } from "../api/rules/daemon-set/boards-reached.ts";
+import { allBoardsReached, failedAwayWords, waitsForBoards } from "../api/rules/daemon-set/boards-reached.ts";
 import { doublingMs } from "../lib/backoff.ts";
 import { formatBoardNames } from "../lib/board-names.ts";
 
@@ -48,7 +48,7 @@ export function withBoardsReachedCondition(
 
 function describeUnreachedBoards({ awaited, failed, pending, timeoutMs }: UnreachedBoards) {
   if (failed.length > 0) {
-    const message = `the rollout waits for boards that went away while the new version was failing there: ${formatBoardNames(failed)}; correct the version, or undo it`;
+    const message = `${failedAwayWords}: ${formatBoardNames(failed)}; correct the version, or undo it`;
     return { status: "False" as const, reason: waitsForBoards, message };
   }
   if (awaited.length + pending.length === 0)

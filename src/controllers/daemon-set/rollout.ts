@@ -86,9 +86,13 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   // Boards may be on their way to different versions, as when some return from an abandoned one.
   const isStarting = (board: BoardView) =>
     rules.isChanging(board) && board.live.some((pod) => isUnreported(pod) || brokenInMs(pod, nowMs) !== 0);
+  // A board that cannot take its next turn may still be in the middle of its last one.
+  const passing = reachable.filter((board) => isOutdated(board) && rules.passesTurn(board));
+  const stillStarting = passing.filter((board) => isStarting(board) && !board.live.some(isUnreported));
   const busy = surges
     ? counted.filter(isSurging).length + inTurn.filter((place) => !place.wasBroken).length
-    : counted.filter((board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board))).length;
+    : counted.filter((board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board))).length +
+      stillStarting.length;
   const budget = Math.max(0, limit - busy - unsettledMs.length - new Set([...awaited, ...failedAway]).size);
   const next = [...[...broken, ...inTurn].map(({ board }) => board), ...queue.slice(0, budget)];
   // A failed new pod is replaced only after its back-off.
@@ -101,6 +105,7 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
     ...awaited.map((board) => timeoutMs - board.awayMs),
     ...ready.map(undecidedMs).filter((ms) => ms > 0),
     ...unsettledMs,
+    ...stillStarting.flatMap(({ live }) => live.flatMap((pod) => brokenInMs(pod, nowMs) || [])),
   ];
   return { ...nothing, ...begun, awaited, failedAway, recheckMs: shortestWaitMs([recheckMs, ...waitsMs]) };
 }

@@ -81,14 +81,15 @@ function canTake({ plan, isGone, isBusy, pin }: BoardAtEnd, release: Release): b
 }
 
 /**
- * Whether a stage must wait, and asks for help. Either the user wants proof from canaries that cannot give it. Or a board
- * has vanished with the release: that may be the cause, so trying further boards could take the fleet down one by one.
+ * Whether a stage must wait, and asks for help. Either the user wants proof from canaries that cannot give it. Or two boards
+ * have vanished with the release: that may be the cause, so trying further boards could take the fleet down one by one.
  */
 function lacksProof({ settings, release, boards, rollout }: End): boolean {
   if (!hasStages(settings) || rollout?.phase !== "Progressing" || rollout.needsAttention !== true) return false;
   const hasCanaries = typeof settings.care !== "string" && settings.care.first === "canaries";
   if (hasCanaries && !boards.some((board) => board.plan.isCanary && canTake(board, release))) return true;
-  return boards.some(({ plan, isGone, hasHadTurn }) => isGone && hasHadTurn && rollout.message?.includes(plan.name));
+  const vanished = boards.filter(({ isGone, hasHadTurn }) => isGone && hasHadTurn);
+  return vanished.filter(({ plan }) => rollout.message?.includes(plan.name)).length > 1;
 }
 
 /** The table has a row for every board, so a row counts only if it says more than that the board waits. */

@@ -13,6 +13,8 @@ import { type BoardPlan, hasHours, hasStages, isLate, lateMs, type Release, type
 
 /** A rollout waits a minute for a board that goes away during its turn. Then it must go on without that board. */
 const awaitedMs = 59_000;
+/** If the only board of a stage stays away for so long after its turn, one other board may try the release. */
+const standInMs = 180_000;
 /** A new value becomes a revision a second later. Until then, the fleet's verdicts are about the release before. */
 const noticeMs = 3_000;
 
@@ -50,6 +52,8 @@ interface BoardRecord {
   readonly excused: Set<string>;
   /** The bad releases that it has run since it first worked. */
   readonly tried: Set<Release>;
+  /** The releases during whose turn it has stayed away for `standInMs`. */
+  readonly vanishedWith: Set<Release | undefined>;
   isPinned: boolean;
   /** How often the template had changed when the fleet last made or deleted a pod for it. */
   lastTurn: number;
@@ -101,6 +105,7 @@ export class Observer {
       awaySinceMs: undefined,
       excused: new Set(),
       tried: new Set(),
+      vanishedWith: new Set(),
       isPinned: false,
       lastTurn: 0,
     };
@@ -111,6 +116,7 @@ export class Observer {
       givenUp: (run, wasBusy) => this.#runGivenUp(board, run, wasBusy),
       linkChanged: (hasLink) => {
         this.#excuseIfLongAway(board);
+        this.#noteIfVanished(board);
         board.awaySinceMs = hasLink ? undefined : (board.awaySinceMs ?? this.#nowMs());
       },
     };
@@ -223,6 +229,11 @@ export class Observer {
     if (board.outage !== undefined && !isKnownToCrash) board.outage.isExcused = true;
   }
 
+  #noteIfVanished({ awaySinceMs, lastTurn, vanishedWith }: BoardRecord): void {
+    if (awaySinceMs !== undefined && this.#nowMs() - awaySinceMs >= standInMs && lastTurn === this.#changes)
+      vanishedWith.add(this.#pushes.at(-1)?.release);
+  }
+
   /**
    * Each change of the template takes down no more working boards at a time than the budget. A pod that is Ready for
    * longer than `minReadySeconds` before it fails has passed the test that the user has set, so only stages limit it.
@@ -253,7 +264,10 @@ export class Observer {
     if (!hasStages(settings) || release.flaw === undefined || release.only !== undefined) return;
     const first = typeof settings.care === "string" ? 1 : settings.care.first;
     const reached = [...this.#boards.values()].filter(({ tried }) => tried.has(release));
-    const isPast = first === "canaries" ? reached.some(({ plan }) => !plan.isCanary) : reached.length > first;
+    for (const board of reached) this.#noteIfVanished(board);
+    const standIns = first === 1 && reached.some(({ vanishedWith }) => vanishedWith.has(release)) ? 1 : 0;
+    const isPast =
+      first === "canaries" ? reached.some(({ plan }) => !plan.isCanary) : reached.length > first + standIns;
     if (isPast) this.#fail("past its stage", `the bad release ${release.number} has reached ${listNames(reached)}`);
   }
 

@@ -16,16 +16,20 @@ export interface Choice {
   /** Those of `chosen` that have given their place to another. */
   readonly passedOver?: readonly string[] | undefined;
   readonly hasPassed: boolean;
+  /** Whether the member has been away for so long that another may stand in for it. Without this, none does. */
+  readonly isLongAway?: ((member: Member) => boolean) | undefined;
 }
 
 /**
  * Chooses the boards or pods of a stage. With a `count`, a board that goes offline before its update is replaced. A
- * board that cannot test the version takes up no place, but stays in the stage that has chosen it.
+ * board that cannot test the version takes up no place, but stays in the stage that has chosen it. The only board of a
+ * stage gets a stand-in if it vanishes with the version. The stand-in gets none, because the version may be the cause.
  */
 export function chooseStageMembers(
-  { nodeSelector, count }: RolloutStage,
-  { free, total, chosen, passedOver, hasPassed }: Choice,
+  stage: RolloutStage,
+  { free, total, chosen, passedOver, hasPassed, isLongAway }: Choice,
 ): readonly Member[] {
+  const { nodeSelector, count } = stage;
   const matching = free.filter(
     ({ name, node, pod }) =>
       nodeSelector === undefined ||
@@ -36,13 +40,18 @@ export function chooseStageMembers(
   if (count === undefined || count === "100%") return matching;
   if (hasPassed) return matching.filter(({ name }) => chosen.has(name));
   const placed = chosen.difference(new Set(passedOver));
+  const hasBegun = (member: Member) => placed.has(member.name) && hasStartedUpdating(member);
   const rank = (member: Member): number => {
-    if (placed.has(member.name) && (!member.isAway || hasStartedUpdating(member))) return 0;
-    if (member.pod !== undefined) return 1;
-    return member.isAway ? 4 : member.isLeft ? 3 : 2;
+    if (hasBegun(member)) return 0;
+    if (placed.has(member.name) && !member.isAway) return 1;
+    if (member.pod !== undefined) return 2;
+    return member.isAway ? 5 : member.isLeft ? 4 : 3;
   };
   const testers = matching.filter(canTest).sort((one, other) => rank(one) - rank(other));
-  const taken = new Set(testers.slice(0, resolvePercent(count, total, "up")));
+  const begun = testers.filter(hasBegun);
+  const hasStandIn =
+    isLongAway !== undefined && hasOnePlace(stage, total) && (begun.length > 1 || begun.some(isLongAway));
+  const taken = new Set(testers.slice(0, hasStandIn ? 2 : resolvePercent(count, total, "up")));
   // Without a board that can test it, the version may be the repair of any other.
   const takesAll = !testers.some(({ isAway, pod }) => !isAway || pod !== undefined);
   return matching.filter((member) => (canTest(member) ? taken.has(member) : takesAll || chosen.has(member.name)));
@@ -71,7 +80,11 @@ export function nodesMatchingStage({ nodeSelector }: RolloutStage, hosts: readon
   return hosts.filter(({ metadata }) => matchesLabelSelector(nodeSelector, metadata.labels));
 }
 
-function hasStartedUpdating({ pod, old }: Member): boolean {
+export function hasOnePlace({ count = "100%" }: RolloutStage, total: number): boolean {
+  return resolvePercent(count, total, "up") === 1;
+}
+
+export function hasStartedUpdating({ pod, old }: Member): boolean {
   return pod !== undefined || old === undefined || isTerminating(old);
 }
 

@@ -54,6 +54,7 @@ export class RolloutJudge {
       terms,
       members,
       layout: view.layout,
+      endlessWait: view.endlessWait,
       revision: revision?.number,
       changedValues: revision?.object.metadata.annotations?.[changedValuesAnnotation],
       times,

@@ -351,6 +351,91 @@ it.each([1, 3])("returns to the version that an offline board still has, in a fi
   await fleet.is("Complete");
 });
 
+describe("the only board of a stage, which vanishes with the version,", () => {
+  const cable = (name: string) => fleet.small.boards.get(name)?.cable;
+  const vanish = async (image: string) => {
+    fleet = await RolloutFleet.start("DaemonSet");
+    const one = { name: "one", count: 1, waitSeconds: 30, maxFailures: 1 };
+    await fleet.setPolicy({ ...oneFirst, stages: [one, { name: "rest" }] });
+    await fleet.create(policy);
+    await fleet.setImage(image);
+    await fleet.says("the stage one waits until");
+    cable("b1")?.unplug();
+    await fleet.says("waits up to 3m for boards that went offline with this version: b1");
+    await fleet.small.pass(170_000);
+    expect(reached(image)).toEqual(["b1"]);
+    await fleet.small.pass(15_000);
+    expect(reached(image)).toEqual(["b1", "b2"]);
+  };
+
+  it("gets a stand-in that proves the version", async () => {
+    await vanish("v2");
+    await fleet.runs(all("v2"));
+    await fleet.is("Complete");
+  });
+
+  it("gets a stand-in whose failure undoes the version", async () => {
+    await vanish("crashes@b2");
+    await fleet.says("failed on b2");
+  });
+
+  it("holds the last stage only until the deadline", async () => {
+    fleet = await RolloutFleet.start("DaemonSet");
+    await fleet.setPolicy({ ...oneFirst, stages: [{ name: "most", count: 3, waitSeconds: 1 }, { name: "rest" }] });
+    await fleet.create(policy);
+    await fleet.setImage("v2");
+    await fleet.runs(all("v2"));
+    cable("b4")?.unplug();
+    await fleet.says("waits up to 10s for boards that went offline with this version: b4");
+    await fleet.is("Complete");
+  });
+
+  it("gets no second stand-in, also from a new leader", async () => {
+    await vanish("v2");
+    cable("b2")?.unplug();
+    await fleet.small.changeLeader();
+    await fleet.small.pass(200_000);
+    await fleet.says("its boards went offline with this version (b1, b2); bring one back, or undo the version");
+    expect(reached("v2")).toEqual(["b1", "b2"]);
+  });
+});
+
+it("asks for help if a board stays away on which the version had begun to crash", async () => {
+  await start(goesBack);
+  const b1 = fleet.small.boards.get("b1");
+  if (b1 === undefined) throw new Error("there is no board b1");
+  const containerStatuses = [{ ...container, ...faults.crashes, restartCount: 1 }];
+  b1.statusOf = (pod) => (imageOf(podSchema.parse(pod)) === "v2" ? { containerStatuses } : undefined);
+  await fleet.setImage("v2");
+  await fleet.runs(["v1", "v1", "v1", "v2"]);
+  await fleet.small.pass(500);
+  b1.cable.unplug();
+  await fleet.says("went away while the new version was failing there: b1; correct the version, or undo it");
+  expect((await fleet.status())?.needsAttention).toBeUndefined();
+  await fleet.small.pass(300_000);
+  expect((await fleet.status())?.needsAttention).toBe(true);
+});
+
+it("counts a starting pod against the budget, although its board cannot take the next version", async () => {
+  await start({});
+  const resources = { limits: { "example.com/camera": "1" } };
+  for (const name of ["b2", "b3", "b4"])
+    await fleet.small.client.mergePatchStatus(nodeResource, { name }, { status: { capacity: resources.limits } });
+  const b1 = fleet.small.boards.get("b1");
+  if (b1 === undefined) throw new Error("there is no board b1");
+  const state = { running: { startedAt: formatTime(fleet.small.test.clock.nowMs()) } };
+  const starting = { containerStatuses: [{ ...container, restartCount: 0, state }] };
+  b1.statusOf = (pod) => (imageOf(podSchema.parse(pod)) === "v2" ? starting : undefined);
+  await fleet.setImage("v2");
+  await fleet.runs(["v1", "v1", "v1", "v2"]);
+  await fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", image: "v3", resources }] } } } });
+  await fleet.small.pass(5_000);
+  expect(reached("v3")).toEqual([]);
+  b1.statusOf = () => undefined;
+  b1.reportPods();
+  await fleet.runs(["v2", "v3", "v3", "v3"]);
+});
+
 it("undoes a version whose value no board has", async () => {
   await start(policy);
   const envFrom = [{ configMapRef: { name: "absent" } }];

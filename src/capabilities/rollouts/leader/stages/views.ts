@@ -10,6 +10,7 @@ import { isPodActive, isPodFinished, isPodReady, isTerminating } from "../../../
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
+import { endlessWaitMessage } from "../../../../api/rules/daemon-set/boards-reached.ts";
 import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { templateHashLabel } from "../../../../api/rules/deployment/names.ts";
@@ -88,6 +89,7 @@ export function daemonSetView(
     pods,
     layout: { type: "boards", pinned },
     pins,
+    endlessWait: findEndlessWait(set),
     versionOf,
     membersFor,
     leftBehind,
@@ -124,6 +126,7 @@ export function statefulSetView(
     pods,
     layout: { type: "pods" },
     pins: new Map(),
+    endlessWait: findEndlessWait(set),
     versionOf,
     membersFor,
   };
@@ -187,6 +190,10 @@ function eligibleNodes(
 function findRefusal({ metadata, status }: DaemonSet | Deployment | StatefulSet): string | undefined {
   const fault = status.observedGeneration === metadata.generation ? findSuccessorFault(status.conditions) : undefined;
   return fault?.reason === "FetchFailed" || fault?.reason === "FetchDelayed" ? undefined : fault?.message;
+}
+
+function findEndlessWait({ metadata, status }: DaemonSet | StatefulSet): string | undefined {
+  return status.observedGeneration === metadata.generation ? endlessWaitMessage(status.conditions) : undefined;
 }
 
 function buildMember(

@@ -11,6 +11,8 @@ import type { Times } from "../../contract/stages/member-times.ts";
 import {
   chooseStageMembers,
   chooseStageReplicas,
+  hasOnePlace,
+  hasStartedUpdating,
   nodesMatchingStage,
   stageWaitSeconds,
 } from "../../contract/stages/stages.ts";
@@ -28,12 +30,16 @@ export interface RolloutSnapshot {
   readonly members: readonly Member[];
   readonly times: ReadonlyMap<string, Times>;
   readonly layout: Layout;
+  /** Why the workload's controller gives no more turns until a board returns. */
+  readonly endlessWait?: string | undefined;
   /** Why the member's old pod must not be replaced at this hour. */
   closedFor(member: Member): string | undefined;
 }
 
 /** The shortest time for which the new pod of a broken board must be Ready to prove a version. */
 const repairedMs = 10_000;
+/** A board whose link the version has cut goes back by itself and reports within this time, so it needs no stand-in. */
+const standInMsMin = 180_000;
 
 type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval">;
 
@@ -50,6 +56,8 @@ interface WorkloadStage extends Stage {
   readonly hosts: readonly string[];
   /** The pinned boards of a stage that has no others. */
   readonly pinned: readonly string[];
+  /** How long the stage waits for a member that has gone away with the version. */
+  readonly lostMs: number;
 }
 
 /** Evaluates the stages in order. `failed` names the members on which the version has failed. */
@@ -73,7 +81,7 @@ export function evaluateStages(
   return {
     type: "waits",
     stages,
-    wait: describeStageWait(stage.entry.name, stage.waitMs, obstacle, snapshot),
+    wait: describeStageWait(stage, obstacle, snapshot),
     recheckMs,
   };
 }
@@ -90,7 +98,10 @@ function listPinned(layout: Layout): readonly Node[] {
 
 /** Returns the stages that take part in this rollout, and the members that are in none of them. */
 function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>) {
-  const { status, terms, members, layout } = snapshot;
+  const { status, terms, members, layout, times } = snapshot;
+  const standInMs = Math.max(terms.deadlineSeconds * 1000, standInMsMin);
+  const standInDueMs = ({ name }: Member) => standInMs - (times.get(name)?.presenceMs ?? 0);
+  const isLongAway = (member: Member) => member.isAway && standInDueMs(member) <= 0;
   const all: WorkloadStage[] = [];
   let free = members;
   for (const rule of terms.stages) {
@@ -104,6 +115,8 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
       chosen: new Set(before?.members),
       passedOver: before?.passedOver,
       hasPassed,
+      // A StatefulSet's pods may need each other for a quorum, so no second one is put at risk.
+      isLongAway: layout.type === "boards" ? isLongAway : undefined,
     };
     const isOfReplicas = layout.type === "replicas";
     const own = isOfReplicas ? chooseStageReplicas(rule, choice, layout.hosts) : chooseStageMembers(rule, choice);
@@ -122,12 +135,19 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
     const isLast = free.length === 0;
     const waitMs = (isLast ? computeLastWaitSeconds(rule, terms) : stageWaitSeconds(rule)) * 1000;
     const bar = before === undefined ? findBar(rule, snapshot) : undefined;
-    const states = own.map(
-      (member): StageMember =>
-        failed.has(member.name) ? { name: member.name, state: "failed" } : toStageMember(member, waitMs, snapshot),
-    );
+    const isOfOneBoard = layout.type === "boards" && hasOnePlace(rule, members.length);
+    const mayGetStandIn = isOfOneBoard && !hasPassed && !isLast;
+    const states = own.map((member): StageMember => {
+      if (failed.has(member.name)) return { name: member.name, state: "failed" };
+      if (mayGetStandIn && hasVanished(member))
+        return { name: member.name, state: "lost", waitMsMin: standInDueMs(member) };
+      return toStageMember(member, waitMs, snapshot);
+    });
     // A stage that has only got the boards which the earlier ones could not use does not wait for them.
-    const isLeftOver = (isLast || nodeSelector === undefined) && states.every(({ state }) => state === "absent");
+    const involved = states.filter(({ state }) => state !== "absent");
+    const isLeftOver = (isLast || nodeSelector === undefined) && involved.length === 0;
+    // No board is left that could stand in, or that the version could harm.
+    const hasLostLast = isLast && layout.type === "boards" && involved.length === 1 && involved[0]?.state === "lost";
     const passedOver = own.filter(({ passesTurn, isAway }) => passesTurn && (isAway || rule.count !== undefined));
     all.push({
       entry: {
@@ -138,8 +158,10 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
       },
       members: states,
       waitMs,
-      maxFailures,
-      needsProof: isFirst || own.length === 0 || (!isLeftOver && own.some(({ isLeft }) => !isLeft)),
+      lostMs: mayGetStandIn ? standInMs : terms.deadlineSeconds * 1000,
+      // A stand-in does not make room for a failure.
+      maxFailures: isOfOneBoard ? 0 : maxFailures,
+      needsProof: isFirst || own.length === 0 || (!isLeftOver && !hasLostLast && own.some(({ isLeft }) => !isLeft)),
       isBarred: bar !== undefined,
       hasBegun: before !== undefined,
       hasPassed: hasPassed && !isLast,
@@ -161,6 +183,11 @@ function findBar({ name, approval }: RolloutStage, { status, terms }: RolloutSna
   if (terms.isPaused) return waits.paused;
   const token = `${status.version}.${status.attempt}/${name}`;
   return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
+}
+
+/** Whether the member has gone away after its update had begun. */
+function hasVanished(member: Member): boolean {
+  return member.isAway && canTest(member) && hasStartedUpdating(member);
 }
 
 function toStageMember(member: Member, waitMs: number, { times, terms }: RolloutSnapshot): StageMember {
@@ -196,6 +223,10 @@ const waits = {
     message: `the stage ${stage} has proved nothing, because its boards are pinned (${formatBoardNames(boards)}); unpin one, or label another`,
     needsAttention: true,
   }),
+  vanished: (subject: string, boards: readonly string[]) => ({
+    message: `${subject} has proved nothing, because its boards went offline with this version (${formatBoardNames(boards)}); bring one back, or undo the version, which may be the cause`,
+    needsAttention: true,
+  }),
   approval: (stage: string, approval: string) => ({
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,
@@ -206,34 +237,35 @@ const waits = {
   }),
 };
 
-interface WaitFacts {
-  readonly terms: RolloutSettings;
-  readonly members: readonly Member[];
-  readonly times: ReadonlyMap<string, Times>;
-  closedFor(member: Member): string | undefined;
-}
+type WaitFacts = Pick<RolloutSnapshot, "terms" | "members" | "times" | "endlessWait" | "closedFor">;
 
 /** Describes why a stage that has begun does not pass yet. The obstacle may name members or boards. */
-function describeStageWait(stage: string, waitMs: number, obstacle: Obstacle, facts: WaitFacts): Wait {
-  const { terms, closedFor } = facts;
-  const subject = terms.stages === oneStage ? "the workload" : `the stage ${stage}`;
+function describeStageWait({ entry, waitMs, lostMs }: WorkloadStage, obstacle: Obstacle, facts: WaitFacts): Wait {
+  const { terms, times, endlessWait, closedFor } = facts;
+  const subject = terms.stages === oneStage ? "the workload" : `the stage ${entry.name}`;
   const names = new Set(obstacle.members);
   const members = facts.members.filter(({ name }) => names.has(name));
   const away = members.length === 0 ? obstacle.members : boardOrMemberNames(members.filter(({ isAway }) => isAway));
   switch (obstacle.reason) {
     case "pending": {
       if (terms.isPaused && members.some(({ pod }) => pod === undefined)) return waits.paused;
+      if (endlessWait !== undefined) {
+        const isLate = ({ name }: Member) => (times.get(name)?.presenceMs ?? 0) >= lostMs;
+        return { message: endlessWait, needsAttention: facts.members.filter(hasVanished).some(isLate) || undefined };
+      }
       const closed = members.map((member) => (member.pod === undefined ? closedFor(member) : undefined));
       return { message: `${subject} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
     }
     case "lost": {
-      const limit = shortDuration(terms.deadlineSeconds * 1000);
+      const limit = shortDuration(lostMs);
       const boards = formatBoardNames(away);
       return { message: `${subject} waits up to ${limit} for boards that went offline with this version: ${boards}` };
     }
     case "watched":
       return { message: `${subject} waits until its pods have been Ready for ${shortDuration(waitMs)}` };
     default: {
+      const lost = members.filter((member) => hasVanished(member) && (member.pod ?? member.old) !== undefined);
+      if (lost.length > 1) return waits.vanished(subject, boardOrMemberNames(lost));
       const unable = members.filter((member) => !member.isAway && !canTest(member));
       if (unable.length > 0) return describeUnableBoards(subject, unable, facts);
       const why =

@@ -43,6 +43,8 @@ export interface WorkloadView {
   readonly layout: Layout;
   /** The pinned boards, which are no members of any rollout. */
   readonly pins: BoardPins;
+  /** Why the workload's controller gives no more turns until a board returns. */
+  readonly endlessWait?: string | undefined;
   versionOf(pod: Pod): string | undefined;
   /** Returns the boards or pods that a rollout of `version` updates. Those that it has not reached yet run `good`. */
   membersFor(version: string, good: string | undefined): readonly Member[];
