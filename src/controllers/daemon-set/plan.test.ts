@@ -177,6 +177,33 @@ describe("planDaemonSet", () => {
     expect(names(made.remove)).toEqual(remove);
   });
 
+  it("lets a board that starts after a power cut wait for one that is on its way to another version", () => {
+    const conditions = [{ type: "ContainersReady", status: "False", lastTransitionTime: "2026-01-01T23:59:50Z" }];
+    const restarts = { type: "bramble.io/BoardRestarts", status: "True", message: "1" };
+    const starting = (pod: Pod) =>
+      makePod(pod.metadata.name, { ...pod, status: { conditions: [...conditions, restarts] } });
+    const planWith = (updated: Pod) =>
+      planDaemonSet({
+        set,
+        nodes: [b1, b2],
+        pods: [starting(podOn(set, "b1", "old", "pending")), updated],
+        pasts: new Map([["b2", { type: "changing", workedWith: "good" }]]),
+        failedPodsWaitMs: new Map(),
+        nowMs,
+        awayMs: new Map(),
+        templateOf: () => set.spec.template,
+        gate: {
+          versionFor: (node) => (node === b1 ? "good" : templateHash(set)),
+          mayReplace: () => true,
+          passesTurn: () => false,
+          isUnderTest: () => false,
+          keepsFinished: () => false,
+        },
+      });
+    expect(names(planWith(starting(podOn(set, "b2", "new", "pending"))).remove)).toEqual([]);
+    expect(names(planWith(podOn(set, "b2", "new", "ready")).remove)).toEqual(["old-b1"]);
+  });
+
   describe("with boards that vanished during their own update", () => {
     const nodes = [makeNode("b1", away), makeNode("b2", away), b3, makeNode("b4")];
     const gone1 = podOn(set, "b1", "old", "terminating");

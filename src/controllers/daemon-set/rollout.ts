@@ -94,7 +94,14 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
     : counted.filter((board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board))).length +
       stillStarting.length;
   const budget = Math.max(0, limit - busy - unsettledMs.length - new Set([...awaited, ...failedAway]).size);
-  const next = [...[...broken, ...inTurn].map(({ board }) => board), ...queue.slice(0, budget)];
+  // A board that worked until its power cut also waits for those that are on their way to another version.
+  const underway = reachable.filter(
+    (board) => isStarting(board) || (rules.isChanging(board) && board.live.length === 0),
+  );
+  const restarting = surges ? [] : inTurn.filter((place) => !place.wasBroken && !rules.isChanging(place.board));
+  const held = restarting.slice(Math.max(0, limit - underway.length - awaited.length));
+  const unreadyNow = [...broken, ...inTurn].filter((place) => !held.includes(place));
+  const next = [...unreadyNow.map(({ board }) => board), ...queue.slice(0, budget)];
   // A failed new pod is replaced only after its back-off.
   const turns = surges ? next.filter(({ pods, live }) => pods.length === live.length) : next;
   const begun = surges
@@ -105,7 +112,9 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
     ...awaited.map((board) => timeoutMs - board.awayMs),
     ...ready.map(undecidedMs).filter((ms) => ms > 0),
     ...unsettledMs,
-    ...stillStarting.flatMap(({ live }) => live.flatMap((pod) => brokenInMs(pod, nowMs) || [])),
+    ...[...stillStarting, ...held.map(({ board }) => board)].flatMap(({ live }) =>
+      live.flatMap((pod) => brokenInMs(pod, nowMs) || []),
+    ),
   ];
   return { ...nothing, ...begun, awaited, failedAway, recheckMs: shortestWaitMs([recheckMs, ...waitsMs]) };
 }
