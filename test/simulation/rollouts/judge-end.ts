@@ -10,6 +10,7 @@ export interface BoardAtEnd {
   readonly isBusy: boolean;
   readonly pin: Release | undefined;
   readonly hasWorked: boolean;
+  readonly isDownByHand: boolean;
   readonly hasHadTurn: boolean;
   readonly serving: readonly Release[];
 }
@@ -18,13 +19,14 @@ export interface End {
   readonly settings: Settings;
   /** The last one. */
   readonly release: Release;
+  readonly lastGood: Release;
   readonly boards: readonly BoardAtEnd[];
   readonly rollout: RolloutStatus | undefined;
 }
 
 /** Judges what the boards run. */
 export function judgeBoards(end: End): Violation | undefined {
-  const { settings, release, boards, rollout } = end;
+  const { settings, release, lastGood, boards, rollout } = end;
   const present = boards.filter(({ isGone }) => !isGone);
   const isGood = release.flaw === undefined;
   const strayed = present.filter(({ pin, serving }) => pin !== undefined && !serving.includes(pin));
@@ -41,7 +43,10 @@ export function judgeBoards(end: End): Violation | undefined {
   if (isGood || goesBack(settings)) {
     // A release can pass while the few boards on which it fails are away. It is not undone after that.
     const mayFail = ({ name }: BoardPlan) => rollout?.phase === "Complete" && release.only?.includes(name) === true;
-    const down = present.filter(({ plan, hasWorked, serving }) => hasWorked && serving.length === 0 && !mayFail(plan));
+    // A pod that a person deletes is made again from the template, which this board may be unable to run.
+    const down = present
+      .filter(({ plan, hasWorked, serving }) => hasWorked && serving.length === 0 && !mayFail(plan))
+      .filter(({ plan, isDownByHand }) => !isDownByHand || canRun(lastGood, plan));
     if (down.length > 0) return { harm: "down", message: `the application stays down on ${listNames(down)}` };
   }
   const namesCause = boards.some(

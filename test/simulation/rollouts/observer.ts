@@ -38,6 +38,8 @@ interface Outage {
   readonly change: number;
   /** The fleet has not chosen it, or could not know of it. */
   isExcused: boolean;
+  /** A person has deleted the pod. */
+  readonly isByHand: boolean;
 }
 
 interface BoardRecord {
@@ -50,6 +52,7 @@ interface BoardRecord {
   awaySinceMs: number | undefined;
   /** Pods whose end the rollout has not chosen, or that the board heard of too late. */
   readonly excused: Set<string>;
+  readonly deletedByHand: Set<string>;
   /** The bad releases that it has run since it first worked. */
   readonly tried: Set<Release>;
   /** The releases during whose turn it has stayed away for `standInMs`. */
@@ -90,6 +93,11 @@ export class Observer {
     return record !== undefined && (record.working.size > 0 || record.outage !== undefined);
   }
 
+  /** Whether nothing has served on this board since a person deleted its pod. */
+  isDownByHand(board: string): boolean {
+    return this.#boards.get(board)?.outage?.isByHand === true;
+  }
+
   /** Whether the board's turn for the present template has begun. */
   hasHadTurn(board: string): boolean {
     return this.#boards.get(board)?.lastTurn === this.#changes;
@@ -104,6 +112,7 @@ export class Observer {
       outage: undefined,
       awaySinceMs: undefined,
       excused: new Set(),
+      deletedByHand: new Set(),
       tried: new Set(),
       vanishedWith: new Set(),
       isPinned: false,
@@ -131,7 +140,10 @@ export class Observer {
   excusePodsOf(name: string): readonly string[] {
     const board = this.#boards.get(name);
     if (board === undefined) return [];
-    for (const uid of board.pods.keys()) board.excused.add(uid);
+    for (const [uid, { metadata }] of board.pods) {
+      board.excused.add(uid);
+      if (metadata.deletionTimestamp === undefined) board.deletedByHand.add(uid);
+    }
     return Array.from(board.pods.values(), ({ metadata }) => metadata.name);
   }
 
@@ -208,7 +220,8 @@ export class Observer {
     // A board without a link acts alone, and the API has never seen the pod that it runs meanwhile.
     const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
     const isExcused = isOwnDeed || board.excused.has(podUid);
-    if (board.working.size === 0) board.outage = { change: this.#changes, isExcused };
+    const isByHand = board.deletedByHand.has(podUid);
+    if (board.working.size === 0) board.outage = { change: this.#changes, isExcused, isByHand };
     if (isExcused) return;
     if (board.isPinned) this.#fail("pin broken", `${board.plan.name} is pinned, but loses its pod`);
     // The end of a version that has not passed its rollout may be an undo, which waits for nothing.

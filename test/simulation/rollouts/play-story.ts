@@ -230,10 +230,13 @@ class Performance {
       isBusy: this.#spells.get(name)?.type === "stays busy",
       pin: this.#pins.get(name),
       hasWorked: this.#observer.hasWorked(name),
+      isDownByHand: this.#observer.isDownByHand(name),
       hasHadTurn: this.#observer.hasHadTurn(name),
       serving: engine.listServing(),
     }));
-    return { settings: this.#story.settings, release: this.#release, boards, rollout: this.#observer.rollout };
+    const { settings, releases } = this.#story;
+    const lastGood = releases.findLast(({ flaw }) => flaw === undefined) ?? this.#release;
+    return { settings, release: this.#release, lastGood, boards, rollout: this.#observer.rollout };
   }
 
   #tell(line: string): void {
