@@ -77,6 +77,8 @@ export class Observer {
   readonly #podVersions = new Map<string, string>();
   readonly #proved = new Set<string>();
   readonly #started = new Set<string>();
+  /** The pods that are Ready at first, and then harm their board. */
+  readonly #deceiving = new Set<string>();
   #template = "";
   #changes = 0;
 
@@ -198,6 +200,7 @@ export class Observer {
   #runStarted(board: BoardRecord, { release, flaw, podUid }: Run): void {
     if (this.#started.has(podUid)) return;
     this.#started.add(podUid);
+    if (flaw === "kills-board" || flaw === "cuts-link") this.#deceiving.add(podUid);
     this.lastChangeMs = this.#nowMs();
     this.#tell(`  ${board.plan.name} starts release ${release.number}${flaw === undefined ? "" : ` (${flaw})`}`);
     if (flaw === undefined || !this.hasWorked(board.plan.name)) return;
@@ -221,7 +224,13 @@ export class Observer {
     const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
     const isExcused = isOwnDeed || board.excused.has(podUid);
     const isByHand = board.deletedByHand.has(podUid);
-    if (board.working.size === 0) board.outage = { change: this.#changes, isExcused, isByHand };
+    // If a surge is overtaken, one of two untested pods is kept. Nothing tells the fleet that the older one is the bad one.
+    const keepsDeceiver = board.pods
+      .values()
+      .some(({ metadata }) => this.#deceiving.has(metadata.uid ?? "") && metadata.deletionTimestamp === undefined);
+    const isBlindChoice = keepsDeceiver && !this.#proved.has(version ?? "");
+    if (board.working.size === 0)
+      board.outage = { change: this.#changes, isExcused: isExcused || isBlindChoice, isByHand };
     if (isExcused) return;
     if (board.isPinned) this.#fail("pin broken", `${board.plan.name} is pinned, but loses its pod`);
     // The end of a version that has not passed its rollout may be an undo, which waits for nothing.
