@@ -13,6 +13,8 @@ import { findObject, listObjects } from "./plain-objects.ts";
 
 export const checkBoardsEveryMs = 3_000;
 const singleReadsMax = 8;
+/** A pod may take its grace period to end, and a slow board this much more. Until then the wait needs no word. */
+const usualDelayMs = 15_000;
 
 /** Lists the boards of these pods that are away. For a user who may not read boards, only pods that were Ready tell. */
 export async function findUnheardBoards(session: RequestSession, pods: readonly Pod[]): Promise<readonly string[]> {
@@ -40,6 +42,7 @@ export class EndingPods {
   /** The pods at the last check. The fleet may since have given up those of a board that went away. */
   #checked: readonly Pod[];
   #checkedMs: number;
+  readonly #begunMs: number;
   #away: readonly string[];
   readonly #named: Set<string>;
   #hasExplained = false;
@@ -48,18 +51,21 @@ export class EndingPods {
   constructor(session: RequestSession, pods: readonly Pod[], away: readonly string[]) {
     this.#session = session;
     this.#checked = pods;
-    this.#checkedMs = session.io.nowMs();
+    this.#begunMs = session.io.nowMs();
+    this.#checkedMs = this.#begunMs;
     this.#away = away;
     this.#named = new Set(away);
   }
 
-  /** Returns those of the `remaining` pods that are worth waiting for. Says so once the wait is no longer short. */
+  /** Returns those of the `remaining` pods that are worth waiting for. Says so once one of them is late. */
   async listAwaited(remaining: readonly Pod[]): Promise<readonly Pod[]> {
     const isDue = this.#session.io.nowMs() - this.#checkedMs >= checkBoardsEveryMs;
     if (isDue) await this.#check(remaining);
     const awaited = remaining.filter((pod) => !isPodFinished(pod) && !this.#away.includes(pod.spec.nodeName ?? ""));
     const boards = listBoardsOfPods(awaited);
-    if (isDue && boards.length > 0 && !this.#hasExplained) {
+    const waitedMs = this.#session.io.nowMs() - this.#begunMs;
+    const isLate = ({ spec }: Pod) => waitedMs >= (spec.terminationGracePeriodSeconds ?? 0) * 1000 + usualDelayMs;
+    if (boards.length > 0 && awaited.some(isLate) && !this.#hasExplained) {
       const what = awaited.length === 1 ? `the pod ${awaited[0]?.metadata.name}` : `${awaited.length} pods`;
       this.#session.io.err(`Waiting for ${what} on ${formatBoardNames(boards)} to end\n`);
       this.#hasExplained = true;

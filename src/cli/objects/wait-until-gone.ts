@@ -60,6 +60,7 @@ export async function waitUntilGone(session: ObjectSession, target: DeletedTarge
   const shown = `${target.kind.singular}/${target.name}`;
   let checkMs = session.io.nowMs() + checkBoardsEveryMs;
   let stuckChecks = 0;
+  let lastCause: string | undefined;
   let explained: string | undefined;
   await poll(session.io, { everyMs: askEveryMs }, async () => {
     const reply = await session.reply({ method: "GET", path });
@@ -76,8 +77,12 @@ export async function waitUntilGone(session: ObjectSession, target: DeletedTarge
     if (stuckChecks === stuckChecksMax && ["namespaces", claims].includes(target.kind.plural))
       throw new UsageError(`${shown} stays for now, because ${describeWaitForWriters(listBoardsOfPods(pods))}`);
     const cause = awaited === undefined && !isStuck ? explainWait(object, pods) : undefined;
-    if (cause !== undefined && cause !== explained) session.io.err(`Waiting for ${shown}: ${toOneLine(cause)}\n`);
-    explained = cause ?? explained;
+    // Every deletion passes through such states, so only one that lasts is told.
+    if (cause !== undefined && cause === lastCause && cause !== explained) {
+      session.io.err(`Waiting for ${shown}: ${toOneLine(cause)}\n`);
+      explained = cause;
+    }
+    lastCause = cause;
     return false;
   });
 }
