@@ -127,15 +127,14 @@ it("gives the successor the first try when the leader changes after the old pod 
   await expectSuccessorInPlace("till", undefined);
 });
 
-it("keeps the room for the undo of a version that does not fit", async () => {
+it("keeps the room for the version that worked, if the next one does not fit", async () => {
   await startWorkload("DaemonSet", "till", memory);
   await createRival(memory);
   await change("DaemonSet", "till", { resources: { requests: { memory: "2Gi" } } });
   await fleet.test.send("DELETE", `${pods}/${(await podOf("till"))?.metadata.name}`);
   await fleet.pass(5_000);
-  expect(await whyWaits("rival")).toContain("reserved for its successor");
-  await change("DaemonSet", "till", memory);
   await expectSuccessorInPlace("till", undefined);
+  expect((await podOf("till"))?.spec.containers).toMatchObject([memory]);
 });
 
 it.each([
@@ -175,12 +174,13 @@ it("releases the room after a minute in which no successor could be created", as
 });
 
 it("releases the room of a successor that waits for ever, also under a new leader", async () => {
-  await startWorkload("DaemonSet", "till", memory);
+  await startWorkload("StatefulSet", "till", memory, { serviceName: "till" });
   await createRival(memory);
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "missing" } }];
-  await patch(`${pathOf("DaemonSet")}/till`, { spec: { template: { spec: { volumes } } } });
+  await patch(`${pathOf("StatefulSet")}/till`, { spec: { template: { spec: { volumes } } } });
   await fleet.test.send("DELETE", `${pods}/${(await podOf("till"))?.metadata.name}`);
   await fleet.pass(2_000);
+  expect(await whyWaits("rival")).toContain("reserved for its successor");
   await fleet.changeLeader();
   await fleet.pass(19 * 60_000);
   expect(await boardOf("rival")).toBeUndefined();
