@@ -1,8 +1,10 @@
 /** The form of an action on several boards. Afterwards it says on which of them the action has failed. */
+
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { formatBoardNames } from "../../../lib/board-names.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
 import type { KubeApi } from "../../link/kube-api.ts";
 import { formatCount } from "../../state/format-values.ts";
 import { session } from "../../store.ts";
@@ -95,10 +97,8 @@ const requestsMax = 4;
 /** Acts on every board, a few at a time. A failure stops no other board. */
 export async function runOnEach(boards: readonly string[], act: (board: string) => Promise<void>): Promise<Failures> {
   const failures = new Map<string, string>();
-  const waiting = boards.values();
-  const work = async () => {
-    for (const board of waiting) await act(board).catch((error: unknown) => failures.set(board, errorMessage(error)));
-  };
-  await Promise.all(Array.from({ length: requestsMax }, work));
+  await inParallel(boards, requestsMax, async (board) => {
+    await act(board).catch((error: unknown) => failures.set(board, errorMessage(error)));
+  });
   return failures;
 }
