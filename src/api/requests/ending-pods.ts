@@ -4,9 +4,12 @@ import { apiPath } from "../api-path.ts";
 import type { Node } from "../kinds/node.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished } from "../kinds/pod-state.ts";
-import { findCondition } from "../meta/condition.ts";
-import { boardUnreachable } from "../rules/scheduling/board-taints.ts";
-import { describeUnheardBoards, listBoardsOfPods, listUnheardBoards } from "../rules/unheard-boards.ts";
+import {
+  describeUnheardBoards,
+  isOnOfflineBoard,
+  listBoardsOfPods,
+  listUnheardBoards,
+} from "../rules/unheard-boards.ts";
 import { httpStatus, ignoreStatus } from "../send-request.ts";
 import type { RequestSession } from "../typed-requests.ts";
 import { findObject, listObjects } from "./plain-objects.ts";
@@ -19,10 +22,7 @@ const usualDelayMs = 15_000;
 /** Lists the boards of these pods that are away. For a user who may not read boards, only pods that were Ready tell. */
 export async function findUnheardBoards(session: RequestSession, pods: readonly Pod[]): Promise<readonly string[]> {
   const nodes = await readNodes(session, listBoardsOfPods(pods)).catch(ignoreStatus(httpStatus.forbidden));
-  if (nodes === undefined)
-    return listBoardsOfPods(
-      pods.filter(({ status }) => findCondition(status.conditions, "Ready")?.reason === boardUnreachable),
-    );
+  if (nodes === undefined) return listBoardsOfPods(pods.filter(isOnOfflineBoard));
   const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
   return listUnheardBoards(pods, (name) => byName.get(name));
 }

@@ -1,8 +1,11 @@
 /** Words for the boards that are away while their pods are removed. */
+
 import { formatBoardNames } from "../../lib/board-names.ts";
 import { isNodeReady, type Node } from "../kinds/node.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished } from "../kinds/pod-state.ts";
+import { findCondition } from "../meta/condition.ts";
+import { boardUnreachable } from "./scheduling/board-taints.ts";
 
 /** Lists the boards, sorted, that are not Ready and may still run one of these pods. */
 export function listUnheardBoards(pods: readonly Pod[], findNode: (name: string) => Node | undefined): string[] {
@@ -10,6 +13,11 @@ export function listUnheardBoards(pods: readonly Pod[], findNode: (name: string)
     const node = findNode(name);
     return node !== undefined && !isNodeReady(node);
   });
+}
+
+/** Only a pod that has lost its readiness with its board shows this. */
+export function isOnOfflineBoard({ status }: Pod): boolean {
+  return findCondition(status.conditions, "Ready")?.reason === boardUnreachable;
 }
 
 export function listBoardsOfPods(pods: readonly Pod[]): string[] {

@@ -1,10 +1,11 @@
 /** Explains why a pod does not serve. The text becomes the reason in its application's status. Pure. */
+
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { findMissingPath } from "../../api/rules/missing-path.ts";
-import { boardUnreachable } from "../../api/rules/scheduling/board-taints.ts";
+import { isOnOfflineBoard } from "../../api/rules/unheard-boards.ts";
 import { toOneLine } from "../../lib/one-line.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { containerFailure } from "./container-failure.ts";
@@ -73,10 +74,8 @@ export function podObstacle(
 }
 
 /** Whether the pod is unready only because its board was lost. The leader restores that a moment after the return. */
-function awaitsReadinessAfterReturn({ status: { conditions } }: Pod): boolean {
-  return (
-    findCondition(conditions, "Ready")?.reason === boardUnreachable && isConditionTrue(conditions, "ContainersReady")
-  );
+function awaitsReadinessAfterReturn(pod: Pod): boolean {
+  return isOnOfflineBoard(pod) && isConditionTrue(pod.status.conditions, "ContainersReady");
 }
 
 /** Returns the obstacle of a pod that is not ready, and the time from which that obstacle counts. */

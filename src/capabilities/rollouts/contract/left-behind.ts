@@ -6,14 +6,14 @@ import type { RefusedBoard } from "../../../api/kinds/apps/daemon-set-boards.ts"
 import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodFinished, isPodReady } from "../../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
+import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { define, definitionPrefix, requiredText, text } from "../../../api/meta/schema.ts";
 import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import { isFailing } from "../../../api/rules/pod-health.ts";
-import { boardUnreachable } from "../../../api/rules/scheduling/board-taints.ts";
+import { isOnOfflineBoard } from "../../../api/rules/unheard-boards.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { type Readiness, readNextVersionReadiness } from "./next-version.ts";
@@ -121,11 +121,6 @@ export function listLeftBehind({ set, nodes, pods, failures = [], nowMs, isAway 
       return hindrance === undefined ? [] : { board, ...hindrance };
     })
     .sort((one, other) => (one.board < other.board ? -1 : 1));
-}
-
-/** Only a pod that has lost its readiness with its board shows this. */
-function isOnOfflineBoard({ status }: Pod): boolean {
-  return findCondition(status.conditions, "Ready")?.reason === boardUnreachable;
 }
 
 /**
