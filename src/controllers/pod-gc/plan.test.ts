@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { makeNode, makePod } from "../../../test/support/client/objects.ts";
-import { finishedPodsBeyondLimit, isOnDeadBoard } from "./plan.ts";
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import { finishedPodsBeyondLimit, isOnDeadBoard, mayGoUnconfirmed } from "./plan.ts";
 
 describe("isBeyondReach", () => {
   const taints = [{ key: "node.kubernetes.io/out-of-service", effect: "NoExecute" }];
@@ -19,6 +21,28 @@ describe("isBeyondReach", () => {
     ["one on a board that is back in spite of it", leaving, makeBoard("True", { taints }), false],
   ])("%s", (_, pod, node, expected) => {
     expect(isOnDeadBoard(pod, node)).toBe(expected);
+  });
+});
+
+describe("a writer on an offline board, in a namespace that is ending", () => {
+  const containers = [{ name: "db", image: "db", volumeMounts: [{ name: "data", mountPath: "/data" }] }];
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+  const writer = makePod("db", { spec: { nodeName: "b1", containers, volumes } });
+  const claimRef = { namespace: "default", name: "data", uid: "1" };
+  const makeClaim = (spec: object) => ({ metadata: claimRef, spec }) as PersistentVolumeClaim;
+  const makeVolume = (source: object) =>
+    ({ metadata: { name: "v" }, spec: { claimRef, ...source } }) as PersistentVolume;
+  const bound = makeClaim({ volumeName: "v" });
+
+  it.each([
+    ["goes with a local volume", bound, makeVolume({ local: { path: "/v" } }), true],
+    ["goes with a claim that has no volume yet", makeClaim({}), undefined, true],
+    ["stays with a server's export", bound, makeVolume({ nfs: { server: "nas", path: "/v" } }), false],
+    ["stays if its volume is unknown", bound, undefined, false],
+    ["stays if its claim is unknown", undefined, undefined, false],
+  ])("%s", (_, claim, volume, expected) => {
+    const facts = { isNamespaceEnding: true, hasStatefulSet: false, claim: () => claim, volume: () => volume };
+    expect(mayGoUnconfirmed(writer, facts)).toBe(expected);
   });
 });
 

@@ -43,15 +43,22 @@ export interface RemovalFacts {
 /**
  * Whether the pod is removed without its board's report, because the deletion of its namespace or of a claim waits for
  * it. At its return, the board ends the pod before it starts another writer, or moves a volume to the trash. But it
- * cannot keep other boards from a server's export, so a pod that writes to one stays.
+ * cannot keep other boards from a server's export, so a pod stays unless it is known to write to none.
  */
 export function mayGoUnconfirmed(pod: Pod, facts: RemovalFacts): boolean {
   const holdsClaim = claimsOfPod(pod).some(({ name }) => facts.claim(name)?.metadata.deletionTimestamp !== undefined);
   if (!facts.isNamespaceEnding && (!holdsClaim || facts.hasStatefulSet)) return false;
   return listWrittenData(pod).every(({ nfs, persistentVolumeClaim }) => {
-    const volume = persistentVolumeClaim && volumeOfClaim(facts.claim(persistentVolumeClaim.claimName), facts.volume);
-    return nfs === undefined && volume?.spec.nfs === undefined;
+    if (persistentVolumeClaim === undefined) return nfs === undefined;
+    return isKnownToHaveNoExport(facts.claim(persistentVolumeClaim.claimName), facts);
   });
+}
+
+function isKnownToHaveNoExport(claim: PersistentVolumeClaim | undefined, facts: RemovalFacts): boolean {
+  if (claim === undefined) return false;
+  if (claim.spec.volumeName === undefined) return true;
+  const volume = volumeOfClaim(claim, facts.volume);
+  return volume !== undefined && volume.spec.nfs === undefined;
 }
 
 /** The oldest finished pods beyond `keptMax`. The others are kept for their logs and exit codes. */
