@@ -1,5 +1,5 @@
 /** Pins in the words that commands and pages share. Pure. */
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { parseTime } from "../../../../api/meta/time.ts";
 import { formatAge } from "../../../../api/printing.ts";
 import { type BoardPin, type BoardPins, pinnedBoards } from "../../../../api/rules/daemon-set/board-pins.ts";
@@ -40,9 +40,11 @@ export function remindOfOldPins(pins: BoardPins, nowMs: number): string | undefi
   return `pinned for more than ${reminderDays} days, and so without updates: ${formatBoardNames(boards)}. \`bramble rollout unpin\` ends a pin`;
 }
 
-export function unreadablePinsWarnings(workload: AnnotatedObject): readonly string[] {
+export function unreadablePinsWarnings(workload: ApiObject): readonly string[] {
   if (pinnedBoards.read(workload).state !== "unreadable") return [];
+  const { name, namespace } = workload.metadata;
+  const remedy = `bramble rollout unpin daemonset/${name} -n ${namespace} --all-boards`;
   return [
-    `metadata.annotations[${pinnedBoards.key}] is unreadable, so no board is pinned: pin the boards again, or remove it with \`bramble rollout unpin --all-boards\``,
+    `metadata.annotations[${pinnedBoards.key}] is unreadable, so no board is pinned: pin the boards again, or remove it with \`${remedy}\``,
   ];
 }

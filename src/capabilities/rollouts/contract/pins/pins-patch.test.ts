@@ -26,8 +26,10 @@ it("removes the annotation with the last pin", () => {
 });
 
 it("reads no pins from an unreadable annotation, and warns of it", () => {
-  const damaged = { metadata: { annotations: { [pinnedBoards.key]: "b1=3" } } };
+  const damaged = { metadata: { name: "till", namespace: "shop", annotations: { [pinnedBoards.key]: "b1=3" } } };
   expect(readBoardPins(damaged).size).toBe(0);
-  expect(unreadablePinsWarnings(damaged)).toHaveLength(1);
-  expect(unreadablePinsWarnings(workload)).toEqual([]);
+  expect(unreadablePinsWarnings(damaged)).toEqual([
+    expect.stringContaining("`bramble rollout unpin daemonset/till -n shop --all-boards`"),
+  ]);
+  expect(unreadablePinsWarnings({ metadata: { ...workload.metadata, name: "till" } })).toEqual([]);
 });
