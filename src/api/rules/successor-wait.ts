@@ -19,6 +19,8 @@ const faults = {
 export interface SuccessorWait {
   readonly reason: keyof typeof faults | "Fetching" | "BoardOffline" | "Asking" | "Busy";
   readonly message: string;
+  /** Whether a DaemonSet's successor would pass on another board, so that the cause lies with this one. */
+  readonly othersFit?: boolean;
 }
 
 interface Condition {
@@ -48,7 +50,12 @@ export function withSuccessorWait<Status extends { conditions?: Condition[] | un
   now: string,
 ): Status {
   if (wait !== undefined) {
-    const condition: Condition = { type: successorCondition, status: "False", ...wait };
+    const condition: Condition = {
+      type: successorCondition,
+      status: "False",
+      reason: wait.reason,
+      message: wait.message,
+    };
     return { ...status, conditions: withCondition<Condition>(status.conditions, condition, now) };
   }
   if (findCondition(status.conditions, successorCondition) === undefined) return status;

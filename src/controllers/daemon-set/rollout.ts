@@ -83,6 +83,9 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   const counted = able.filter((board) => !wasBroken(board));
   const arriving = new Set(Array.from(outdated, ({ target }) => target.hash));
   const unsettledMs = listUnsettledMs(counted, arriving, nowMs);
+  // A board that an update has taken down holds its turn, also against the returns from an abandoned version.
+  const holdsTurn = (board: BoardView) =>
+    board.target.isCurrent && rules.isChanging(board) && queue.some(({ target }) => !target.isPinned);
   // Boards may be on their way to different versions, as when some return from an abandoned one.
   const isStarting = (board: BoardView) =>
     rules.isChanging(board) && board.live.some((pod) => isUnreported(pod) || brokenInMs(pod, nowMs) !== 0);
@@ -91,8 +94,9 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   const stillStarting = passing.filter((board) => isStarting(board) && !board.live.some(isUnreported));
   const busy = surges
     ? counted.filter(isSurging).length + inTurn.filter((place) => !place.wasBroken).length
-    : counted.filter((board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board))).length +
-      stillStarting.length;
+    : counted.filter(
+        (board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board) || holdsTurn(board)),
+      ).length + stillStarting.length;
   const budget = Math.max(0, limit - busy - unsettledMs.length - new Set([...awaited, ...failedAway]).size);
   // A board that worked until its power cut also waits for those that are on their way to another version.
   const underway = reachable.filter(

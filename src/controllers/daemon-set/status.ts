@@ -48,7 +48,12 @@ export function withBoardRecords(
 ): DaemonSetStatus {
   const refused = Array.from(refusals)
     .sort(([one], [other]) => (one < other ? -1 : 1))
-    .map(([name, { reason, message }], index) => ({ name, reason, ...(index < messagesMax && { message }) }));
+    .map(([name, { reason, message, othersFit }], index) => ({
+      name,
+      reason,
+      ...(index < messagesMax && { message }),
+      ...(othersFit && { othersFit }),
+    }));
   const boards = { ...recordPasts(pasts), ...(refused.length > 0 && { refused }) };
   return Object.keys(boards).length === 0 ? status : { ...status, boards };
 }

@@ -15,10 +15,11 @@ export type ChangingBoard = z.infer<typeof changingBoardSchema>;
 const refusedBoardSchema = define(
   `${prefix}.RefusedBoard`,
   "A board that keeps its old pod, because the new one could not start there.",
-  { name: requiredText, reason: requiredText, message: text },
+  { name: requiredText, reason: requiredText, message: text, othersFit: z.boolean().optional() },
   {
     reason: "As in the condition `SuccessorReady`.",
     message: "The cause and its remedy. Only the first boards have one.",
+    othersFit: "Whether the new pod could start on another board. The refusal then says nothing against the version.",
   },
 );
 export type RefusedBoard = z.infer<typeof refusedBoardSchema>;

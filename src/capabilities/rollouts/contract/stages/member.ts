@@ -28,7 +28,9 @@ export interface Member {
   readonly wasBroken?: boolean;
   /** Whether the board cannot take its turn, and keeps its old pod. */
   readonly passesTurn?: boolean;
-  /** Whether the stage waits for such a board all the same, because no other has taken the version. */
+  /** Whether it lacks something that another board has, such as a device or a value. */
+  readonly isUnfit?: boolean;
+  /** Whether the stage waits for a board that passes its turn on all the same, because no other has taken the version. */
   readonly holdsStage?: boolean;
 }
 

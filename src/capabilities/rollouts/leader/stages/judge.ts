@@ -82,7 +82,7 @@ function passOverAwayBoards(
 
 /**
  * Boards are excused only as long as the version may work on another. So a first version fails if it works nowhere,
- * and a version that no board can take fails by the deadline.
+ * and a version that no board can take fails by the deadline. A board's own trouble shows neither.
  */
 function limitExcuses(
   members: readonly Member[],
@@ -94,7 +94,8 @@ function limitExcuses(
     return members.map((member) => ({ ...member, wasBroken: false }));
   const hasTaken = ({ pod, wasBroken }: Member) => pod !== undefined && (!wasBroken || isPodReady(pod));
   const isTakeable = members.some(hasTaken) || present.some((member) => admitted.has(member.name) && canTest(member));
-  return isTakeable ? members : members.map((member) => ({ ...member, holdsStage: member.passesTurn === true }));
+  const holdsStage = ({ passesTurn = false, wasBroken, isUnfit }: Member) => passesTurn && !wasBroken && !isUnfit;
+  return isTakeable ? members : members.map((member) => ({ ...member, holdsStage: holdsStage(member) }));
 }
 
 interface VersionChange {
@@ -132,11 +133,17 @@ function beginVersion(change: VersionChange): RolloutStatus {
  * Whether a version that is being replaced counts as good. It does if it runs well everywhere, even for a short time:
  * users expect a rollback to the version that they saw working.
  */
-function countsAsGood({ phase, failures = [], version }: RolloutStatus, members: readonly Member[]): boolean {
+function countsAsGood(
+  { phase, failures = [], leftBehind = [], version }: RolloutStatus,
+  members: readonly Member[],
+): boolean {
   const failed = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
   const present = members.filter(({ name, isAway, isLeft }) => !isAway && !isLeft && !failed.has(name));
   const isHealthy = ({ pod }: Member) => pod !== undefined && isPodReady(pod) && countRestarts(pod) === 0;
-  const judged = present.filter((member) => isHealthy(member) || canTest(member));
+  // The DaemonSet's own status is no help here, because it does not say which template its refusals are about.
+  const behind = new Set(leftBehind.map(({ board }) => board));
+  const wasPassed = ({ name, pod }: Member) => pod === undefined && behind.has(name);
+  const judged = present.filter((member) => isHealthy(member) || (canTest(member) && !wasPassed(member)));
   return phase === "Progressing" && judged.length > 0 && judged.every(isHealthy);
 }
 

@@ -474,3 +474,37 @@ it("watches the first pod of a version without a probe before it goes on", async
   await fleet.small.pass(3_000);
   expect(await fleet.images()).toEqual(all("v2"));
 });
+
+describe("a version that needs a camera, which b1 lacks,", () => {
+  const resources = { limits: { "example.com/camera": "1" } };
+  const setImage = (image: string) =>
+    fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", image, resources }] } } } });
+  const giveCamera = (name: string) =>
+    fleet.small.client.mergePatchStatus(nodeResource, { name }, { status: { capacity: resources.limits } });
+  const startWith = async (stages: object[], deadlineSeconds: number) => {
+    fleet = await RolloutFleet.start("DaemonSet");
+    await fleet.setPolicy({ deadlineSeconds, stages });
+    await fleet.create(policy);
+    for (const name of ["b2", "b3", "b4"]) await giveCamera(name);
+    await setImage("v2");
+  };
+
+  it("is not undone if b1 is the only canary, and goes on once b1 has one", async () => {
+    const nodeSelector = { matchLabels: { "kubernetes.io/hostname": "b1" } };
+    await startWith([{ name: "canary", nodeSelector, waitSeconds: 2 }, { name: "rest" }], 10);
+    await fleet.says("the stage canary has proved nothing, because its boards did not work before or cannot take");
+    await fleet.small.pass(30_000);
+    expect([await fleet.images(), await fleet.events("VersionFailed")]).toEqual([all("v1"), []]);
+    await giveCamera("b1");
+    await fleet.runs(all("v2"));
+  });
+
+  it("stays on the other boards when the next version comes during its last wait", async () => {
+    await startWith(oneFirst.stages, 100);
+    await fleet.runs(["v1", "v2", "v2", "v2"]);
+    await fleet.says("waits until its pods have been Ready for 100s");
+    await setImage("crashes");
+    await fleet.is("Undone");
+    await fleet.runs(["v1", "v2", "v2", "v2"]);
+  });
+});

@@ -68,6 +68,7 @@ export function daemonSetView(
         isLeft,
         wasBroken: broken.has(name),
         passesTurn: findTurnObstacle(staying, version, refusal) !== undefined,
+        isUnfit: refusal?.othersFit === true,
         refusal: refusal && (refusal.message ?? findRefusal(set)),
         isMissing: !isLeft && own.length === 0,
       };

@@ -3,7 +3,7 @@ import { ApiError } from "../../../../api/api-error.ts";
 import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "../../../../api/kinds/apps/stateful-set.ts";
-import { type Node, nodeResource } from "../../../../api/kinds/node.ts";
+import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -13,6 +13,7 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
+import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { replacedPodParameter, type SuccessorWait } from "../../../../api/rules/successor-wait.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
@@ -105,6 +106,7 @@ export class SuccessorChecker implements SuccessorChecks {
     const waits = new Map<Pod, SuccessorWait>();
     const admitted: Replacement[] = [];
     const answers = new Map<string, Pod | ApiError>();
+    const fitsByVersion = new Map<string, boolean>();
     // A DaemonSet's pod may only be starting. And a successor that cannot start on one board would be held against its version.
     const isChecked = ({ old }: Replacement) =>
       workload.kind === "DaemonSet" || waitsForSuccessor(old, workload.status.conditions);
@@ -116,13 +118,37 @@ export class SuccessorChecker implements SuccessorChecks {
         waits.set(old, describeRefusal(next));
         continue;
       }
-      const fault = this.#findValuesFault(workload, replacement);
-      const noPlace = this.#explainNoPlace(workload, replacement, next);
-      if (fault !== undefined) waits.set(old, { reason: "ValuesMissing", message: fault });
-      else if (noPlace !== undefined) waits.set(old, { reason: "Unschedulable", message: noPlace });
-      else admitted.push({ old, next, version });
+      const wait = this.#findLack(workload, replacement, next);
+      if (wait === undefined) {
+        admitted.push({ old, next, version });
+        continue;
+      }
+      const othersFit = fitsByVersion.get(version) ?? this.#fitsAnyBoard(workload, replacement, next);
+      fitsByVersion.set(version, othersFit);
+      waits.set(old, { ...wait, ...(othersFit && { othersFit }) });
     }
     return { waits, admitted };
+  }
+
+  #findLack(workload: Workload, replacement: Replacement, admitted: Pod): SuccessorWait | undefined {
+    const fault = this.#findValuesFault(workload, replacement);
+    if (fault !== undefined) return { reason: "ValuesMissing", message: fault };
+    const noPlace = this.#explainNoPlace(workload, replacement, admitted);
+    return noPlace === undefined ? undefined : { reason: "Unschedulable", message: noPlace };
+  }
+
+  /** Whether any online board of a DaemonSet has the values and the room for this successor. */
+  #fitsAnyBoard(workload: Workload, replacement: Replacement, admitted: Pod): boolean {
+    if (workload.kind !== "DaemonSet") return false;
+    const { old } = replacement;
+    const moveTo = ({ metadata }: Node) => ({
+      ...replacement,
+      old: { ...old, spec: { ...old.spec, nodeName: metadata.name } },
+    });
+    return this.#nodes.cache
+      .list()
+      .filter((node) => isNodeReady(node) && decidePlacement(workload, node) === "run")
+      .some((node) => this.#findLack(workload, moveTo(node), admitted) === undefined);
   }
 
   /** Creates the successor in a dry run, in which quotas do not count the old pod. */
