@@ -5,7 +5,7 @@ import { type BoardPlan, canRun, goesBack, hasStages, type Release, type Setting
 
 export interface BoardAtEnd {
   readonly plan: BoardPlan;
-  /** It is dead, or away for weeks. */
+  /** It is dead, cut off for good, or away for weeks. */
   readonly isGone: boolean;
   readonly isBusy: boolean;
   readonly pin: Release | undefined;
@@ -42,7 +42,8 @@ export function judgeBoards(end: End): Violation | undefined {
   }
   if (isGood || goesBack(settings)) {
     // A release can pass while the few boards on which it fails are away. It is not undone after that.
-    const mayFail = ({ name }: BoardPlan) => rollout?.phase === "Complete" && release.only?.includes(name) === true;
+    const passed = listPassed(end);
+    const mayFail = ({ name }: BoardPlan) => passed.some(({ only }) => only?.includes(name));
     // A pod that a person deletes is made again from the template, which this board may be unable to run.
     const down = present
       .filter(({ plan, hasWorked, serving }) => hasWorked && serving.length === 0 && !mayFail(plan))
@@ -57,6 +58,14 @@ export function judgeBoards(end: End): Violation | undefined {
   if (rollout?.phase === "Progressing" && !isLasting)
     return { harm: "silent", message: `the rollout does not end, and asks for no help: ${rollout.message}` };
   return undefined;
+}
+
+/** After an undo, the release that has passed is the one to which the boards have returned. */
+function listPassed({ release, boards, rollout }: End): readonly Release[] {
+  if (rollout?.phase === "Complete") return [release];
+  if (rollout?.phase !== "Undone") return [];
+  const returned = boards.filter(({ isGone, pin }) => !isGone && pin === undefined);
+  return returned.flatMap(({ serving }) => serving).filter((other) => other !== release);
 }
 
 /** Whether `bramble rollout status` has anything to tell. */

@@ -15,7 +15,7 @@ import { type BoardPlan, hasHours, hasStages, isLate, lateMs, type Release, type
 const awaitedMs = 59_000;
 /** If the only board of a stage stays away for so long after its turn, one other board may try the release. */
 const standInMs = 180_000;
-/** A new value becomes a revision a second later. Until then, the fleet's verdicts are about the release before. */
+/** A new value becomes a revision a second later, so an attempt that begins just then may be about the release before. */
 const noticeMs = 3_000;
 
 export interface Violation {
@@ -58,6 +58,8 @@ interface BoardRecord {
   /** The releases during whose turn it has stayed away for `standInMs`. */
   readonly vanishedWith: Set<Release | undefined>;
   isPinned: boolean;
+  /** Whether one of the pods that it has given up had been Ready. */
+  wasReady: boolean;
   /** How often the template had changed when the fleet last made or deleted a pod for it. */
   lastTurn: number;
 }
@@ -76,11 +78,16 @@ export class Observer {
   readonly #pushes: { readonly release: Release; readonly atMs: number }[] = [];
   readonly #podVersions = new Map<string, string>();
   readonly #proved = new Set<string>();
+  /** The pods that the API has shown as Ready. */
+  readonly #ready = new Set<string>();
   readonly #started = new Set<string>();
   /** The pods that are Ready at first, and then harm their board. */
   readonly #deceiving = new Set<string>();
   #template = "";
   #changes = 0;
+  /** When the RolloutState first showed its present attempt. */
+  #attemptMs = 0;
+  #hasLeapt = false;
 
   constructor(story: Story, nowMs: () => number, tell: (line: string) => void, sightings: Sightings) {
     this.#story = story;
@@ -118,6 +125,7 @@ export class Observer {
       tried: new Set(),
       vanishedWith: new Set(),
       isPinned: false,
+      wasReady: false,
       lastTurn: 0,
     };
     this.#boards.set(plan.name, board);
@@ -136,6 +144,11 @@ export class Observer {
   pushed(release: Release): void {
     this.#pushes.push({ release, atMs: this.#nowMs() });
     this.lastChangeMs = this.#nowMs();
+  }
+
+  /** The clocks have skipped weeks, so every pod that was Ready at that moment has been Ready for weeks. */
+  leapt(): void {
+    this.#hasLeapt = true;
   }
 
   /** Returns the names of the board's pods, which a person is about to delete. */
@@ -177,6 +190,7 @@ export class Observer {
     const before = board.pods.get(uid);
     if (before === undefined || before.metadata.deletionTimestamp !== pod.metadata.deletionTimestamp)
       board.lastTurn = this.#changes;
+    if (pod.status.conditions?.some(({ type, status }) => type === "Ready" && status === "True")) this.#ready.add(uid);
     if (isGone) board.pods.delete(uid);
     else board.pods.set(uid, pod);
   }
@@ -185,13 +199,14 @@ export class Observer {
   rolloutChanged(status: RolloutStatus): void {
     const before = this.rollout;
     this.rollout = status;
+    if (status.attempt !== before?.attempt) this.#attemptMs = this.#nowMs();
     if (status.good !== undefined) this.#proved.add(status.good);
     if (status.message !== before?.message || status.phase !== before?.phase)
       this.#tell(`  the rollout is ${status.phase}${status.message === undefined ? "" : `: ${status.message}`}`);
     if (status.phase !== "Stopped" || (before?.phase === "Stopped" && before.attempt === status.attempt)) return;
     this.#sightings.sometimes("a release is stopped");
     const suspects = this.#pushes.filter(
-      (_, at) => (this.#pushes[at + 1]?.atMs ?? Infinity) > this.#nowMs() - noticeMs,
+      (_, at) => (this.#pushes[at + 1]?.atMs ?? Infinity) > this.#attemptMs - noticeMs,
     );
     if (suspects.every(({ release }) => release.flaw === undefined))
       this.#fail("undone", `the good release ${suspects.at(-1)?.release.number} is given up: ${status.message}`);
@@ -219,6 +234,9 @@ export class Observer {
     if (!board.working.delete(podUid)) return;
     this.lastChangeMs = this.#nowMs();
     this.#tell(`  ${board.plan.name} stops release ${release.number}`);
+    // A board's first pod serves for a few seconds before its probe tells the fleet so.
+    board.wasReady ||= this.#ready.has(podUid);
+    if (!board.wasReady) return;
     const version = this.#podVersions.get(podUid);
     // A board without a link acts alone, and the API has never seen the pod that it runs meanwhile.
     const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
@@ -263,7 +281,8 @@ export class Observer {
   #checkBudget(): void {
     const { settings, boards } = this.#story;
     const flaw = this.#pushes.at(-1)?.release.flaw;
-    if (isLate(flaw) && (flaw !== "fails-late" || settings.minReadySeconds * 1_000 <= lateMs)) return;
+    const hasPassedTest = this.#hasLeapt || settings.minReadySeconds * 1_000 <= lateMs;
+    if (isLate(flaw) && (flaw !== "fails-late" || hasPassedTest)) return;
     for (const board of this.#boards.values()) this.#excuseIfLongAway(board);
     const down = [...this.#boards.values()].filter(
       ({ outage }) => outage?.change === this.#changes && !outage.isExcused,

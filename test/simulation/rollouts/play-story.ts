@@ -190,6 +190,7 @@ class Performance {
     // No sale lasts beyond the limit of "not now".
     for (const { type, end } of this.#spells.values()) if (type === "stays busy") end();
     this.#fleet.leap(awayMs);
+    this.#observer.leapt();
     await this.#fleet.pass(checkEveryMs);
     for (const [name, { type, end }] of this.#spells) {
       this.#tell(`three weeks later, it is over that ${name} ${type}`);
@@ -224,9 +225,12 @@ class Performance {
 
   #readEnd(): End {
     assert(this.#release !== undefined, "a release has been applied");
+    const { settings, releases } = this.#story;
+    // Without automatic rollback, nothing ends a release that has cut its board's link.
+    const staysCutOff = !goesBack(settings);
     const boards = Array.from(this.#fleet.boards.values(), ({ name, plan, engine }) => ({
       plan,
-      isGone: this.#dead.has(name) || this.#spells.get(name)?.type === "leaves",
+      isGone: this.#dead.has(name) || this.#spells.get(name)?.type === "leaves" || (staysCutOff && engine.cutsLink),
       isBusy: this.#spells.get(name)?.type === "stays busy",
       pin: this.#pins.get(name),
       hasWorked: this.#observer.hasWorked(name),
@@ -234,7 +238,6 @@ class Performance {
       hasHadTurn: this.#observer.hasHadTurn(name),
       serving: engine.listServing(),
     }));
-    const { settings, releases } = this.#story;
     const lastGood = releases.findLast(({ flaw }) => flaw === undefined) ?? this.#release;
     return { settings, release: this.#release, lastGood, boards, rollout: this.#observer.rollout };
   }
