@@ -78,3 +78,6 @@ export const saltAnnotation = "bramble.io/content-salt";
 export function nameKeptSecret(key: string): string {
   return `${key}-compose-file`;
 }
+
+/** The type of that Secret. */
+export const keptSecretType = "bramble/compose-file";

@@ -12,7 +12,7 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
-import { nameKeptSecret, projectLabel } from "./annotations.ts";
+import { keptSecretType, nameKeptSecret, projectLabel } from "./annotations.ts";
 import type { ConvertOptions } from "./convert/conversion.ts";
 import { addHistory, hasSameFiles, keptFilesManager } from "./kept-history.ts";
 import type { ProjectRequest } from "./load/load-project.ts";
@@ -20,7 +20,6 @@ import { type ProjectFiles, parentFolder, resolvePath } from "./project-files.ts
 import { readTrust, recordTrust } from "./trusted-files.ts";
 
 /** The type of a Secret cannot be changed. So an apply fails instead of overwriting another Secret of that name. */
-const secretType = "bramble/compose-file";
 const mainKey = "compose.yaml";
 const inputsKey = "inputs.json";
 /** Beside the Compose file's 250 kB, this fits into a Secret. */
@@ -78,7 +77,7 @@ const inputsSchema = z.object({
   contents: z.record(z.string(), z.string()),
 });
 const secretSchema = z.object({
-  type: z.literal(secretType),
+  type: z.literal(keptSecretType),
   data: z.object({ [mainKey]: z.string(), [inputsKey]: z.string().optional() }),
 });
 
@@ -123,7 +122,7 @@ export class InputRecorder {
       ...(inputs.length <= inputsLengthMax && { [inputsKey]: base64OfText(inputs) }),
     };
     const metadata = { name: nameKeptSecret(project.key), namespace: project.namespace };
-    return { apiVersion: "v1", kind: "Secret", metadata, type: secretType, data };
+    return { apiVersion: "v1", kind: "Secret", metadata, type: keptSecretType, data };
   }
 }
 

@@ -55,8 +55,34 @@ it("tells of one apply in one entry, with images and names but no values", async
     await send({ method: "DELETE", path });
   expect(await told()).toEqual([
     "anna deployed default/wiki | web created: image web:1; db created: image web:1",
-    "anna changed default/wiki | web: image web:1 -> web:2, variable TOKEN added; db: replicas 1 -> 3; a Secret changed",
+    "anna changed default/wiki | web: image web:1 -> web:2, variable TOKEN added; db: scaled from 1 to 3; a Secret changed",
     "anna deleted default/wiki | web deleted: image web:2; db deleted: image web:1",
+  ]);
+});
+
+it("tells what the owner did, and not which objects that has changed", async () => {
+  const { send, told } = await openFleet();
+  const file = { metadata: { name: "wiki-compose-file", labels }, type: "bramble/compose-file" };
+  await send({ method: "POST", path: deployments, body: buildDeployment("web") });
+  await send({ method: "POST", path: `${core}/secrets`, body: file });
+  const change = async (body: object, text?: string) => {
+    await told();
+    await send({ method: "PATCH", path: `${deployments}/web`, body });
+    const path = `${core}/secrets/wiki-compose-file`;
+    if (text !== undefined) await send({ method: "PATCH", path, body: { stringData: { text } } });
+  };
+  await change({ spec: { template: buildTemplate("web:2") } }, "image: web:2");
+  await change({}, "image: web:2 # a comment");
+  await change({ spec: { replicas: 0 } });
+  await change({ spec: { replicas: 1 } });
+  await change({ spec: { paused: true }, metadata: { annotations: { "bramble.io/rollout-approved": "a.2/shops" } } });
+  expect(await told()).toEqual([
+    "anna deployed default/wiki | web created: image web:1",
+    "anna changed default/wiki | web: image web:1 -> web:2",
+    "anna changed default/wiki | the Compose file changed",
+    "anna stopped web in default/wiki | ",
+    "anna started web in default/wiki | ",
+    "anna changed default/wiki | web: rollout paused, next stage approved",
   ]);
 });
 

@@ -7,6 +7,7 @@ import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
 import { serviceAccountUser } from "../../../../apiserver/authentication/well-known-groups.ts";
 import { accessGrants, telemetryGrants } from "../../../../protocol/access/account-grants.ts";
 import { dashboardAccount } from "../../../../protocol/dashboard-sign-in.ts";
+import { keptSecretType } from "../../../compose/contract/annotations.ts";
 import { nameUser } from "./authors.ts";
 import { listDifferences, listImagesAndPodChanges, readField } from "./differences.ts";
 import type { Author, ObjectChange } from "./plan.ts";
@@ -57,8 +58,14 @@ export function describeWrite(
     resource: isWorkload ? plural : undefined,
     needs: isViewable ? undefined : { group, resource: plural },
     plainName: findPlainName(object),
+    isProjectFile: isProjectFile(object),
     differences: differences.slice(0, differencesMax),
   };
+}
+
+/** The Secret in which each apply keeps the Compose file. */
+function isProjectFile(object: ApiObject): boolean {
+  return object.kind === "Secret" && readField(object, ["type"]) === keptSecretType;
 }
 
 /** Users can give any type or label to their own objects, so these alone do not count. */

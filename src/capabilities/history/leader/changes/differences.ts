@@ -3,15 +3,22 @@
 import { isNode } from "../../../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../../../api/meta/schema.ts";
+import { composeProjectLabel } from "../../../../api/rules/applications/application-ref.ts";
 import { revisionTemplateSchema } from "../../../../api/rules/workload-revisions.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
+import {
+  approvedAnnotation,
+  pausedAnnotation,
+  policyAnnotation,
+  readBooleanAnnotation,
+} from "../../../rollouts/contract/annotations.ts";
 import { listTemplateChanges } from "../../../rollouts/contract/history/template-changes.ts";
 import { discardAnnotation } from "../../../volumes/contract/volume-names.ts";
 import { volumeReportOf } from "../../../volumes/contract/volume-report.ts";
 
 /** Bramble's own annotations are mostly orders, whose results have entries. The others are the clients' bookkeeping. */
 const hiddenAnnotation = /^((kubectl\.|deployment\.)?kubernetes\.io|meta\.helm\.sh|bramble\.io)\//;
-const settingAnnotation = /^bramble\.io\/(updates?|auto-rollback|standby|copies|backup|rollout-policy)/;
+const settingAnnotation = /^bramble\.io\/(updates?|auto-rollback|standby|copies|backup)/;
 const fieldsOfTheirOwn = ["metadata", "status", "spec", "data", "binaryData"];
 
 export function listDifferences(before: ApiObject, after: ApiObject): string[] {
@@ -23,12 +30,12 @@ export function listDifferences(before: ApiObject, after: ApiObject): string[] {
     ...compare("spec").flatMap((change) => describeSetting(before, after, change)),
     ...[...compare("data"), ...compare("binaryData")].map(({ key, verb }) => `key ${key} ${verb}`),
     ...compare().flatMap(({ key, verb }) => (fieldsOfTheirOwn.includes(key) ? [] : `${key} ${verb}`)),
-    ...compare("metadata", "labels").map(({ key, verb }) =>
-      isBoard && verb !== "removed" ? `label ${key}=${labels[key]} set` : `label ${key} ${verb}`,
-    ),
-    ...compare("metadata", "annotations")
-      .filter(({ key }) => !hiddenAnnotation.test(key) || settingAnnotation.test(key))
-      .map(({ key, verb }) => `annotation ${key} ${verb}`),
+    ...compare("metadata", "labels")
+      .filter((change) => !isProjectMark(after, change))
+      .map(({ key, verb }) =>
+        isBoard && verb !== "removed" ? `label ${key}=${labels[key]} set` : `label ${key} ${verb}`,
+      ),
+    ...compare("metadata", "annotations").flatMap((change) => describeAnnotation(after, change)),
     ...(isBoard ? listDiscarded(before, after) : []),
   ];
 }
@@ -68,11 +75,28 @@ interface ChangedKey {
   readonly verb: "added" | "removed" | "changed";
 }
 
+/** An apply gives its project's labels to the ConfigMaps that the dashboard has made for the project. */
+function isProjectMark({ kind, metadata: { labels = {} } }: ApiObject, { key, verb }: ChangedKey): boolean {
+  const isMark = key === composeProjectLabel || key === "app.kubernetes.io/name";
+  return isMark && verb === "added" && kind === "ConfigMap" && composeProjectLabel in labels;
+}
+
+function describeAnnotation(after: ApiObject, { key, verb }: ChangedKey): string[] {
+  if (key === pausedAnnotation) return [readBooleanAnnotation(after, key) ? "rollout paused" : "rollout resumed"];
+  if (key === approvedAnnotation) return verb === "removed" ? [] : ["next stage approved"];
+  if (key === policyAnnotation) return [`stages ${verb}`];
+  return !hiddenAnnotation.test(key) || settingAnnotation.test(key) ? [`annotation ${key} ${verb}`] : [];
+}
+
 function describeSetting(before: ApiObject, after: ApiObject, { key, verb }: ChangedKey): string[] {
   const old = readField(before, ["spec", key]);
   const next = readField(after, ["spec", key]);
   if (key === "template" || (key === "jobTemplate" && !sameJson(findTemplate(before), findTemplate(after)))) return [];
-  if (key === "replicas" && typeof old === "number" && typeof next === "number") return [`replicas ${old} -> ${next}`];
+  if (key === "replicas" && typeof old === "number" && typeof next === "number")
+    return [next === 0 ? "stopped" : old === 0 ? "started" : `scaled from ${old} to ${next}`];
+  if (key === "suspend" && findTemplate(after) !== undefined)
+    return next === true ? ["stopped"] : old ? ["started"] : [];
+  if (key === "paused" && after.kind === "Deployment") return [next ? "rollout paused" : "rollout resumed"];
   if (key === "unschedulable" && isNode(after)) return [next ? "cordoned" : "uncordoned"];
   return [`${key} ${verb}`];
 }

@@ -22,6 +22,8 @@ export interface ObjectChange {
   readonly needs?: HistoryDraft["needs"];
   /** What the owner calls an object that a command has made, such as `a join token`. */
   readonly plainName?: string | undefined;
+  /** Whether the object only keeps the Compose file, which every apply writes. */
+  readonly isProjectFile?: boolean;
   readonly differences: readonly string[];
 }
 
@@ -39,6 +41,7 @@ type Words = Omit<HistoryDraft, "id">;
 /** A batch that would give more entries gives one for each namespace, or else one in all. */
 const entriesMax = 8;
 const sentencesMax = 8;
+const steeringActions = ["stopped", "started", "restarted"];
 
 /** Joins two changes of the same object. */
 export function joinChanges(first: ObjectChange, next: ObjectChange): ObjectChange {
@@ -103,20 +106,37 @@ function describeApplication(application: string, changes: readonly ObjectChange
   const { namespace, name = "", resource } = workloads[0] ?? changes[0] ?? {};
   const workload = resource === undefined ? undefined : { resource, name };
   const verb = workloads.length === 0 ? "changed" : findCommonVerb(changes);
-  const others = changes.filter((each) => each.resource === undefined && verb === "changed");
+  const others = changes.filter((each) => each.resource === undefined && !each.isProjectFile && verb === "changed");
   // One service of a project may come or go while the others stay.
   const isWhole = name === application || changes.length > workloads.length;
   const titleVerb = !isWhole ? "changed" : verb === "created" ? "deployed" : verb;
   return {
     type: "change",
-    title: `${titleVerb} ${namespace}/${application}`,
-    detail: listSentences([...workloads, ...others], false),
+    title: `${describeSteering(application, changes) ?? titleVerb} ${namespace}/${application}`,
+    detail: describeDetail(application, [...workloads, ...others], changes),
     namespace,
     application,
     workload,
     affected: workloads.slice(1).map((each) => `${namespace}/${application}/${each.name}`),
     page: workload && verb !== "deleted" ? `#/workloads/${namespace}/${resource}/${name}` : undefined,
   };
+}
+
+/** Returns the start of a title, such as `stopped` or `restarted web in`, if the author has done only that. */
+function describeSteering(application: string, changes: readonly ObjectChange[]): string | undefined {
+  const action = steeringActions.find((each) =>
+    changes.every(({ resource, differences }) => resource !== undefined && differences.join() === each),
+  );
+  if (action === undefined || changes.length > sentencesMax) return undefined;
+  const names = changes.map(({ name }) => name).join(", ");
+  return names === application ? action : `${action} ${names} in`;
+}
+
+/** `told` are those of the changes that are worth a sentence. */
+function describeDetail(application: string, told: readonly ObjectChange[], changes: readonly ObjectChange[]): string {
+  if (describeSteering(application, changes) !== undefined) return "";
+  const file = changes.find(({ isProjectFile }) => isProjectFile);
+  return told.length === 0 && file !== undefined ? `the Compose file ${file.verb}` : listSentences(told, false);
 }
 
 /** Names no object, because readers may not be allowed to list them all. */
