@@ -119,7 +119,9 @@ it("loses no change of a Compose service at the project's next apply", async () 
   await click("Change the image of web");
   await page.getByLabel("New image").fill("web:2");
   await send();
-  expect(await apply("web:1")).toMatchObject({ code: 1, err: expect.stringContaining("bramble-dashboard") });
+  const refusal =
+    /the image of web was changed to web:2 in the dashboard by \S*administrator, but your file has web:3\. .*--force-conflicts/;
+  expect(await apply("web:3")).toMatchObject({ code: 1, err: expect.stringMatching(refusal) });
   expect(await apply("web:2")).toMatchObject({ code: 0 });
 });
 

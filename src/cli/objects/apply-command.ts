@@ -1,13 +1,15 @@
 /** `bramble apply`: creates and updates objects from manifests, by server-side apply, and prunes. */
 
+import { ApiError } from "../../api/api-error.ts";
 import { applyObject } from "../../api/requests/apply-object.ts";
 import { deleteObject, findObject, formatPlainName } from "../../api/requests/plain-objects.ts";
 import { describeUnobeyedByHand } from "../../api/rules/manifests/foreign-instructions.ts";
 import { matchesRequirements } from "../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
 import { hasStatus, httpStatus } from "../../api/send-request.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { UsageError } from "../../lib/errors.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import { explainConflict } from "./explain-conflict.ts";
 import { findObjectsToPrune, type PruneFlags } from "./find-pruned.ts";
 import type { Batch } from "./input-format.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
@@ -100,7 +102,8 @@ export async function applyManifest(
   const before = await findObject(session.request, path);
   const options = { fieldManager: flags.fieldManager, isForced: flags.forceConflicts, isDryRun: flags.dryRun };
   const after = await applyObject(session.request, path, manifest, options).catch((error: unknown) => {
-    if (hasStatus(error, httpStatus.conflict)) throw toConflictError(error, shown);
+    if (error instanceof ApiError && error.code === httpStatus.conflict)
+      throw new ConflictError(`${shown}: ${explainConflict(error, before, manifest)}`, { cause: error });
     // In a dry run, a 404 is expected if the namespace comes from an earlier manifest: it was not really created.
     const awaitsNamespace = flags.dryRun && earlier.some((each) => isNamespace(each.after, namespace));
     if (awaitsNamespace && hasStatus(error, httpStatus.notFound)) return manifest;
@@ -134,10 +137,3 @@ function withoutStatusFields({ status: _status, metadata, ...rest }: PlainObject
 }
 
 export class ConflictError extends UsageError {}
-
-function toConflictError(error: unknown, shown: string): Error {
-  return new ConflictError(
-    `${shown}: ${messageOf(error)}; take the fields over with --force-conflicts, or leave them out of the manifest`,
-    { cause: error },
-  );
-}
