@@ -1,5 +1,4 @@
 /** Registers the commands of `bramble telemetry`. */
-import { join } from "node:path";
 import type { Command } from "commander";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
@@ -17,8 +16,7 @@ export function addTelemetryCommands(program: Command, actions: CliActions, io: 
     .argument("<name>", "name of the reader, as in kitchen-display", nameParser("the name"))
     .option("--port <port>", "port of the voters' telemetry brokers", portParser("--port"), defaultTelemetryPort)
     .action(async (name: string, flags: AdministratorFiles & { port: number }) => {
-      const caFile = join(flags.dataDir, "pki", "ca.crt");
-      await grantTelemetry(await actions.connect(flags), name, { port: flags.port, caFile }, io);
+      await grantTelemetry(await actions.connect(flags), name, flags.port, io);
     });
   addConnectionOptions(telemetry.command("list").description("show the grants")).action(
     async (flags: AdministratorFiles) => listTelemetryGrants(await actions.connect(flags), io),

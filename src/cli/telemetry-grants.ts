@@ -1,41 +1,42 @@
 /** `bramble telemetry`: grants and revokes read access to the public topics. */
 
+import { ApiClient } from "../client/api-client.ts";
 import { createSender } from "../client/reply.ts";
 import { hostOf } from "../lib/endpoint.ts";
 import { endedGrantNote, listGrants, revokeGrant, telemetryGrants } from "../protocol/access/account-grants.ts";
 import type { HeldRole } from "../protocol/access/bindings.ts";
 import { telemetryRoot } from "../protocol/telemetry/topics.ts";
 import { createGrant } from "./access/create-grant.ts";
+import { readFleetCa } from "./access/read-fleet-ca.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
 const role: HeldRole = { kind: "ClusterRole", name: "bramble:telemetry-reader" };
 
-export interface GrantPlace {
-  /** The port of the voters' telemetry brokers. */
-  readonly port: number;
-  /** The path of the fleet's CA certificate, which is the same on every board. */
-  readonly caFile: string;
-}
+const caFile = "bramble-ca.crt";
 
 /** Creates a grant, and prints its token once with an example command. Throws `UsageError` if it exists. */
 export async function grantTelemetry(
   { api, fleet, server }: FleetConnection,
   name: string,
-  { port, caFile }: GrantPlace,
+  port: number,
   io: CliContext,
 ): Promise<void> {
+  const caPem = await readFleetCa(new ApiClient(api));
   const token = await createGrant(api, telemetryGrants, { name, role }, io);
   const host = hostOf(server);
   io.out(`${token}
 
-This token is ${name}'s password, with any user name; it is not shown again. Try it:
+This token is ${name}'s password, with any user name; it is not shown again. Save the fleet's CA, and try it:
 
-    mosquitto_sub -h ${host} -p ${port} --cafile ${caFile} \\
-        -u ${name} -P ${token} \\
-        -v -t '${telemetryRoot(fleet)}/#'
+cat > ${caFile} <<END
+${caPem.trim()}
+END
+mosquitto_sub -h ${host} -p ${port} --cafile ${caFile} \\
+    -u ${name} -P ${token} \\
+    -v -t '${telemetryRoot(fleet)}/#'
 
-The fleet's CA is in ${caFile} on every board. Revoke the grant with: bramble telemetry revoke ${name}
+Revoke the grant with: bramble telemetry revoke ${name}
 `);
 }
 

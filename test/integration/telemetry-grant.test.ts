@@ -9,16 +9,23 @@ const root = "bramble/home/telemetry/v1";
 it("a granted token hears of boards and workloads, reads no Secret, and ends when it is revoked", async () => {
   const fleet = await SmallFleet.start(["b1"]);
   const { api } = fleet.test;
+  const [current, former] = ["new", "old"].map(
+    (text) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`,
+  );
+  const rootCa = { metadata: { name: "kube-root-ca.crt" }, data: { "ca.crt": `${current}${former}` } };
+  await fleet.test.send("POST", "/api/v1/namespaces/kube-system/configmaps", rootCa);
   const connect = async () => connectionTo(fleet.client.transport);
   // The leader's controllers work in the fleet's own time, but another thread signs the token, in real time.
   const meanwhile = async (delayMs: number) => {
     await Promise.all([fleet.pass(delayMs), setTimeout(delayMs)]);
   };
   const bramble = (line: string) => brambleCommand(line, { actions: { connect }, meanwhile });
-  const granted = await bramble("telemetry grant display --data-dir /data");
+  const granted = await bramble("telemetry grant display");
   expect(granted).toMatchObject({ code: 0, err: "" });
   const [token = ""] = granted.out.split("\n");
-  expect(granted.out).toContain(`mosquitto_sub -h 10.99.0.1 -p 8884 --cafile /data/pki/ca.crt`);
+  // A laptop has none of a board's files.
+  expect(granted.out).toContain(`cat > bramble-ca.crt <<END\n${current}END\n`);
+  expect(granted.out).toContain(`mosquitto_sub -h 10.99.0.1 -p 8884 --cafile bramble-ca.crt`);
   expect(granted.out).toContain(`-t '${root}/#'`);
 
   const gate = telemetryGate(api.access, "home");

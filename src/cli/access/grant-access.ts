@@ -1,5 +1,4 @@
 /** `bramble access grant`: a kubeconfig with one role, which can be revoked by its name. */
-import { configMapResource } from "../../api/kinds/config-map.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { clusterRoleResource } from "../../api/kinds/rbac/cluster-role.ts";
 import { roleResource } from "../../api/kinds/rbac/role.ts";
@@ -14,14 +13,13 @@ import { describeWiderRights } from "../../protocol/access/wider-rights.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { fetchVoters } from "../voter-commands.ts";
 import { createGrant } from "./create-grant.ts";
+import { readFleetCa } from "./read-fleet-ca.ts";
 import { checkRoleReach } from "./role-reach.ts";
 
 export interface GrantFlags {
   readonly role: string;
   readonly namespace?: string;
 }
-
-const rootCa = { namespace: "kube-system", name: "kube-root-ca.crt" };
 
 /** Prints the kubeconfig, and nothing else, on standard output. Throws `UsageError` before it creates anything. */
 export async function grantAccess(
@@ -33,9 +31,7 @@ export async function grantAccess(
   const client = new ApiClient(fleet.api);
   const role = await findRole(client, flags);
   const warnings = await listWarnings(client, role);
-  const trustedByPods = (await client.get(configMapResource, rootCa)).data?.["ca.crt"] ?? "";
-  // Take only the first certificate, the current CA. An earlier CA may follow, and its key may have been stolen.
-  const [caPem = ""] = trustedByPods.split(/(?=-----BEGIN )/);
+  const caPem = await readFleetCa(client);
   const { voters } = await fetchVoters(fleet.api);
   const token = await createGrant(fleet.api, accessGrants, { name, role }, io);
 
