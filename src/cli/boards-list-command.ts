@@ -1,26 +1,23 @@
 /** `bramble boards list`: the dashboard's page of boards, with the same filters. */
-import { z } from "zod";
 import { formatTime } from "../api/meta/time.ts";
 import { formatAge } from "../api/printing.ts";
 import { versionOfKubelet } from "../api/release-version.ts";
 import { listObjects } from "../api/requests/plain-objects.ts";
 import { matchesRequirements } from "../api/selectors/label-selector.ts";
-import { httpStatus, ignoreStatus } from "../api/send-request.ts";
 import { formatBoardNames } from "../lib/board-names.ts";
 import { UsageError } from "../lib/errors.ts";
 import {
   type BoardMark,
-  boardListPath,
   boardMarks,
   findSite,
   type ListedBoard,
-  listedBoardSchema,
   listMarks,
   listOwnLabels,
 } from "../protocol/telemetry/board-list.ts";
 import { sortNotableFirst } from "../protocol/telemetry/board-versions.ts";
 import { createBoardSearch } from "../protocol/telemetry/search-boards.ts";
 import { type BoardChoice, compareBoardNames, parseBoardSelector } from "./board-choice.ts";
+import { formatTemperature, formatUsedShare, readBoardList } from "./board-measurements.ts";
 import { getObjects } from "./objects/get-command.ts";
 import type { PlaceFlags } from "./objects/object-options.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
@@ -33,7 +30,6 @@ export interface BoardsListFlags extends PlaceFlags, BoardChoice, Partial<Record
   readonly search?: string;
 }
 
-const answerSchema = z.object({ boards: z.array(listedBoardSchema) });
 const unanswered = "versions and measurements need an administrator, and voters of release 0.9.0 or later";
 
 export async function showBoards(session: ObjectSession, flags: BoardsListFlags): Promise<void> {
@@ -44,15 +40,13 @@ export async function showBoards(session: ObjectSession, flags: BoardsListFlags)
   const showNodes = () =>
     getObjects(session, ["nodes"], { showLabels: false, headers: true, watch: false, ignoreNotFound: false, ...flags });
   if (!isTable && !hasFilter) return showNodes();
-  const answer = await session
-    .request({ method: "GET", path: boardListPath })
-    .catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound));
+  const answer = await readBoardList(session);
   if (answer === undefined) {
     if (hasFilter) throw new UsageError(`${unanswered}: leave out the filters, apart from -l`);
     io.err(`Note: ${unanswered}\n`);
     return showNodes();
   }
-  const boards = filterBoards(answerSchema.parse(answer).boards, flags);
+  const boards = filterBoards(answer, flags);
   if (boards.length === 0) io.err("No board matches.\n");
   if (output === "name") return io.out(boards.map(({ node }) => `node/${node}\n`).join(""));
   if (isTable) return io.out(boards.length === 0 ? "" : formatBoards(boards, output === "wide", io.nowMs()));
@@ -80,11 +74,9 @@ function filterBoards(all: readonly ListedBoard[], flags: BoardsListFlags): read
 }
 
 function formatBoards(boards: readonly ListedBoard[], isWide: boolean, nowMs: number): string {
-  const percent = ({ usedBytes = 0, totalBytes = 0 } = {}) =>
-    totalBytes === 0 ? undefined : `${Math.round((100 * usedBytes) / totalBytes)}%`;
   type Column = readonly [string, (board: ListedBoard) => string | undefined];
   const wide: readonly Column[] = [
-    ["MEMORY", ({ metrics }) => percent(metrics?.memory)],
+    ["MEMORY", ({ metrics }) => formatUsedShare(metrics?.memory)],
     ["ROLE", ({ status }) => (status?.leader ? "leader" : status?.voter ? "voter" : undefined)],
     ["ADDRESS", ({ status }) => status?.address],
     ["BRAMBLE", ({ status }) => versionOfKubelet(status?.version ?? "")],
@@ -97,8 +89,8 @@ function formatBoards(boards: readonly ListedBoard[], isWide: boolean, nowMs: nu
       "SEEN",
       ({ seenMs }) => (seenMs === undefined ? undefined : formatAge(formatTime(Math.min(seenMs, nowMs)), nowMs)),
     ],
-    ["TEMP", ({ metrics }) => metrics?.temperatureCelsius?.toFixed(0).concat("°C")],
-    ["DISK", ({ metrics }) => percent(metrics?.disk)],
+    ["TEMP", ({ metrics }) => formatTemperature(metrics)],
+    ["DISK", ({ metrics }) => formatUsedShare(metrics?.disk)],
     ...(isWide ? wide : []),
     ["LABELS", (board) => listOwnLabels(board).join(",")],
     ["VERSIONS", (board) => describeVersions(board, nowMs)],

@@ -1,8 +1,9 @@
-/** `bramble top`: the current CPU and memory use of boards and pods. */
+/** `bramble top`: the current CPU and memory use of boards and pods, and the boards' disks and temperatures. */
 import { z } from "zod";
 import { quantityMilliValue, quantityValue } from "../../api/meta/quantity.ts";
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { formatTemperature, formatUsedShare, readBoardList } from "../board-measurements.ts";
 import { textTable } from "../output.ts";
 import type { ObjectSession } from "./object-session.ts";
 
@@ -13,13 +14,14 @@ const podMetricsSchema = z.looseObject({
 });
 const nodeSchema = z.looseObject({ status: z.looseObject({ allocatable: usageSchema.partial().optional() }) });
 
-const metrics = "/apis/metrics.k8s.io/v1beta1";
+const metricsApi = "/apis/metrics.k8s.io/v1beta1";
 const bytesPerMebibyte = 1024 * 1024;
 
 export async function topNodes(session: ObjectSession, name: string | undefined): Promise<void> {
-  const [used, nodes] = await Promise.all([
-    fetchItems(session, `${metrics}/nodes`),
+  const [used, nodes, measured] = await Promise.all([
+    fetchItems(session, `${metricsApi}/nodes`),
     fetchItems(session, "/api/v1/nodes"),
+    readBoardList(session),
   ]);
   const rows = used
     .filter(({ metadata }) => name === undefined || metadata.name === name)
@@ -27,16 +29,19 @@ export async function topNodes(session: ObjectSession, name: string | undefined)
       const { usage } = nodeMetricsSchema.parse(item);
       const node = nodes.find(({ metadata }) => metadata.name === item.metadata.name);
       const { allocatable } = nodeSchema.parse(node ?? { status: {} }).status;
+      const { metrics } = measured?.find((board) => board.node === item.metadata.name) ?? {};
       return [
         item.metadata.name ?? "",
         formatCores(usage.cpu),
         formatPercentage(usage.cpu, allocatable?.cpu),
         formatMebibytes(usage.memory),
         formatPercentage(usage.memory, allocatable?.memory),
+        ...(measured === undefined ? [] : [formatUsedShare(metrics?.disk) ?? "-", formatTemperature(metrics) ?? "-"]),
       ];
     });
   if (rows.length === 0) throw new UsageError(noMetricsMessage(name === undefined ? "boards" : `board ${name}`));
-  session.io.out(textTable([["NAME", "CPU(cores)", "CPU%", "MEMORY(bytes)", "MEMORY%"], ...rows]));
+  const measuredHeads = measured === undefined ? [] : ["DISK%", "TEMP"];
+  session.io.out(textTable([["NAME", "CPU(cores)", "CPU%", "MEMORY(bytes)", "MEMORY%", ...measuredHeads], ...rows]));
 }
 
 export async function topPods(
@@ -45,7 +50,7 @@ export async function topPods(
 ): Promise<void> {
   const within = session.namespace === undefined ? "" : `/namespaces/${session.namespace}`;
   const query = selector === undefined ? {} : { labelSelector: selector };
-  const pods = (await fetchItems(session, `${metrics}${within}/pods`, query)).filter(
+  const pods = (await fetchItems(session, `${metricsApi}${within}/pods`, query)).filter(
     ({ metadata }) => name === undefined || metadata.name === name,
   );
   const withNamespace = session.namespace === undefined;
