@@ -3,7 +3,10 @@ import type { LeftBehind } from "../contract/left-behind.ts";
 import { findEnding } from "./remaining-boards.ts";
 
 const ending = (reason: LeftBehind["reason"], restIsDone = true) =>
-  findEnding({ steps: [], unready: [], busy: [], leftBehind: [{ board: "b1", reason }], restIsDone }, false);
+  findEnding(
+    { pods: [], offline: [], steps: [], unready: [], busy: [], leftBehind: [{ board: "b1", reason }], restIsDone },
+    false,
+  );
 
 it("is a failure only if the version has taken down a board that worked", () => {
   expect(ending("FailedHere")?.isFailure).toBe(true);

@@ -37,6 +37,10 @@ export interface UnreadyPod extends UnreadyCause {
 }
 
 export interface PodProgress {
+  /** All pods of the workload; empty if the user may not list them. */
+  readonly pods: readonly Pod[];
+  /** The boards that are known to be offline. */
+  readonly offline: readonly string[];
   /** The step of each board. Empty unless the workload is a DaemonSet, and the user may list Nodes and pods. */
   readonly steps: readonly NodeStep[];
   /** The pods that are not ready for a known reason. */
@@ -48,7 +52,7 @@ export interface PodProgress {
   readonly busy: readonly Pod[];
 }
 
-const withoutBoards = { steps: [], leftBehind: [], restIsDone: false };
+const withoutBoards = { offline: [], steps: [], leftBehind: [], restIsDone: false };
 
 export async function readPodProgress(
   session: ObjectSession,
@@ -56,7 +60,7 @@ export async function readPodProgress(
   status: RolloutStatus | undefined,
 ): Promise<PodProgress> {
   const pods = await readSelectedPods(session.request, workload);
-  if (pods === undefined) return { ...withoutBoards, unready: [], busy: [] };
+  if (pods === undefined) return { ...withoutBoards, pods: [], unready: [], busy: [] };
   const client = new ApiClient(session.api);
   const waiting = pods.filter((pod) => isPodActive(pod) && !isPodReady(pod) && !isNoticePod(pod));
   const events = waiting.length === 0 ? [] : await readProbeEvents(client, workload);
@@ -66,17 +70,19 @@ export async function readPodProgress(
   });
   const busy = pods.filter((pod) => explainBusyPod(pod) !== undefined);
   const set = daemonSetResource.schema.safeParse(workload).data;
-  if (set === undefined) return { ...withoutBoards, unready, busy };
+  if (set === undefined) return { ...withoutBoards, pods, unready, busy };
   const nodes = (await client.list(nodeResource).catch(ignoreStatus(httpStatus.forbidden)))?.items;
   const own = pods.filter((pod) => controllerOf(pod)?.uid === set.metadata.uid);
   const facts = { set, pods: own, isAway: (node: Node) => !isNodeReady(node) };
   const leftBehind = listLeftBehind({ ...facts, nodes, failures: status?.failures, nowMs: session.io.nowMs() });
   if (nodes === undefined) {
-    const restIsDone = hasReachedOtherBoards(facts, leftBehind, await findUnheardBoards(session, own));
-    return { steps: [], unready, busy, leftBehind, restIsDone };
+    const offline = await findUnheardBoards(session, own);
+    const restIsDone = hasReachedOtherBoards(facts, leftBehind, offline);
+    return { pods, offline, steps: [], unready, busy, leftBehind, restIsDone };
   }
   const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);
-  return { steps, unready, busy, leftBehind, restIsDone: isRestDone(steps) };
+  const offline = nodes.filter(facts.isAway).map(({ metadata }) => metadata.name);
+  return { pods, offline, steps, unready, busy, leftBehind, restIsDone: isRestDone(steps) };
 }
 
 /** Boards that move to their pins are waited for, unless such a move has failed, which holds the others back. */

@@ -9,6 +9,7 @@ import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-o
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { successBody } from "../../../client/reply.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import { retry } from "../../../lib/poll.ts";
 import { rollbackWarnings, valuesWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
@@ -18,6 +19,7 @@ import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import { remindOfOldPins } from "../contract/pins/describe-pins.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { formatBusyPods } from "./busy-pods.ts";
+import { describeRunningVersions } from "./count-running.ts";
 import { findEnding } from "./remaining-boards.ts";
 import { nameWorkload, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
@@ -143,6 +145,7 @@ function createProgressPrinter(
   const kind = target.kind.singular;
   const shownPods = new Set<string>();
   let shownSteps: readonly NodeStep[] | undefined;
+  let shownVersions: string | undefined;
   let shownWait: string | undefined;
   let shownLine: string | undefined;
   let wasStopped = false;
@@ -156,6 +159,9 @@ function createProgressPrinter(
     const steps = await withPinAges(session, workload, pods.steps, startMs);
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
+    const versions = await describeRunningVersions(session, workload, pods, startMs);
+    if (versions !== undefined && versions !== shownVersions) out(`Boards run ${toOneLine(versions)}\n`);
+    shownVersions = versions;
     const podLines = [...formatUnreadyPods(pods), ...formatBusyPods(target, workload, pods)];
     for (const line of podLines.filter((each) => !shownPods.has(each))) {
       shownPods.add(line);
