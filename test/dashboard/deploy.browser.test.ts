@@ -8,7 +8,7 @@ import { loadedImageName } from "../../src/api/rules/images/pod-images.ts";
 import { setWorkloadStopped } from "../../src/api/rules/stopped-workload.ts";
 import type { Loose } from "../support/apiserver/test-api.ts";
 import { readEarlierFormObjects } from "../support/capabilities/deploy/earlier-form-objects.ts";
-import { sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { sampleStatus, sampleWorkload } from "../support/dashboard/sample-messages.ts";
 import { encodeKeptFiles } from "../support/kept-files.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll, mayReadPods } from "./fixture-fleet.ts";
@@ -136,6 +136,25 @@ async function listLoadedSteps(page: Page): Promise<readonly string[]> {
 describe("the form for an image", { timeout: 300_000 }, () => {
   beforeAll(() => {
     sampleFleet(fixture, 2, 0);
+  });
+
+  it("finishes a deployment whose last request was lost, also after a reload", async () => {
+    const kept = `${core}/default/secrets/default.torn-compose-file`;
+    const topic = { about: "workload", namespace: "default", resource: "deployments", name: "torn" } as const;
+    const page = await open(administrator, `#/deploy/image/${encodeURIComponent("example/torn:1")}`);
+    await field("Port in the container").fill("8091");
+    await page.route(/-compose-file\?fieldManager/, (route) => route.abort("connectionreset"));
+    await page.locator("button[type=submit][aria-disabled=false]").click();
+    await page.getByText("Only a part of the change was made").waitFor();
+    expect((await read(kept)).status).toBe(404);
+    fixture.say(topic, sampleWorkload({ addresses: [`http://${sampleStatus().address}:8091`] }));
+    await page.unrouteAll();
+    await page.reload();
+    await waitForPreview("The last attempt for torn did not finish");
+    await deploy("torn");
+    expect((await read(kept)).status).toBe(200);
+    expect((await read(`${core}/default/services/torn`)).body.spec.ports).toMatchObject([{ port: 8091 }]);
+    fixture.say(topic, undefined);
   });
 
   it("deploys every field, refuses the name while it is in use, and edits it without a stale object", async () => {

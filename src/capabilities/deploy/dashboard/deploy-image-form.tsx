@@ -1,5 +1,5 @@
 /** The form that deploys an application from the name of an image, and edits it later. */
-import { useContext, useEffect, useRef } from "preact/hooks";
+import { useContext, useEffect } from "preact/hooks";
 import { groupOf } from "../../../api/api-path.ts";
 import { Extensions } from "../../../dashboard/extension.tsx";
 import { ChangeForm, type ChangeFormProps } from "../../../dashboard/parts/form/change-form.tsx";
@@ -22,7 +22,7 @@ import { listLoadedImages } from "./list-offers.ts";
 import { PasteField } from "./paste-field.tsx";
 import { PlacementFields } from "./placement-fields.tsx";
 import { PortFields } from "./port-fields.tsx";
-import { prepareDeployment } from "./prepare-deployment.tsx";
+import { type Deployment, prepareDeployment } from "./prepare-deployment.tsx";
 import type { EditedApplication } from "./read-edited.ts";
 
 interface Input extends ImageForm {
@@ -99,7 +99,14 @@ export function EditImageForm({ edited }: { readonly edited: EditedApplication }
 
 function usePlan({ edited, isForced, agreed, ...form }: Input): ChangeFormProps["plan"] {
   const format = useContext(Extensions).find((each) => each.format)?.format;
-  const begun = useRef(new Set<string>()).current;
+  // A draft of its own survives Reset, a visit to another page, and a reload.
+  const unfinished = useDraft<{ readonly keys: readonly string[] }>("deploy-unfinished", { keys: [] }, ["keys"]);
+  const { keys } = unfinished.value;
+  const begun: Deployment["begun"] = {
+    has: (key) => keys.includes(key),
+    add: (key) => unfinished.set({ keys: [...new Set([...keys, key])] }),
+    delete: (key) => unfinished.set({ keys: keys.filter((each) => each !== key) }),
+  };
   return (api) => prepareDeployment(api, { format, form, edited, isForced, agreed, begun });
 }
 

@@ -70,7 +70,7 @@ function listServicePorts({ services, hasLanRange }: PortFacts, form: ImageForm)
 /** `before` is the form of an edited application, which may keep its ports. */
 export function listHeldPorts(facts: PortFacts, form: ImageForm, before: ImageForm | undefined): HeldPorts {
   const onEveryBoard = listServicePorts(facts, form);
-  const onSomeBoards = new Map(findApplicationPorts());
+  const onSomeBoards = new Map(findApplicationPorts(form));
   const holdWebPorts = () => {
     for (const port of webPorts) onEveryBoard.set(`${port}/TCP`, webPortHolder);
   };
@@ -99,11 +99,12 @@ export function listHeldNames({ ingresses }: PortFacts, form: ImageForm): Readon
   );
 }
 
-/** Finds the ports in the applications' addresses on boards. These include the host ports of their pods. */
-function findApplicationPorts(): ReadonlyMap<string, string> {
+/** Finds the ports in other applications' addresses on boards. These include the host ports of their pods. */
+function findApplicationPorts(form: ImageForm): ReadonlyMap<string, string> {
   const boardAddresses = new Set(boardsByName.peek().map(({ status }) => status?.address));
   const ports = new Map<string, string>();
-  for (const { name, addresses = [] } of workloads.peek().values()) {
+  for (const { namespace, name, addresses = [] } of workloads.peek().values()) {
+    if (namespace === form.namespace.trim() && name === chooseApplicationName(form)) continue;
     for (const address of addresses) {
       const [, scheme, host, port = scheme === "https" ? 443 : 80] =
         /^(\w+):\/\/([^:/]+)(?::(\d+))?/.exec(address) ?? [];

@@ -32,8 +32,8 @@ export interface Deployment {
   readonly isForced: boolean;
   /** The question to which the user has agreed, if the kept files have raised one. */
   readonly agreed: string | undefined;
-  /** The new applications that this form has begun to send, as `namespace/name`. The next attempt may finish them. */
-  readonly begun: Set<string>;
+  /** The applications that this tab has begun to send, as `namespace/name`. The next attempt may finish them. */
+  readonly begun: { has(key: string): boolean; add(key: string): void; delete(key: string): void };
 }
 
 /** Throws `UsageError` with the remedy. */
@@ -70,6 +70,7 @@ export async function prepareDeployment(api: KubeApi, deployment: Deployment): P
     return "sent" as const;
   };
   const warnings = [
+    ...(begun.has(key) ? [`The last attempt for ${form.name} did not finish. Send the form again to finish it.`] : []),
     ...(edited?.isStopped ? [`${form.name} is stopped. Saving starts it.`] : []),
     ...(loss === undefined ? [] : [`Saving replaces the pod. ${loss}`]),
     ...notes.map(({ message }) => toSentence(message)),
@@ -77,6 +78,8 @@ export async function prepareDeployment(api: KubeApi, deployment: Deployment): P
   return {
     changes,
     send,
+    // The Compose file is kept last, and is in no preview.
+    isUnfinished: begun.has(key),
     details: <FilesPreview files={files} namespace={namespace} warnings={warnings} />,
     page: { view: "workload", namespace, resource: resourceOfKind(workload.kind), name: workload.metadata.name ?? "" },
   };

@@ -13,6 +13,8 @@ import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
 import { nameKeptSecret, projectLabel } from "../../compose/contract/annotations.ts";
 import { type KeptProject, readKeptProject } from "../../compose/contract/kept-project.ts";
 import { resolvePath } from "../../compose/contract/project-files.ts";
+import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
 import { secretsFile } from "../contract/compose-data.ts";
 import { listEarlierObjects } from "../contract/earlier-objects.ts";
 import type { ImageForm } from "../contract/image-form.ts";
@@ -78,7 +80,8 @@ function withLiveValues(form: ImageForm, workload: PlainObject): ImageForm {
     const live = row.isSecret ? undefined : env.find(({ name }) => name === row.name)?.value;
     return { ...row, value: (live && unescapeDollars(live)) ?? row.value };
   });
-  return { ...form, image, variables };
+  const isGradual = workload.kind === "DaemonSet" ? rolloutPolicyName(workload) === gradualPolicyName : form.isGradual;
+  return { ...form, image, variables, isGradual };
 }
 
 async function listUsedObjects(send: SendRequest, place: ObjectPlace): Promise<readonly PlainObject[]> {

@@ -168,7 +168,8 @@ function describeMadeChanges(objects: ReadonlySet<string>): string {
 function findSendableChanges(preview: Preview | undefined): PreparedChanges | undefined {
   if (preview?.type !== "changes") return undefined;
   const isRefused = preview.changes.some(({ outcome }) => outcome.type === "refused");
-  return !isRefused && preview.changes.some(({ outcome }) => outcome.type !== "unchanged") ? preview : undefined;
+  const hasWork = preview.isUnfinished || preview.changes.some(({ outcome }) => outcome.type !== "unchanged");
+  return !isRefused && hasWork ? preview : undefined;
 }
 
 interface PreviewStateProps {
@@ -194,6 +195,6 @@ function PreviewState({ preview, isEdited, onRetry }: PreviewStateProps) {
       if (preview.changes.some(({ outcome }) => outcome.type !== "unchanged")) {
         return <ChangePreview changes={preview.changes} />;
       }
-      return isEdited ? <p class="hint">This changes nothing.</p> : null;
+      return isEdited && !preview.isUnfinished ? <p class="hint">This changes nothing.</p> : null;
   }
 }

@@ -14,6 +14,8 @@ export interface PreparedChanges {
   readonly changes: readonly PreviewedChange[];
   /** Calls `onMade` after each change, because a later one may fail. */
   send(onMade: (manifest: Manifest) => void): Promise<"sent" | "outdated">;
+  /** Whether an earlier attempt has left work, so that the form can be sent although no object would change. */
+  readonly isUnfinished?: boolean;
   /** Shown with the preview. */
   readonly details?: ComponentChildren;
   /** The page to open afterwards. */
