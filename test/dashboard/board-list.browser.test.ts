@@ -1,6 +1,9 @@
 /** The page of boards in Chromium: its filters, and the actions for ticked boards. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { skippedOnRequest } from "../../src/capabilities/upgrades/contract/steering.ts";
+import { releaseImages } from "../../src/capabilities/upgrades/leader/release-images.ts";
+import { sampleStatus } from "../support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { sampleFleet } from "./sample-fleet.ts";
@@ -119,4 +122,29 @@ it("reboots ticked boards, and names one that has not come back", async () => {
   await page.getByText(/done on 1 of 2 boards.*Not on pi-5: it has not come back/).waitFor();
   await page.getByRole("button", { name: "Upgrade", exact: true }).click();
   await dialog().getByText("bramble upgrade --board pi-4,pi-5").waitFor();
+});
+
+it("upgrades ticked boards with the release that the fleet holds, and has a command for the others", async () => {
+  const path = "/apis/bramble.io/v1/upgrades/fleet";
+  const digest = `sha256:${"a".repeat(64)}`;
+  const layer = { digest, size: 1, diffID: digest };
+  const files = [{ name: "bramble-arm64", architecture: sampleStatus().arch, digest, size: 1, layer }];
+  const skip = ["pi-4", "pi-5"];
+  const spec = { version: "1.1.0", list: "{}", signature: "s", files, receivedBy: "pi-1", skip };
+  const upgrade = await fixture.create("/apis/bramble.io/v1/upgrades", { metadata: { name: "fleet" }, spec });
+  for (const image of releaseImages(upgrade, () => true))
+    await fixture.create("/apis/bramble.io/v1/loadedimages", image);
+  const done = { name: "pi-2", state: "Done" };
+  const skipped = skip.map((name) => ({ name, state: "Skipped", message: skippedOnRequest }));
+  await fixture.setStatus(path, upgrade, { phase: "Complete", boards: [done, ...skipped] });
+  await page.keyboard.press("Escape");
+  await begin("Upgrade", "pi-2", "pi-4", "pi-6");
+  await dialog().getByText("The fleet holds Bramble 1.1.0, and installs it on pi-4.").waitFor();
+  await dialog().getByText("Already in the upgrade to 1.1.0: pi-2.").waitFor();
+  await dialog().getByText("bramble upgrade --board pi-6", { exact: true }).waitFor();
+  await confirm("Upgrade");
+  await expect.poll(async () => (await read(path)).spec.skip, patiently).toEqual(["pi-5"]);
+  const boards = [done, { name: "pi-4", state: "Checking" }, skipped[1]];
+  await fixture.setStatus(path, await read(path), { phase: "Running", boards });
+  await page.getByText("The upgrade of 1 board to 1.1.0 is requested.").waitFor();
 });

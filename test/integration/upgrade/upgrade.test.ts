@@ -14,12 +14,12 @@ describe("a good release", () => {
     const fleet = new SimulatedFleet(3, 2);
     fleet.upgrade({});
     await fleet.untilPhase("Running");
-    expect(releaseImages(fleet.upgrades[0])).not.toEqual([]);
+    expect(releaseImages(fleet.upgrades[0], () => true)).not.toEqual([]);
     await fleet.untilPhase("Complete");
     expect(order(fleet)).toBe("p1 p2 v2 v3 v1");
     expect(fleet.restarts.filter(({ wasLeader }) => wasLeader)).toEqual([]);
     expect(fleet.status.message).toBe("5 of 5 boards run 1.1.0");
-    expect(releaseImages(fleet.upgrades[0])).toEqual([]);
+    expect(releaseImages(fleet.upgrades[0], () => true)).toEqual([]);
   });
 
   it("upgrades a fleet of one board, and takes it back", async () => {
@@ -53,9 +53,26 @@ describe("a good release", () => {
     fleet.upgrade({});
     await fleet.untilPhase("Complete");
     expect(fleet.status.message).toBe("2 of 3 boards run 1.1.0; to follow when they return: p1");
-    expect(releaseImages(fleet.upgrades[0])).not.toEqual([]);
+    expect(releaseImages(fleet.upgrades[0], () => true)).not.toEqual([]);
     fleet.board("p1").hasLink = true;
     await fleet.until(() => fleet.status.message === "3 of 3 boards run 1.1.0");
+  });
+
+  it("keeps its files for the boards that were left out, which follow when they are taken in", async () => {
+    const fleet = new SimulatedFleet(1, 3);
+    const skip = (...names: string[]) => {
+      fleet.upgrades = fleet.upgrades.map((upgrade) => ({ ...upgrade, spec: { ...upgrade.spec, skip: names } }));
+    };
+    fleet.upgrade({ skip: ["p2", "p3", "v1"] });
+    await fleet.untilPhase("Complete");
+    expect(releaseImages(fleet.upgrades[0], () => true)).not.toEqual([]);
+    expect(releaseImages(fleet.upgrades[0], () => false)).toEqual([]);
+    skip("p2", "v1");
+    await fleet.until(() => fleet.status.message === "2 of 4 boards run 1.1.0; skipped: p2, v1");
+    skip();
+    await fleet.until(() => fleet.status.message === "4 of 4 boards run 1.1.0");
+    expect(order(fleet)).toBe("p1 p3 p2 v1");
+    expect(releaseImages(fleet.upgrades[0], () => true)).toEqual([]);
   });
 
   it("restarts no voter while another one is down, also one without a Node", async () => {

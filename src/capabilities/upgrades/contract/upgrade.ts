@@ -67,7 +67,7 @@ const specSchema = define(
     files: "The files that were sent to the fleet.",
     receivedBy: "The board that received the files.",
     policy: "The RolloutPolicy with stages and hours.",
-    skip: "Boards that stay as they are.",
+    skip: "Boards that stay as they are. A board that is taken off this list follows.",
     evenIfBusy: "Boards that restart without asking their containers.",
     approved: "Stages with `approval` that may begin.",
     paused: "No further board begins.",

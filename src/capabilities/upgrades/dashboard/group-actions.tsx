@@ -3,12 +3,16 @@ import { versionOfKubelet } from "../../../api/release-version.ts";
 import { Command } from "../../../dashboard/parts/command.tsx";
 import { GroupForm } from "../../../dashboard/parts/form/group-form.tsx";
 import { GroupAction, type GroupFormProps } from "../../../dashboard/parts/group-action.tsx";
+import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { hrefOf } from "../../../dashboard/routes.ts";
 import { formatCount } from "../../../dashboard/state/format-values.ts";
 import { awayBoards, boards as knownBoards } from "../../../dashboard/store.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { describeVoterEffect, rebootRights, startReboot } from "./board-reboot.tsx";
+import { findHeldRelease, type HeldRelease, joinUpgrade } from "./held-release.ts";
+import { steerAction } from "./upgrade.ts";
 
-const mayUpgrade = { verb: "create", group: "bramble.io", resource: "upgrades" };
+const upgradePage = hrefOf({ view: "added", name: "upgrade" });
 
 export function GroupActions({ boards }: { readonly boards: readonly string[] }) {
   return (
@@ -16,8 +20,8 @@ export function GroupActions({ boards }: { readonly boards: readonly string[] })
       <GroupAction label="Reboot" verb="Reboot" needs={rebootRights} boards={boards}>
         {(props) => <RebootForm {...props} />}
       </GroupAction>
-      <GroupAction label="Upgrade" verb="Upgrade Bramble on" needs={[mayUpgrade]} boards={boards}>
-        {(props) => <UpgradeAdvice {...props} />}
+      <GroupAction label="Upgrade" verb="Upgrade Bramble on" needs={[steerAction]} boards={boards}>
+        {(props) => <UpgradeForm {...props} />}
       </GroupAction>
     </>
   );
@@ -49,8 +53,73 @@ function RebootForm({ boards, onClose }: GroupFormProps) {
   );
 }
 
-/** A fleet keeps no release after an upgrade, and a page has neither the files nor the key that signs them. */
-function UpgradeAdvice({ boards, onClose }: GroupFormProps) {
+function UpgradeForm({ boards, onClose }: GroupFormProps) {
+  const answer = useAnswer((api) => findHeldRelease(api, boards), "");
+  return (
+    <Answered answer={answer}>
+      {(held) =>
+        held !== null && held.joining.length > 0 ? (
+          <JoinForm boards={boards} onClose={onClose} held={held} />
+        ) : (
+          <>
+            <LeftBoards boards={boards} held={held} />
+            <div class="actions">
+              <button type="button" class="button" onClick={onClose}>
+                Close
+              </button>
+            </div>
+          </>
+        )
+      }
+    </Answered>
+  );
+}
+
+function JoinForm({ boards, onClose, held }: GroupFormProps & { readonly held: HeldRelease }) {
+  const { upgrade, joining } = held;
+  const { version, paused } = upgrade.spec;
+  const isHalted = paused || upgrade.status.phase === "Stopped" || upgrade.status.phase === "Refused";
+  return (
+    <GroupForm
+      boards={joining}
+      onClose={onClose}
+      verb="Upgrade"
+      isReady
+      run={(api) => joinUpgrade(api, held).then(() => undefined)}
+      done={`The upgrade of ${formatCount(joining.length, "board")} to ${version} is requested.`}
+    >
+      <p>
+        The fleet holds Bramble {version}, and installs it on {formatBoardNames(joining)}. Pods keep running. If it
+        fails on a board, that board returns to its present version, and the upgrade stops.
+      </p>
+      {isHalted && (
+        <p class="notice tone-warning">
+          The upgrade is paused or stopped, so these boards wait until you <a href={upgradePage}>resume it</a>.
+        </p>
+      )}
+      <LeftBoards boards={boards.filter((board) => !joining.includes(board))} held={held} />
+    </GroupForm>
+  );
+}
+
+/** Explains the boards that the form does nothing for. */
+function LeftBoards({ boards, held }: { readonly boards: readonly string[]; readonly held: HeldRelease | null }) {
+  const others = boards.filter((board) => !held?.included.includes(board));
+  return (
+    <>
+      {held !== null && held.included.length > 0 && (
+        <p>
+          Already in <a href={upgradePage}>the upgrade to {held.upgrade.spec.version}</a>:{" "}
+          {formatBoardNames(held.included)}.
+        </p>
+      )}
+      {others.length > 0 && <UpgradeAdvice boards={others} />}
+    </>
+  );
+}
+
+/** A page has neither the files of a release nor the key that signs them. */
+function UpgradeAdvice({ boards }: Pick<GroupFormProps, "boards">) {
   const findRelease = (board: string) => versionOfKubelet(knownBoards.value.get(board)?.status?.version ?? "");
   const releases = Array.from(
     Map.groupBy(boards, findRelease),
@@ -60,15 +129,10 @@ function UpgradeAdvice({ boards, onClose }: GroupFormProps) {
   return (
     <>
       <p>
-        Bramble is at {releases.join(", ")}. Run this where you have the signed release. This page then shows the
-        progress.
+        The fleet holds no release to install on {formatBoardNames(boards)} (now {releases.join(", ")}). Run this where
+        you have the signed release. This page then shows the progress.
       </p>
       <Command text={`bramble upgrade${choice}`} />
-      <div class="actions">
-        <button type="button" class="button" onClick={onClose}>
-          Close
-        </button>
-      </div>
     </>
   );
 }

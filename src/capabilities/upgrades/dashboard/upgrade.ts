@@ -14,10 +14,12 @@ const flag = z.boolean().optional();
 const names = z.array(z.string()).optional();
 const boardSchema = z.object({ name: z.string(), state: z.string(), stage: text, from: text, message: text });
 const upgradeSchema = z.object({
-  metadata: z.object({ name: z.string(), uid: text }),
+  metadata: z.object({ name: z.string(), uid: text, resourceVersion: text }),
   spec: z.object({
     version: z.string(),
     target: z.string(),
+    list: z.string(),
+    files: z.array(z.object({ architecture: z.string(), digest: z.string() })).default([]),
     policy: text,
     attempt: z.number().default(0),
     paused: flag,

@@ -4,6 +4,7 @@ import type { Node } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { type UpgradeAnswer, upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { orderId, type UpgradeTarget } from "../contract/orders.ts";
+import { isSkippedOnRequest, skippedOnRequest } from "../contract/steering.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard } from "../contract/upgrade-status.ts";
 import { nodeReadiness } from "./fleet-state.ts";
@@ -82,13 +83,14 @@ function nextBoardState(
   const same = { state, ...(message !== undefined && { message }) };
   // A board that is done still answers while its stage waits, and may have gone back meanwhile.
   const isStillDone = state === "Done" && answer === undefined && !isChangingDirection(upgrade);
-  if (state === "Skipped" || isStillDone) return same;
   const isSkipped = upgrade.spec.skip?.includes(name) === true;
+  if (isSkippedOnRequest(before) && !isSkipped && !upgrade.spec.back) return { state: "Checking" };
+  if (state === "Skipped" || isStillDone) return same;
   const isGivenUp = state === "Missing" && isAway && (isNewRound(upgrade) || isSkipped);
   const isUndecided = answer === undefined ? isSwitching(before) && !isGivenUp : isRestarting(answer, before);
   if (isUndecided && !isGivenUp) return { state: "Switching" };
   if (answer?.state === "done") return { state: "Done" };
-  if (isSkipped) return { state: "Skipped", message: "it is skipped on request" };
+  if (isSkipped) return { state: "Skipped", message: skippedOnRequest };
   if ((state === "Returned" || state === "Failed") && !isNewRound(upgrade)) return same;
   const obstacle = whyOrdersUnsupported(node);
   if (obstacle !== undefined) return { state: "Refused", message: obstacle };

@@ -41,7 +41,7 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
   const stopwatches = new Stopwatches();
 
   async function syncReleaseImages(upgrade: Upgrade | undefined, signal: AbortSignal): Promise<void> {
-    const wanted = releaseImages(upgrade);
+    const wanted = releaseImages(upgrade, (name) => images.cache.get(name) !== undefined);
     for (const image of [...images.cache.values()]) {
       const isWanted = wanted.some(
         ({ spec }) => spec.image === image.spec.image && spec.receivedBy === image.spec.receivedBy,
