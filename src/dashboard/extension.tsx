@@ -1,6 +1,6 @@
 /** How a capability adds pages and sections to the dashboard. `daemon/lists/pages.tsx` lists the extensions. */
 
-import { type ComponentType, createContext, h } from "preact";
+import { type ComponentChildren, type ComponentType, createContext, h } from "preact";
 import { useContext } from "preact/hooks";
 import type { PlainObject } from "../api/rules/manifests/manifest-object.ts";
 import type { Fault } from "./link/apply-manifest.ts";
@@ -74,7 +74,7 @@ interface SectionProps {
   readonly attention: object;
   /** A section on a board's page, below its charts. */
   readonly boardPast: { readonly node: string };
-  /** A section on an application's page, before its settings. */
+  /** The first view of the card "History" on an application's page. */
   readonly applicationPast: { readonly application: ApplicationState };
   /** Buttons beside the heading of a board's page. */
   readonly boardActions: { readonly board: BoardState };
@@ -98,8 +98,10 @@ interface SectionProps {
   readonly applicationActions: { readonly application: ApplicationState; readonly whole: ApplicationState | undefined };
   /** A card below an application's log. */
   readonly applicationCharts: { readonly application: ApplicationState };
-  /** A section below the progress of a workload's rollout. */
-  readonly rollout: { readonly workload: WorkloadState };
+  /** A section below the progress of a workload's rollout. It shows `buttons` beside its own. */
+  readonly rollout: { readonly workload: WorkloadState; readonly buttons: ComponentChildren };
+  /** Buttons for a rollout that is under way. They act on the whole application. */
+  readonly rolloutActions: { readonly application: ApplicationState };
   /** A part of the card "Image" on a workload's page, below the images. */
   readonly workloadImage: { readonly workload: WorkloadState };
   /** A section on a workload's page, after its images. */
@@ -110,8 +112,10 @@ interface SectionProps {
   readonly placementEffects: PlacementChange;
   /** A section about the data of an application's workloads. */
   readonly applicationData: { readonly workloads: readonly WorkloadState[] };
-  /** A section on a workload's page, before its earlier logs. */
+  /** A section on a workload's page, after its pods. */
   readonly workload: { readonly workload: WorkloadState };
+  /** The view "Revisions" of the card "History". */
+  readonly workloadRevisions: { readonly workload: WorkloadState };
   /** A section with the content of a ConfigMap or Secret; if `board` is set, with that board's values. */
   readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
   /** A section on the storage page, after the claims. */

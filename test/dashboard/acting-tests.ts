@@ -151,6 +151,7 @@ export function actingTests(stage: () => Stage): void {
     const topic = { about: "workload", namespace: "default", resource: "deployments", name: "menu" } as const;
     fixture.say(topic, sampleWorkload({ uid }));
     await page.goto(`${fixture.url}#/workloads/default/deployments/menu`);
+    await page.getByText("Revisions", { exact: true }).click();
     const revisions = page.getByRole("list", { name: "Revisions of menu" });
     await revisions.getByText("image menu:1 → menu:2").waitFor();
     await revisions.getByText("Revision 2: undone").waitFor();

@@ -213,10 +213,10 @@ describe("once signed in, the page", () => {
       }),
     );
     await page.getByText("The stage shops waits for approval").waitFor();
-    expect(await page.getByRole("list", { name: "Boards" }).getByRole("listitem").allTextContents()).toEqual([
-      "pi-2gone backthe container <b>main</b> crashed 3 times",
-      "pi-3offline",
-      "pi-1done",
+    expect(await page.locator(".tile-group").allTextContents()).toEqual([
+      "1 gone back – the container <b>main</b> crashed 3 timespi-2 –",
+      "1 offline – updated when backpi-3 –",
+      "1 donepi-1 –",
     ]);
     for (const name of ["Approve", "Pause"]) await page.getByRole("button", { name }).waitFor();
   });

@@ -76,6 +76,7 @@ describe("an object from git", () => {
     }
     const topic = { about: "workload", namespace: "default", resource: "deployments", name: "greeter" } as const;
     fixture.say(topic, sampleWorkload({ uid }));
+    await page.getByText("Revisions", { exact: true }).click();
     await click("Roll back");
     await page.getByRole("dialog").getByText(fromGit).waitFor();
     await click("Cancel");

@@ -104,3 +104,57 @@ export async function createKiosk(fixture: FixtureFleet, nodes: readonly string[
   // Another page may have created a Node.
   for (const name of nodes) await fixture.https.fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
 }
+
+/**
+ * Speaks of the kiosk's rollout while its last stage waits for approval. The first board is the canary, and a tenth are
+ * early. Of every 30 boards, the second is pinned and the third offline. Three early boards are in trouble or busy.
+ */
+export function sampleStages(fixture: FixtureFleet, nodes: readonly string[], uid: string): void {
+  const pinnedSince = hoursAgo(300);
+  const hindrances: Readonly<Record<number, Partial<BoardProgress>>> = {
+    4: { step: "gone back", leftBehind: "FailedHere", why: "the container screen crashed 3 times" },
+    5: { leftBehind: "LacksValue", why: "lacks a value: the key <b>PRINTER</b> is missing" },
+    6: { leftBehind: "Busy", why: 'the container screen says "not now", for at most 15 minutes' },
+  };
+  const boards = nodes.map((node, index): BoardProgress => {
+    if (index % 30 === 1) return { node, state: "updated", step: "pinned", leftBehind: "Pinned", pinnedSince };
+    const stage = index === 0 ? "canary" : index <= nodes.length / 10 ? "early" : undefined;
+    if (index % 30 === 2) return { node, stage, state: "offline", step: "owed", leftBehind: "Offline" };
+    if (stage === undefined) return { node, state: "outdated", step: "waiting", why: "its stage has not begun" };
+    if (index in hindrances) return { node, stage, state: "outdated", step: "waiting", ...hindrances[index] };
+    return { node, stage, state: "updated", step: "done" };
+  });
+  const tagOf = ({ step }: BoardProgress) => (step === "done" ? 3 : 2);
+  for (const board of boards) {
+    const name = `kiosk-${board.node}`;
+    const version = toVersion(tagOf(board));
+    const containers = version.images.map((image) => ({ name: "screen", image }));
+    const pod = samplePod({ uid: name, node: board.node, owner, version, containers });
+    fixture.say({ about: "pod", namespace: "default", name }, pod);
+  }
+  const versions = [2, 3].map((tag) => {
+    const own = boards.filter((board) => tagOf(board) === tag);
+    const count = (wanted: string) => own.filter(({ step }) => step === wanted).length;
+    const pins = count("pinned") > 0 && { pinned: count("pinned"), pinnedSince };
+    const counts = { boards: own.length, offline: count("owed"), ...pins };
+    return { name: `kiosk:${tag}`, ...toVersion(tag), current: tag === 3, ...counts };
+  });
+  const desired = boards.filter(({ step }) => step !== "owed").length;
+  const stages = [...new Set(boards.flatMap(({ stage }) => stage ?? []))].map((name) => ({ name, passed: true }));
+  const message = "the stage shops waits for `bramble rollout approve`";
+  fixture.say(
+    { about: "workload", namespace: "default", ...owner },
+    sampleWorkload({
+      uid,
+      desired,
+      ready: desired,
+      available: desired,
+      updated: versions[1]?.boards ?? 0,
+      complete: false,
+      images: ["shop/kiosk:3"],
+      versions,
+      boards,
+      staging: { phase: "Progressing", stages, message, approval: "h3.2/shops" },
+    }),
+  );
+}

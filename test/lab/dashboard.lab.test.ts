@@ -108,14 +108,14 @@ describe("a person who signs in with what `bramble dashboard` prints", () => {
     await page.getByText("complete").first().waitFor();
     await page.getByRole("button", { name: "Restart", exact: true }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Restart" }).click();
-    const steps = page.getByRole("list", { name: "Boards" });
+    const steps = page.getByRole("list", { name: "Boards: done" });
     await page
       .getByText(/^\d of 3 updated/)
       .first()
       .waitFor({ timeout: 30_000 });
     await page.getByText("complete").first().waitFor({ timeout: 120_000 });
     await waitUntil("every board is updated", 30_000, async () => {
-      return (await steps.getByText("done", { exact: true }).count()) === boards.length;
+      return (await steps.getByRole("link").count()) === boards.length;
     });
   });
 

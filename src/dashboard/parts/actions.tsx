@@ -86,6 +86,8 @@ interface ButtonProps {
   readonly changedField?: string | undefined;
   /** Whether the action deletes something. */
   readonly isDestructive?: boolean;
+  /** Whether the page waits for this action. */
+  readonly isPrimary?: boolean;
   /** Set in a table, where the button is small and names its object. */
   readonly isInRow?: boolean;
   /** The button's name for screen readers, if the label alone is ambiguous. */
@@ -136,7 +138,7 @@ export function ActionButton(props: ActionButtonProps | PlannedProps) {
   return (
     <button
       type="button"
-      class={`button${isDestructive ? " danger" : ""}${isInRow ? " small" : ""}`}
+      class={`button${isDestructive ? " danger" : ""}${props.isPrimary ? " primary" : ""}${isInRow ? " small" : ""}`}
       disabled={isAllowed !== true || isBusy}
       title={isAllowed === false ? notAllowed : undefined}
       aria-label={isInRow ? `${label} ${action.name}` : spokenLabel}

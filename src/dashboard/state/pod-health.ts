@@ -4,6 +4,8 @@ import type { Tone } from "./tone.ts";
 
 export function podTone(pod: PodState): Tone {
   const { phase, status, ready, containers } = pod;
+  // Each rollout ends pods, and their programs may answer that with any exit code.
+  if (status === "Terminating" && pod.message === undefined) return "busy";
   if (phase === "Failed" || /error|backoff|invalid|evicted|oom/i.test(status)) return "bad";
   if (phase === "Succeeded") return "quiet";
   if (phase === "Running") return ready < containers.length || status === "Terminating" ? "warning" : "good";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { samplePod, sampleWorkload } from "../../../test/support/dashboard/sample-messages.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import { formatAge, formatBytes, formatShare } from "./format-values.ts";
-import { boardSteps, ownedPods, workloadProgress } from "./workload-progress.ts";
+import { isRollingOut, ownedPods, workloadProgress } from "./workload-progress.ts";
 
 const workload = (rest: Partial<WorkloadState> = {}): WorkloadState => ({
   ...sampleWorkload(),
@@ -59,15 +59,15 @@ describe("a rollout", () => {
     );
   });
 
-  it("is shown board by board, trouble first", () => {
-    const boards = [
-      { node: "b", state: "updated" },
-      { node: "d", state: "failed" },
-      { node: "a", state: "updated" },
-      { node: "c", state: "updating" },
-    ] as const;
-    expect(boardSteps(workload({ boards: [...boards] })).map(({ node }) => node)).toEqual(["d", "c", "a", "b"]);
-  });
+  const old = { name: "a:1", hash: "1", images: [], builds: [], current: false, boards: 2, offline: 0 };
+  it.each<[string, boolean, Partial<WorkloadState>]>([
+    ["boards run an earlier version", true, { complete: false, versions: [old] }],
+    ["a stage waits for approval", true, { staging: { phase: "Progressing", approval: "a.2/shops" } }],
+    ["it was stopped", true, { complete: false, staging: { phase: "Stopped" }, verdict: { state: "Degraded" } }],
+    ["only pinned and offline boards lag", false, { complete: false, versions: [{ ...old, offline: 1, pinned: 1 }] }],
+    ["a pod crashes later", false, { complete: false, verdict: { state: "Degraded" } }],
+    ["a Job runs", false, { complete: false, resource: "jobs", verdict: { state: "Updating" } }],
+  ])("when %s, is under way: %s", (_, isActive, rest) => expect(isRollingOut(workload(rest))).toBe(isActive));
 
   it("finds its own pods", () => {
     const pod = (name: string, owner?: PodState["owner"]): PodState => {

@@ -1,10 +1,7 @@
-/** Computes the progress of a rollout: as a fraction, as a text, and for each node. */
+/** Computes the progress of a rollout: as a fraction and as a text. */
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
-import { compareNames } from "./by-name.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
-
-export type BoardStep = NonNullable<WorkloadState["boards"]>[number];
 
 export interface Progress {
   /** The completed fraction, from 0 to 1. */
@@ -55,13 +52,24 @@ function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
   return { share, words };
 }
 
-const order: readonly BoardStep["state"][] = ["failed", "updating", "outdated", "offline", "updated"];
+/** Whether a version is on its way to the boards, or was stopped on that way. A pod that fails later is no rollout. */
+export function isRollingOut(workload: WorkloadState): boolean {
+  const { resource, complete, staging, verdict, versions = [] } = workload;
+  if (resource === "jobs" || resource === "cronjobs" || verdict.state === "Stopped") return false;
+  if (staging?.phase === "Stopped" || staging?.approval !== undefined) return true;
+  if (complete) return false;
+  const hasOldPods = versions.some(({ current, boards, offline, pinned = 0 }) => !current && boards > offline + pinned);
+  return verdict.state === "Updating" || staging?.phase === "Progressing" || hasOldPods;
+}
 
-const rank = ({ state, step }: BoardStep): number => (step === "gone back" ? 0 : order.indexOf(state));
+/** Whether the fleet has undone the last update. If the restored version has a problem of its own, that matters more. */
+export function isFreshlyUndone({ staging, verdict }: WorkloadState): boolean {
+  return staging?.phase === "Undone" && verdict.state !== "Down" && verdict.state !== "Degraded";
+}
 
-/** Returns each node's rollout step: nodes with problems first, then by name. */
-export function boardSteps({ boards = [] }: WorkloadState): readonly BoardStep[] {
-  return boards.toSorted((one, other) => rank(one) - rank(other) || compareNames(one.node, other.node));
+/** Whether the card of the rollout comes first on the application's page. */
+export function isRolloutUrgent(workload: WorkloadState): boolean {
+  return isRollingOut(workload) || isFreshlyUndone(workload);
 }
 
 /** Returns the pods that a workload owns, in their given order. */

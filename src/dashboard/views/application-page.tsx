@@ -1,4 +1,4 @@
-/** The first screen of every application's page: its verdict, its actions, its addresses, its trouble and its log. */
+/** The first screen of every application's page: its verdict and actions, an active rollout, its trouble and its log. */
 
 import type { ComponentChildren } from "preact";
 import { Sections } from "../extension.tsx";
@@ -7,7 +7,10 @@ import { Page } from "../parts/page.tsx";
 import { RunningVersions } from "../parts/running-versions.tsx";
 import { Addresses, isWebUrl, OpenLink, VerdictLine } from "../parts/verdict.tsx";
 import { type ApplicationState, routeToApplication } from "../state/applications.ts";
+import { isRollingOut, isRolloutUrgent } from "../state/workload-progress.ts";
 import { ApplicationLog } from "./application-log.tsx";
+import { ApplicationPast } from "./application-past.tsx";
+import { RolloutCard } from "./rollout-card.tsx";
 import { JobActions } from "./workload-actions.tsx";
 import { WorkloadTrouble } from "./workload-trouble.tsx";
 
@@ -40,7 +43,17 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
   const back = whole === undefined ? backToApplications : { to: routeToApplication(whole), label: whole.name };
   return (
     <Page title={name} back={back} aside={head}>
-      <RunningVersions workloads={workloads} />
+      {workloads.filter(isRolloutUrgent).map((workload) => (
+        <RolloutCard
+          key={workload.key}
+          workload={workload}
+          isNamed={second !== undefined}
+          buttons={
+            isRollingOut(workload) && <Sections at="rolloutActions" props={{ application: whole ?? application }} />
+          }
+        />
+      ))}
+      <RunningVersions workloads={workloads.filter((workload) => !isRolloutUrgent(workload))} />
       {addresses.length > 0 && (
         <section class="head-addresses" aria-label={addresses.length === 1 ? "Address" : "Addresses"}>
           <Addresses urls={addresses} />
@@ -52,7 +65,7 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
       {first !== undefined && <OriginNotice place={first} />}
       <ApplicationLog key={workloads[0]?.key} name={name} workloads={workloads} />
       <Sections at="applicationCharts" props={{ application }} />
-      <Sections at="applicationPast" props={{ application }} />
+      <ApplicationPast key={application.key} application={application} />
       <div class="tiles">{children}</div>
     </Page>
   );

@@ -1,4 +1,4 @@
-/** The actions that only one kind of workload has: scale, pause, suspend and run. */
+/** The actions that only one kind of workload has: scale, suspend and run. */
 
 import { useSignal } from "@preact/signals";
 import { groupOf } from "../../api/api-path.ts";
@@ -6,8 +6,6 @@ import { ActionButton, useIsAllowed } from "../parts/actions.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { formatCount } from "../state/format-values.ts";
 import { session } from "../store.ts";
-
-const scalable = new Set(["deployments", "statefulsets", "replicasets"]);
 
 /** Renders nothing but for a Job or a CronJob. */
 export function JobActions({ workload }: { readonly workload: WorkloadState }) {
@@ -29,36 +27,15 @@ export function JobActions({ workload }: { readonly workload: WorkloadState }) {
   );
 }
 
-export function RolloutActions({ workload }: { readonly workload: WorkloadState }) {
-  const { resource, suspended } = workload;
-  if (!scalable.has(resource)) return null;
-  return (
-    <div class="actions rollout-actions">
-      <Scale workload={workload} />
-      {suspended !== undefined && <Suspend workload={workload} isSuspended={suspended} />}
-    </div>
-  );
-}
-
-const suspendWords = { suspend: "Suspend", resume: "Resume", suspended: "is suspended", resumed: "is resumed" };
-/** "Pause" alone would promise what it means in Docker: that the containers are frozen. */
-const pauseWords = {
-  suspend: "Pause rollouts",
-  resume: "Resume rollouts",
-  suspended: "keeps running, and changes wait until you resume its rollouts",
-  resumed: "gets changes again",
-};
-
 function Suspend({ workload, isSuspended }: { readonly workload: WorkloadState; readonly isSuspended: boolean }) {
   const { namespace, resource, name } = workload;
-  const words = resource === "deployments" ? pauseWords : suspendWords;
   return (
     <ActionButton
-      label={isSuspended ? words.resume : words.suspend}
+      label={isSuspended ? "Resume" : "Suspend"}
       action={{ verb: "patch", group: groupOf(resource), resource, namespace, name }}
       run={async () => session.value?.api.setSuspended(workload, !isSuspended)}
-      changedField={resource === "deployments" ? "spec.paused" : "spec.suspend"}
-      done={`${name} ${isSuspended ? words.resumed : words.suspended}.`}
+      changedField="spec.suspend"
+      done={`${name} is ${isSuspended ? "resumed" : "suspended"}.`}
       {...(resource === "jobs" &&
         !isSuspended && {
           confirm: {
@@ -72,7 +49,7 @@ function Suspend({ workload, isSuspended }: { readonly workload: WorkloadState; 
 
 const replicasMax = 10_000;
 
-function Scale({ workload }: { readonly workload: WorkloadState }) {
+export function Scale({ workload }: { readonly workload: WorkloadState }) {
   const { namespace, resource, name, desired } = workload;
   const wanted = useSignal<number | undefined>(undefined);
   const action = { verb: "patch", group: "apps", resource, subresource: "scale", namespace, name };

@@ -1,48 +1,36 @@
-/** The cards about one workload: its rollout on each board, its settings, its data, its pods and its past. */
+/** The cards about one workload: its rollout on each board, its settings, its data and its pods. */
 
+import { useSignal } from "@preact/signals";
 import { Sections } from "../extension.tsx";
 import { EditLink } from "../parts/edit-link.tsx";
 import { Age } from "../parts/figures.tsx";
 import { Facts } from "../parts/page.tsx";
-import { BoardSteps, ProgressBar } from "../parts/progress.tsx";
 import { nameKind } from "../state/applications.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { formatCount } from "../state/format-values.ts";
-import { boardSteps, ownedPods, workloadProgress } from "../state/workload-progress.ts";
+import { hasPodProblem } from "../state/pod-health.ts";
+import { isRolloutUrgent, ownedPods } from "../state/workload-progress.ts";
 import { podsByName } from "../store.ts";
-import { ObjectEvents } from "./event-list.tsx";
 import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
-import { RolloutActions } from "./workload-actions.tsx";
+import { RolloutCard } from "./rollout-card.tsx";
+import { Scale } from "./workload-actions.tsx";
 import { WorkloadImages } from "./workload-images.tsx";
+
+const scalable = new Set(["deployments", "statefulsets", "replicasets"]);
+/** Hundreds of pods would bury the cards below them. */
+const podsShown = 5;
 
 export function WorkloadCards({ workload }: { readonly workload: WorkloadState }) {
   const { namespace, resource, name, autoscaler, owner } = workload;
-  const steps = boardSteps(workload);
-  const own = ownedPods(podsByName.value, workload);
   return (
     <>
-      <section class="card" aria-labelledby="rollout">
-        <h2 id="rollout">{resource === "jobs" ? "Progress" : "Rollout"}</h2>
-        <div class="rollout">
-          <ProgressBar progress={workloadProgress(workload)} />
-        </div>
-        <Sections at="rollout" props={{ workload }} />
-        {steps.length > 0 && <BoardSteps steps={steps} />}
-        <RolloutActions workload={workload} />
-      </section>
+      {!isRolloutUrgent(workload) && <RolloutCard workload={workload} />}
       <WorkloadImages key={`images ${workload.uid}`} workload={workload} />
       <Sections key={`settings ${workload.uid}`} at="workloadSettings" props={{ workload }} />
       <Sections at="applicationData" props={{ workloads: [workload] }} />
-      <section class="card" aria-labelledby="workload-pods">
-        <h2 id="workload-pods">{formatCount(own.length, "pod")}</h2>
-        <PodTable pods={own} label={`Pods of ${name}`} />
-      </section>
+      <WorkloadPods key={`pods ${workload.uid}`} workload={workload} />
       <Sections at="workload" props={{ workload }} />
-      <section class="card" aria-labelledby="workload-events">
-        <h2 id="workload-events">Events</h2>
-        <ObjectEvents {...workload} />
-      </section>
       <section class="card stack" aria-labelledby="details">
         <div class="card-head">
           <h2 id="details">Details</h2>
@@ -62,6 +50,29 @@ export function WorkloadCards({ workload }: { readonly workload: WorkloadState }
         />
       </section>
     </>
+  );
+}
+
+function WorkloadPods({ workload }: { readonly workload: WorkloadState }) {
+  const showsAll = useSignal(false);
+  const own = ownedPods(podsByName.value, workload);
+  const troubledFirst = own.toSorted((one, other) => Number(hasPodProblem(other)) - Number(hasPodProblem(one)));
+  return (
+    <section class="card stack" aria-labelledby="workload-pods">
+      <div class="card-head">
+        <h2 id="workload-pods">{formatCount(own.length, "pod")}</h2>
+        {scalable.has(workload.resource) && <Scale workload={workload} />}
+        {own.length > podsShown && (
+          <button type="button" class="button small" onClick={() => (showsAll.value = !showsAll.value)}>
+            {showsAll.value ? "Show fewer pods" : "Show all pods"}
+          </button>
+        )}
+      </div>
+      <PodTable
+        pods={troubledFirst.slice(0, showsAll.value ? undefined : podsShown)}
+        label={`Pods of ${workload.name}`}
+      />
+    </section>
   );
 }
 

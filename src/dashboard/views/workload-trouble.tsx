@@ -8,7 +8,10 @@ import { ownedPods } from "../state/workload-progress.ts";
 import { podsByName } from "../store.ts";
 
 export function WorkloadTrouble({ workload }: { readonly workload: WorkloadState }) {
-  const troubled = ownedPods(podsByName.value, workload).filter(hasPodProblem);
+  // While the verdict is Updating, a pod that is not ready and reports no error is only starting.
+  const troubled = ownedPods(podsByName.value, workload).filter(
+    (pod) => hasPodProblem(pod) && (workload.verdict.state !== "Updating" || pod.message !== undefined),
+  );
   const pod = troubled.find(({ message }) => message !== undefined) ?? troubled[0];
   const { resource, complete, autoscaler } = workload;
   const reason = complete && pod === undefined ? undefined : workload.reason;

@@ -40,7 +40,12 @@ function describeWorkload(workload: VersionedWorkload, nowMs: number | undefined
   if (versions === undefined) return wished;
   if (versions.length === 0) return wished && `${wished} on no board`;
   if (isUniform(workload)) return versions[0]?.name ?? "";
-  return versions.map((version) => `${version.name} on ${version.boards}${describeNotes(version, nowMs)}`).join(", ");
+  return versions.map((version) => describeCount(version, nowMs)).join(", ");
+}
+
+/** Returns a text such as `kiosk:2 on 40 (3 last known)`. */
+export function describeCount(version: RunningVersion, nowMs: number | undefined): string {
+  return `${version.name} on ${version.boards}${describeNotes(version, nowMs)}`;
 }
 
 /** Returns a text such as ` (3 last known)`, or an empty one. */

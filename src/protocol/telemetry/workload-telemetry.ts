@@ -70,6 +70,7 @@ const boardProgressSchema = z.object({
     description: "`offline`: the board is away. It is updated when it returns, and does not delay the rollout.",
   }),
   step: z.enum(boardStepNames).optional().meta({ description: "What the board does for the rollout." }),
+  stage: z.string().optional().meta({ description: "The board's stage, once that has begun." }),
   why: z.string().optional().meta({ description: "What the board waits for, or why it has gone back." }),
   leftBehind: z
     .string()
@@ -82,6 +83,10 @@ export type BoardProgress = z.infer<typeof boardProgressSchema>;
 const stagingSchema = z.object({
   phase: z.enum(["Progressing", "Complete", "Stopped", "Undone"]),
   stage: z.string().optional().meta({ description: "The name of the current stage." }),
+  stages: z
+    .array(z.object({ name: z.string(), passed: z.boolean() }))
+    .optional()
+    .meta({ description: "The stages that have begun, while a new version is on its way through them." }),
   message: z.string().optional().meta({ description: "What the rollout waits for, or why it has failed." }),
   approval: z.string().optional().meta({
     description: "While a stage waits for a person: the value for the annotation `bramble.io/rollout-approved`.",

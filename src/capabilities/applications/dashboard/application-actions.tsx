@@ -9,6 +9,7 @@ import { useApplicationClaims } from "../../../dashboard/parts/use-application-c
 import { hrefOf } from "../../../dashboard/routes.ts";
 import { type ApplicationState, routeToApplication } from "../../../dashboard/state/applications.ts";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { isRollingOut } from "../../../dashboard/state/workload-progress.ts";
 import { planDeletionTask } from "./deletion-task.tsx";
 import { planBackup, planRestart, planStart, planStop, planUndoTask } from "./steering-tasks.tsx";
 import { readSubject, type Subject } from "./subject.ts";
@@ -49,13 +50,34 @@ function Buttons({ application, whole, lead }: ApplicationActionsProps & { reado
       {stopped.length > 0 && (
         <ActionButton label="Start" action={may("patch")} changedField={stopField} plan={plan(planStart)} />
       )}
-      {isOwnWhole && (lasting.length > 0 || application.type === "compose") && (
-        <ActionButton label="Undo" spokenLabel="Undo the last change" action={may("patch")} plan={plan(planUndoTask)} />
+      {isOwnWhole && (lasting.length > 0 || application.type === "compose") && !workloads.some(isRollingOut) && (
+        <UndoButton application={application} lead={lead} />
       )}
       {whole === undefined && hasData && <ActionButton label="Back up" action={backupRight} plan={plan(planBackup)} />}
       {isOwnWhole && <ActionButton label="Delete" isDestructive action={may("delete")} plan={plan(planDeletionTask)} />}
       {!isOwnWhole && isAlone && (isOwned || lead.owner !== undefined) && <DeleteWorkload lead={lead} whole={whole} />}
     </>
+  );
+}
+
+/** Undo, in the card of a rollout. The buttons beside the verdict leave it out meanwhile. */
+export function RolloutUndo({ application }: { readonly application: ApplicationState }) {
+  const lead = application.workloads.find(isRollingOut);
+  return lead === undefined || application.type === "helm" ? null : (
+    <UndoButton application={application} lead={lead} />
+  );
+}
+
+function UndoButton({ application, lead }: { readonly application: ApplicationState; readonly lead: WorkloadState }) {
+  const { namespace, resource, name } = lead;
+  if (useOrigin(lead) !== undefined) return null;
+  return (
+    <ActionButton
+      label="Undo"
+      spokenLabel="Undo the last change"
+      action={{ verb: "patch", group: groupOf(resource), resource, namespace, name }}
+      plan={async (api) => planUndoTask(await readSubject(api, application, undefined, false))}
+    />
   );
 }
 

@@ -7,6 +7,7 @@ const BoardRecoveryButton = onDemand(() => import("./board-recovery.tsx").then((
 export const applicationsDashboard: DashboardExtension = {
   sections: {
     applicationActions: onDemand(() => import("./application-actions.tsx").then((code) => code.ApplicationActions)),
+    rolloutActions: onDemand(() => import("./application-actions.tsx").then((code) => code.RolloutUndo)),
     boardActions: ({ board }) => (board.availability === "offline" ? <BoardRecoveryButton node={board.node} /> : null),
     trash: onDemand(() => import("./deleted-applications.tsx").then((code) => code.DeletedApplications)),
   },

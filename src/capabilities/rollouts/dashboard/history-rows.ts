@@ -2,11 +2,9 @@
 
 import { apiPath } from "../../../api/api-path.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
-import { revisionResource } from "../../../api/rules/workload-revisions.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
-import { valuesDifferAnnotation } from "../contract/annotations.ts";
 import { type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
 import type { Fate } from "../contract/history/revision-history.ts";
 
@@ -23,22 +21,14 @@ export interface HistoryRow extends Pick<LoggedEntry, "revision" | "time" | "fat
   readonly patch: unknown;
 }
 
-export interface History {
-  /** The current revision comes first. */
-  readonly rows: readonly HistoryRow[];
-  /** Set while the pods run other values than their ConfigMaps and Secrets have. */
-  readonly valuesDiffer: string | undefined;
-}
-
 const tones: Partial<Record<Fate, Tone>> = { running: "good", waiting: "busy", abandoned: "warning" };
 
-/** Returns undefined for a kind without revisions. */
-export async function readHistoryRows(api: KubeApi, workload: WorkloadState): Promise<History | undefined> {
-  if (revisionResource(workload.resource) === undefined) return undefined;
+/** The current revision comes first. */
+export async function readHistoryRows(api: KubeApi, workload: WorkloadState): Promise<readonly HistoryRow[]> {
   const object = await readObject(api.send, apiPath(workload));
   const { revisions, entries } = await readHistory(api.send, object, workload.staging);
   const rows = entries.map((entry, index) => buildRow(workload.name, entry, revisions[index]?.data));
-  return { rows: rows.toReversed(), valuesDiffer: object.metadata.annotations?.[valuesDifferAnnotation] };
+  return rows.toReversed();
 }
 
 function buildRow(name: string, entry: LoggedEntry, patch: unknown): HistoryRow {

@@ -10,41 +10,38 @@ import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import { session } from "../../../dashboard/store.ts";
 import { type HistoryRow, readHistoryRows } from "./history-rows.ts";
 
-/** Renders nothing for a kind without revisions, or if the user may not read them. */
 export function WorkloadHistory({ workload }: { readonly workload: WorkloadState }) {
   const { uid, name, updated, complete, staging, verdict, images } = workload;
-  const read = async (api: KubeApi) => ({
-    uid,
-    ...(await readHistoryRows(api, workload)),
-  });
+  const read = async (api: KubeApi) => ({ uid, rows: await readHistoryRows(api, workload) });
   // Reloads when a rollout begins, fails or ends.
-  const { value } = useAnswer(read, `${[uid, updated === 0, complete, staging?.phase, verdict.state, images]}`, 60_000);
-  // The answer may still belong to the workload that the page showed before.
-  if (value?.uid !== uid || !value.rows?.length) return null;
+  const { value, trouble } = useAnswer(
+    read,
+    `${[uid, updated === 0, complete, staging?.phase, verdict.state, images]}`,
+    60_000,
+  );
+  // The answer may still belong to a deleted workload of the same name.
+  if (value?.uid !== uid) return <p class="quiet">{trouble ?? "Loading…"}</p>;
+  if (value.rows.length === 0) return <p class="quiet">No revisions yet.</p>;
   return (
-    <section class="card" aria-labelledby="history">
-      <h2 id="history">History</h2>
-      {value.valuesDiffer !== undefined && <p class="notice tone-warning">{value.valuesDiffer}</p>}
-      <ul class="events" aria-label={`Revisions of ${name}`}>
-        {value.rows.map((row, index) => (
-          <li key={row.revision} class="event">
-            <Badge tone={row.tone}>{`Revision ${row.revision}: ${row.fate}`}</Badge>
-            <div class="event-message">
-              {row.lines.map((line) => (
-                <div key={line}>{line}</div>
-              ))}
-              {row.failure !== undefined && <pre class="last-lines">{row.failure}</pre>}
-              {row.log !== undefined && <pre class="last-lines">{`Its last log lines:\n${row.log}`}</pre>}
-              <div class="quiet" title={row.time}>
-                {row.time !== undefined && <Ago atMs={Date.parse(row.time)} />}
-                {row.origin}
-              </div>
+    <ul class="events" aria-label={`Revisions of ${name}`}>
+      {value.rows.map((row, index) => (
+        <li key={row.revision} class="event">
+          <Badge tone={row.tone}>{`Revision ${row.revision}: ${row.fate}`}</Badge>
+          <div class="event-message">
+            {row.lines.map((line) => (
+              <div key={line}>{line}</div>
+            ))}
+            {row.failure !== undefined && <pre class="last-lines">{row.failure}</pre>}
+            {row.log !== undefined && <pre class="last-lines">{`Its last log lines:\n${row.log}`}</pre>}
+            <div class="quiet" title={row.time}>
+              {row.time !== undefined && <Ago atMs={Date.parse(row.time)} />}
+              {row.origin}
             </div>
-            {index === 0 ? <span class="quiet">current</span> : <RollBack workload={workload} row={row} />}
-          </li>
-        ))}
-      </ul>
-    </section>
+          </div>
+          {index === 0 ? <span class="quiet">current</span> : <RollBack workload={workload} row={row} />}
+        </li>
+      ))}
+    </ul>
   );
 }
 

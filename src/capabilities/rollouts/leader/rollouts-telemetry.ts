@@ -6,7 +6,7 @@ import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
 import { pausedAnnotation, readBooleanAnnotation, rollbackWarnings } from "../contract/annotations.ts";
 import { boardSteps, markLeftBehind } from "../contract/board-steps.ts";
 import { listLeftBehind } from "../contract/left-behind.ts";
-import { rolloutStateResource } from "../contract/rollout-state.ts";
+import { type RolloutStatus, rolloutStateResource, type StageStatus } from "../contract/rollout-state.ts";
 import { findRolloutState } from "./find-rollout-state.ts";
 import { findApprovalTrouble, findRolloutTrouble } from "./staging-trouble.ts";
 
@@ -18,14 +18,21 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
   return {
     boardSteps(view) {
       const status = findRolloutState(states, view.set)?.status;
-      return markLeftBehind(boardSteps({ ...view, status }), listLeftBehind({ ...view, failures: status?.failures }));
+      const behind = listLeftBehind({ ...view, failures: status?.failures });
+      const begun = listBegunStages(status) ?? [];
+      const stageOf = new Map(begun.flatMap(({ name, members = [] }) => members.map((board) => [board, name])));
+      return markLeftBehind(boardSteps({ ...view, status }), behind).map((step) => {
+        const stage = stageOf.get(step.node);
+        return stage === undefined ? step : { ...step, stage };
+      });
     },
     staging(workload) {
       const status = findRolloutState(states, workload)?.status;
       if (status === undefined) return undefined;
       const { phase, stages, message, approval } = status;
       const paused = readBooleanAnnotation(workload, pausedAnnotation) || undefined;
-      return { phase, stage: stages?.at(-1)?.name, message, approval, paused };
+      const begun = listBegunStages(status)?.map(({ name, passed = false }) => ({ name, passed }));
+      return { phase, stage: stages?.at(-1)?.name, stages: begun, message, approval, paused };
     },
     findInApplication(found, application) {
       const { namespace, resource, name } = application;
@@ -37,3 +44,8 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
     },
   };
 };
+
+/** Undefined for the first version and for the good one, which reach all boards without stages. */
+function listBegunStages(status: RolloutStatus | undefined): readonly StageStatus[] | undefined {
+  return status?.good === undefined || status.good === status.version ? undefined : (status.stages ?? []);
+}

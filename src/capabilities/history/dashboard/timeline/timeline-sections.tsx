@@ -1,7 +1,10 @@
 /** The latest entries on the pages of a board and an application, and under Attention. */
+import { Answered } from "../../../../dashboard/parts/use-answer.tsx";
+import { hrefOf } from "../../../../dashboard/routes.ts";
 import type { ApplicationState } from "../../../../dashboard/state/applications.ts";
 import { hidden } from "../../../../dashboard/store.ts";
-import { TimelineCard } from "./timeline-card.tsx";
+import { Timeline } from "./timeline.tsx";
+import { HistoryNotes, TimelineCard } from "./timeline-card.tsx";
 import { daySeconds, useHistory } from "./use-history.ts";
 
 const month = { since: { seconds: 30 * daySeconds }, limit: 5 };
@@ -15,9 +18,24 @@ export function BoardPast({ node }: { readonly node: string }) {
 export function ApplicationPast({ application }: { readonly application: ApplicationState }) {
   const { namespace, name } = application;
   const answer = useHistory(() => ({ ...month, namespace, application: name }), `${namespace}/${name}`);
-  if (hidden.value.has("history")) return null;
-  const path = ["applications", namespace, name];
-  return <TimelineCard heading="What happened" answer={answer} nothing={nothing} path={path} />;
+  const all = hrefOf({ view: "added", name: "history", path: ["applications", namespace, name] });
+  return (
+    <section class="stack" aria-label="What happened">
+      <Answered answer={answer}>
+        {(page) => (
+          <>
+            {page.entries.length === 0 ? <p class="quiet">{nothing}</p> : <Timeline entries={page.entries} />}
+            <HistoryNotes page={{ ...page, omitted: 0 }} />
+            {page.entries.length > 0 && (
+              <p>
+                <a href={all}>{page.omitted > 0 ? `${page.omitted} more` : "Earlier"}</a>
+              </p>
+            )}
+          </>
+        )}
+      </Answered>
+    </section>
+  );
 }
 
 export function LastDay() {
