@@ -5,8 +5,9 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import { hasStatus, httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { FieldError, messageOf, UsageError } from "../../../lib/errors.ts";
-import { projectLabel } from "../../compose/contract/annotations.ts";
+import { nameKeptSecret, projectLabel } from "../../compose/contract/annotations.ts";
 import { toProjectKey } from "../../compose/contract/convert/conversion.ts";
+import { readKeptProject } from "../../compose/contract/kept-project.ts";
 import { explainDeviceRefusal } from "../../devices/contract/device-access.ts";
 import { checkForm } from "../contract/check-form.ts";
 import { asKeys } from "../contract/compose-data.ts";
@@ -31,6 +32,14 @@ export async function refuseTakenName(api: KubeApi, { name, namespace }: ImageFo
       "name",
       `The namespace ${namespace} already has an application named ${name}. Enter another name.`,
     );
+}
+
+/** An attempt keeps its Compose file last. So another kept file belongs to an application that was deployed since. */
+export async function refuseFinishedNamesake(api: KubeApi, form: ImageForm, compose: string): Promise<void> {
+  const { name, namespace } = form;
+  const place = { resource: "secrets", namespace, name: nameKeptSecret(toProjectKey(name, namespace)) };
+  const kept = readKeptProject(await findObject(api.send, apiPath(place)).catch(unlessForbidden));
+  if (kept !== undefined && new TextDecoder().decode(kept.main) !== compose) await refuseTakenName(api, form);
 }
 
 /** Returns the checked form. `before` is the form of an edited application; `earlier` are the earlier form's objects. */

@@ -19,7 +19,12 @@ import { handOverFields, listEarlierObjects, needsHandOver, retireObject } from 
 import { findField } from "../contract/find-field.ts";
 import type { ImageForm } from "../contract/image-form.ts";
 import { writeCompose } from "../contract/write-compose.ts";
-import { checkAgainstFleet, checkPodAdmission, refuseTakenName } from "./check-against-fleet.ts";
+import {
+  checkAgainstFleet,
+  checkPodAdmission,
+  refuseFinishedNamesake,
+  refuseTakenName,
+} from "./check-against-fleet.ts";
 import { FilesPreview } from "./files-preview.tsx";
 import { type EditedApplication, readEdited } from "./read-edited.ts";
 
@@ -32,7 +37,7 @@ export interface Deployment {
   readonly isForced: boolean;
   /** The question to which the user has agreed, if the kept files have raised one. */
   readonly agreed: string | undefined;
-  /** The applications that this tab has begun to send, as `namespace/name`. The next attempt may finish them. */
+  /** The applications that this tab has begun to send. The next attempt may finish them. */
   readonly begun: { has(key: string): boolean; add(key: string): void; delete(key: string): void };
 }
 
@@ -41,13 +46,14 @@ export async function prepareDeployment(api: KubeApi, deployment: Deployment): P
   const { edited, begun } = deployment;
   const form = { ...deployment.form, ...checkIdentity(deployment.form) };
   const { namespace } = form;
-  const key = `${namespace}/${form.name}`;
+  const key = `${edited === undefined ? "new" : "edit"} ${namespace}/${form.name}`;
   const refuseOutdated = () => {
     if (edited !== undefined) return deployment.isForced ? undefined : refuseNewerVersion(api, edited);
     return begun.has(key) ? undefined : refuseTakenName(api, form);
   };
   const [earlier] = await Promise.all([listEarlierObjects(api.send, form), refuseOutdated()]);
   const files = writeCompose(await checkAgainstFleet(api, form, edited?.form, earlier), edited?.file);
+  if (edited === undefined && begun.has(key)) await refuseFinishedNamesake(api, form, files.compose);
   const request = buildRequest(deployment, files, namespace);
   const { results, notes } = await previewApply(api, request, form);
   const objects = results.flatMap(({ manifest, outcome }) => (outcome.type === "removed" ? [] : toObject(manifest)));
