@@ -74,7 +74,7 @@ it("says that nothing matches, and prints the Nodes themselves as JSON", async (
 
 it.each([403, 404])("lists the Nodes if the voter answers %i, but ignores no filter", async (status) => {
   const { out, err } = await list("", status);
-  expect(err).toContain("Note: versions and measurements need an administrator");
+  expect(err).toContain("Note: versions and measurements need the role view");
   expect(out).toBe("NAME\ntill-9\n");
   expect((await list("--hot", status)).err).toContain("leave out the filters");
 });

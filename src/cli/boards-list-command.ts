@@ -30,7 +30,8 @@ export interface BoardsListFlags extends PlaceFlags, BoardChoice, Partial<Record
   readonly search?: string;
 }
 
-const unanswered = "versions and measurements need an administrator, and voters of release 0.9.0 or later";
+const unanswered =
+  "versions and measurements need the role view for the whole fleet, and voters of release 0.9.0 or later";
 
 export async function showBoards(session: ObjectSession, flags: BoardsListFlags): Promise<void> {
   const { io } = session;

@@ -22,7 +22,7 @@ export function selectOverview(overview: Overview, { namespace }: PlaceFlags, io
   if (namespace !== undefined) return overviewOfNamespace(overview, namespace);
   if (overview.namespace !== undefined)
     io.err(
-      `Warning: this shows only the namespace ${overview.namespace}, because the whole fleet needs the ClusterRole cluster-admin: choose a namespace with -n\n`,
+      `Warning: this shows only the namespace ${overview.namespace}, because the whole fleet needs a role in all namespaces: choose a namespace with -n\n`,
     );
   return overview;
 }

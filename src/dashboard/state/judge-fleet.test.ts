@@ -4,6 +4,7 @@ import { type FleetSight, judgeFleet } from "./judge-fleet.ts";
 const well: FleetSight = {
   isConnected: true,
   isLoaded: true,
+  isPartial: false,
   lacksLeader: false,
   problems: [],
   boards: ["ready", "ready"],
@@ -12,6 +13,8 @@ const well: FleetSight = {
 
 it.each<[Partial<FleetSight>, string, string]>([
   [{}, "good", "All is well"],
+  [{ isPartial: true }, "quiet", "No trouble in the part that you see"],
+  [{ isPartial: true, verdicts: [{ state: "Down" }] }, "warning", "Not all is well"],
   [{ isLoaded: false }, "quiet", "Checking…"],
   [{ isConnected: false }, "quiet", "The present state is unknown"],
   [{ lacksLeader: true }, "bad", "The fleet has no leader."],

@@ -1,4 +1,4 @@
-/** Says in a few words whether all is well. It never says so on missing or old data. Pure. */
+/** Says in a few words whether all is well. It never says so on missing, hidden or old data. Pure. */
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import type { BoardStatus } from "./board-status.ts";
 import type { AttentionState } from "./fleet-state.ts";
@@ -9,6 +9,8 @@ export interface FleetSight {
   readonly isConnected: boolean;
   /** Whether all retained messages have arrived. */
   readonly isLoaded: boolean;
+  /** Whether the user's roles hide a part of the fleet. */
+  readonly isPartial: boolean;
   readonly lacksLeader: boolean;
   readonly problems: readonly Pick<AttentionState, "severity">[];
   readonly boards: readonly BoardStatus[];
@@ -33,7 +35,8 @@ export function judgeFleet(sight: FleetSight): Judgement & { readonly figures: s
   return { ...judge(sight), figures: figures.filter(Boolean).join(" · ") };
 }
 
-function judge({ isConnected, isLoaded, lacksLeader, problems, boards, verdicts }: FleetSight): Judgement {
+function judge(sight: FleetSight): Judgement {
+  const { isConnected, isLoaded, isPartial, lacksLeader, problems, boards, verdicts } = sight;
   if (!isConnected) return { tone: "quiet", words: "The present state is unknown" };
   if (lacksLeader) return { tone: "bad", words: "The fleet has no leader." };
   if (problems.length > 0) {
@@ -46,7 +49,10 @@ function judge({ isConnected, isLoaded, lacksLeader, problems, boards, verdicts 
   const isUnknown = verdicts.some(({ state }) => state === "Unknown");
   if (isUnknown || verdicts.some(isTroubled) || boards.some((status) => status !== "ready"))
     return { tone: "warning", words: "Not all is well" };
-  return isLoaded ? { tone: "good", words: "All is well" } : { tone: "quiet", words: "Checking…" };
+  if (!isLoaded) return { tone: "quiet", words: "Checking…" };
+  return isPartial
+    ? { tone: "quiet", words: "No trouble in the part that you see" }
+    : { tone: "good", words: "All is well" };
 }
 
 function isTroubled({ state }: Verdict): boolean {

@@ -37,8 +37,10 @@ function Asking() {
 
 /** Lists the pods with problems, for users who may not see nodes. */
 function TroubledPods() {
+  if (hidden.value.has("pods")) return <Nothing>Your roles show neither problems nor pods.</Nothing>;
   const troubled = podsByName.value.filter(hasPodProblem);
-  if (troubled.length === 0) return <Nothing>None of your pods has a problem.</Nothing>;
+  if (troubled.length === 0)
+    return <Nothing>None of your pods has a problem. Your roles do not show other problems.</Nothing>;
   return <PodTable pods={troubled} label="Pods with problems" />;
 }
 

@@ -11,6 +11,7 @@ import {
   hidden,
   isLoaded,
   problems,
+  seenNamespaces,
   summary,
 } from "../store.ts";
 import { linkToCause } from "./problem-links.ts";
@@ -23,6 +24,7 @@ export function FleetVerdict() {
   const { tone, words, figures } = judgeFleet({
     isConnected: connection.value.type !== "lost",
     isLoaded: isLoaded.value,
+    isPartial: hidden.value.size > 0 || seenNamespaces.value !== undefined,
     lacksLeader,
     problems: problems.value,
     boards: boardsByName.value.map((board) => boardStatusOf(board, at)),

@@ -9,7 +9,7 @@ import { siteOverviewSchema } from "./site-overview.ts";
 import { type Verdict, verdictSchema } from "./verdict.ts";
 import { applicationGroupSchema, claimCopySchema, runningVersionSchema } from "./workload-telemetry.ts";
 
-/** GET: administrators and voters get everything; any other board gets only the applications with pods on it. */
+/** GET: voters, and users who may look at all namespaces, get everything; any other board gets only the applications with pods on it. */
 export const overviewPath = "/bramble/v1/overview";
 
 const claimSchema = z.object({
@@ -79,7 +79,7 @@ export const overviewSchema = z.object({
   /** Each MqttBridge on each of its boards. Voters of release 0.6.0 omit this field. */
   bridges: z.array(bridgeOverviewSchema).optional(),
   upgrade: upgradeSummarySchema.optional(),
-  /** Only for administrators and voters. Voters of earlier releases omit this field. */
+  /** Not for the users of a namespace. Voters of earlier releases omit this field. */
   sites: z.array(siteOverviewSchema).optional(),
   /** Set if the overview is limited to this namespace. */
   namespace: z.string().optional(),

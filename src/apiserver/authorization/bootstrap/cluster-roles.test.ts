@@ -30,6 +30,17 @@ describe("the default roles", () => {
   });
 
   it.each([
+    ["/api/v1/nodes", true],
+    ["/bramble/v1/overview", true],
+    ["/bramble/v1/overview/boards", true],
+    ["/api/v1/nodes/b1/proxy/logs", false],
+    ["/bramble/v1/snapshot", false],
+    ["/bramble/v1/voters", false],
+  ])("let view read %s: %s", (path, expected) => {
+    expect(allows("view", "GET", path)).toBe(expected);
+  });
+
+  it.each([
     ["/api/v1/namespaces/n/secrets", "edit", true],
     ["/api/v1/namespaces/n/pods", "edit", true],
     ["/api/v1/namespaces/n/pods", "view", false],

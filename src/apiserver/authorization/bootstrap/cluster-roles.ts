@@ -1,5 +1,8 @@
 /** The ClusterRoles that every fleet has, with the names and the meaning that they have in Kubernetes. */
+
 import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
+import { boardListPath } from "../../../protocol/telemetry/board-list.ts";
+import { overviewPath } from "../../../protocol/telemetry/overview.ts";
 import { aggregatedRole, clusterRole, pathRule, readVerbs, rule, writeVerbs } from "./rules.ts";
 
 const healthPaths = "/healthz /livez /readyz /version /version/";
@@ -111,6 +114,12 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
   clusterRole(
     "system:aggregated-metrics-reader",
     [rule(readVerbs, "metrics.k8s.io", "nodes pods")],
+    ["admin", "edit", "view"],
+  ),
+  // Kubernetes' `view` lacks this. It has no effect in a RoleBinding, because neither rule is about a namespace.
+  clusterRole(
+    "bramble:fleet-viewer",
+    [rule(readVerbs, "", "nodes"), pathRule(`${overviewPath} ${boardListPath}`)],
     ["admin", "edit", "view"],
   ),
   // The right to read the public topics over MQTT, and the same objects through the API: no Secrets, ConfigMaps or

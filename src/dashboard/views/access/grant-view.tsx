@@ -77,7 +77,9 @@ export function GrantView() {
             />
             <SelectField
               label="Where"
-              hint={namespace === "" ? describeFleetWideRole(role) : undefined}
+              hint={
+                namespace === "" ? describeFleetWideRole(role) : "This shows neither boards nor the fleet's problems."
+              }
               options={places}
               value={namespace}
               onChange={(value) => draft.set({ namespace: value })}
@@ -107,9 +109,11 @@ function WiderRightsWarning({ namespace }: { readonly namespace: string }) {
   return warning === undefined ? null : <p class="notice tone-warning">{warning}</p>;
 }
 
-function describeFleetWideRole(role: GrantFields["role"]): string | undefined {
+function describeFleetWideRole(role: GrantFields["role"]): string {
   if (role === "edit") return fleetWideWarning;
-  return role === "admin" ? "This includes boards, backups and everybody's access." : undefined;
+  return role === "admin"
+    ? "This includes boards, backups and everybody's access."
+    : "This includes boards and the fleet's problems.";
 }
 
 /** Reads the Pod Security level that the namespace enforces; undefined if there is no such namespace. */
