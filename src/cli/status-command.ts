@@ -62,10 +62,12 @@ export async function showApplicationStatus(
   io: CliContext,
 ): Promise<void> {
   if (flags.wait !== undefined)
-    throw new UsageError("--wait waits for this board: for an application, use `bramble rollout status KIND/NAME`");
-  const { findNamedApplication } = await import("./objects/named-application.ts");
+    throw new UsageError("--wait waits for this board: for an application, use `bramble rollout status app/NAME`");
+  const { findApplicationWord, findNamedApplication } = await import("./objects/named-application.ts");
   const miss = new UsageError(`there is no application ${name}`);
-  const { session, workloads } = await findNamedApplication(await sessionOpener(actions, io)(flags), name, flags, miss);
+  const opened = await sessionOpener(actions, io)(flags);
+  const { session, workloads } =
+    (await findApplicationWord(opened, name, flags)) ?? (await findNamedApplication(opened, name, flags, miss));
   const { namespace = "" } = session;
   const api = retryInNamespace(session.api, namespace);
   const overview = overviewSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));

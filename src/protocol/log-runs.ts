@@ -30,6 +30,9 @@ export const runFilterSchema = z.object({
 });
 export type RunFilter = z.infer<typeof runFilterSchema>;
 
+/** `answerMs` shortens the wait for each board. Voters before release 0.9.0 ignore it. */
+export const runQuerySchema = runFilterSchema.extend({ answerMs: z.coerce.number().int().positive().optional() });
+
 const boardRunSchema = z.object({
   /** A prefix of the container's id. */
   run: z.string(),
@@ -60,6 +63,8 @@ export const logRunsSchema = z.object({
   runs: z.array(boardRunSchema.extend({ node: z.string() })),
   /** Boards that have not answered. */
   missing: z.array(z.string()),
+  /** Those of `missing` that may still answer, with more time than `answerMs`. */
+  slow: z.array(z.string()).optional(),
   /** Whether there are older runs, beyond the limit. */
   isCut: z.boolean(),
 });

@@ -1,6 +1,8 @@
 /** Finds and changes the containers in a workload's template. `bramble set` and the dashboard share it. */
+import { UsageError } from "../../lib/errors.ts";
 import type { EnvFromSource, EnvVar } from "../kinds/container.ts";
 import { isPlainObject } from "../meta/schema.ts";
+import type { PlainObject } from "./manifests/manifest-object.ts";
 
 export interface TemplateContainer {
   readonly name: string;
@@ -37,4 +39,11 @@ export function escapeDollars(text: string): string {
 /** Returns the text that a container gets for a variable's `value`; undefined if that refers to another variable. */
 export function unescapeDollars(value: string): string | undefined {
   return /\$\([^()]*\)/.test(value.replaceAll("$$", " ")) ? undefined : value.replaceAll("$$", "$");
+}
+
+/** Throws `UsageError` if the container was removed since the user chose it. */
+export function requireContainer({ spec }: PlainObject, name: string): TemplateContainer {
+  const container = listContainers(spec).find((each) => each.name === name);
+  if (container === undefined) throw new UsageError(`The container ${name} does not exist any more.`);
+  return container;
 }

@@ -1,12 +1,17 @@
 /** What `logs`, `exec`, `cp` and `port-forward` use of an application: all its logs, or one of its pods. */
 import { z } from "zod";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isMissing } from "../../client/refusal.ts";
+import { isForbidden, isMissing } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { findGroupLogs } from "./group-logs.ts";
-import { findStoredLogs, type HistoryFlags, printStoredLogs } from "./log-history.ts";
+import { findLogHistory, findStoredLogs, type HistoryFlags, printStoredLogs } from "./log-history.ts";
 import { findRunningPod, hasContainer } from "./logs-command.ts";
-import { findNamedApplication, formatWorkload, type NamedApplication } from "./named-application.ts";
+import {
+  findApplicationWord,
+  findNamedApplication,
+  formatWorkload,
+  type NamedApplication,
+} from "./named-application.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import type { PlainObject } from "./plain-object.ts";
@@ -24,12 +29,16 @@ export async function findApplicationLogs(
   flags: HistoryFlags,
 ): Promise<() => Promise<void>> {
   const words = workloads.map(formatWorkload);
-  const live = flags.history ? undefined : await findGroupLogs(session, { words, isApplication: true }, flags);
-  if (live !== undefined) return live;
-  const runs = (await Promise.all(words.map((word) => findStoredLogs(session, word, flags)))).flat();
+  const print = await (flags.history
+    ? findLogHistory(session, words, flags)
+    : findGroupLogs(session, { words, isApplication: true }, flags));
+  if (print !== undefined) return print;
+  const runs = flags.history
+    ? []
+    : (await Promise.all(words.map((word) => findStoredLogs(session, word, flags)))).flat();
   const subject = flags.container === undefined ? name : `the container ${flags.container} of ${name}`;
   if (runs.length === 0) throw new UsageError(`no board has a log of ${subject}: see \`bramble status ${name}\``);
-  if (!flags.history) session.io.err(`${subject} has no pod, so these are its last logs; --history shows all\n`);
+  session.io.err(`${subject} has no pod, so these are its last logs; --history shows all\n`);
   const sorted = runs.toSorted((one, other) => one.startMs - other.startMs);
   return () => printStoredLogs(session, sorted, flags);
 }
@@ -72,15 +81,26 @@ export async function chooseService(
   throw new UsageError(`${name} has no running pod${which}: see \`bramble status ${name}\``);
 }
 
-/** After `error` in a pod of the bare name `word`: returns a pod of that application. Throws `error` if it is no miss. */
+/**
+ * After `error` in the pod `[NAMESPACE/]NAME`: returns a pod of the application of that name. `app/NAME` has that form
+ * too. Throws `error` if it is no miss.
+ */
 export async function findPodInstead(
   error: unknown,
-  word: string,
+  given: { readonly namespace?: string | undefined; readonly pod: string },
   flags: PlaceFlags & ContainerChoice,
   open: (flags: PlaceFlags) => Promise<ObjectSession>,
 ): Promise<{ readonly namespace: string; readonly pod: string }> {
-  if (!isMissing(error, podResource, word)) throw error;
-  const application = await findNamedApplication(await open(flags), word, flags, error, { mayChange: true });
+  const isMiss = isMissing(error, podResource, given.pod);
+  // The user of one namespace may not even look into a namespace called `app`.
+  const mayBeWord = given.namespace !== undefined && (isMiss || isForbidden(error));
+  const named = mayBeWord
+    ? await findApplicationWord(await open(flags), `${given.namespace}/${given.pod}`, flags)
+    : undefined;
+  if (named === undefined && !isMiss) throw error;
+  const place = { ...flags, ...(given.namespace !== undefined && { namespace: given.namespace }) };
+  const application =
+    named ?? (await findNamedApplication(await open(place), given.pod, place, error, { mayChange: true }));
   const { namespace = "", name } = (await chooseApplicationPod(application, flags)).metadata;
   return { namespace, pod: name };
 }

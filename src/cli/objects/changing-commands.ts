@@ -110,7 +110,7 @@ export function addChangingCommands(
     ["annotate", "annotations"],
   ] as const satisfies [string, Mark][]) {
     namespacedCommand(program.command(word).description(`set ${mark} with KEY=VALUE, or remove them with KEY-`))
-      .argument("<words...>", "objects, then changes")
+      .argument("<words...>", "objects, or app/NAME for its workloads; then changes")
       .option("--overwrite", "replace existing values", false)
       .addOption(selectorOption())
       .option("--all", "all objects of the kind", false)

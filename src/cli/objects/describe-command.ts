@@ -1,4 +1,5 @@
 /** `bramble describe`: an object in readable form, with its recent events. */
+
 import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
 import { shortDuration } from "../../api/printing.ts";
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
@@ -7,14 +8,15 @@ import { UsageError } from "../../lib/errors.ts";
 import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import { textTable } from "../output.ts";
 import { describeWrites } from "../writes-text.ts";
+import { findWorkloadTargets } from "./application-targets.ts";
 import { findNamedApplication, formatWorkload } from "./named-application.ts";
+import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
-import { parseTargets } from "./targets.ts";
+import { parseTargets, type Target } from "./targets.ts";
 
-export interface DescribeFlags {
-  readonly namespace?: string;
+export interface DescribeFlags extends PlaceFlags {
   readonly selector?: string;
   readonly showEvents: boolean;
 }
@@ -27,12 +29,16 @@ export async function describeObjects(
   flags: DescribeFlags,
 ): Promise<void> {
   const name = findApplicationName(session, words);
-  if (name === undefined) return describeTargets(session, words, flags);
+  if (name === undefined) {
+    const workloads = await findWorkloadTargets(session, words, flags);
+    return describeTargets(session, workloads ?? parseTargets(session.kinds, words), flags);
+  }
   const miss = new UsageError(`${JSON.stringify(name)} is neither a kind nor an application: see \`bramble get apps\``);
   const application = await findNamedApplication(session, name, flags, miss);
   if (application.workloads.length === 0)
     throw new UsageError(`only claims are left of ${name}: see \`bramble get claims -A\``);
-  await describeTargets(application.session, application.workloads.map(formatWorkload), flags);
+  const targets = parseTargets(session.kinds, application.workloads.map(formatWorkload));
+  await describeTargets(application.session, targets, flags);
 }
 
 /** Reads `notes` or `app notes`. A served kind of that name wins. */
@@ -42,9 +48,13 @@ function findApplicationName({ kinds }: ObjectSession, [first = "", ...rest]: re
   return rest.length === 1 && /^app(lication)?s?$/i.test(first) ? rest[0] : undefined;
 }
 
-async function describeTargets(session: ObjectSession, words: readonly string[], flags: DescribeFlags): Promise<void> {
+async function describeTargets(
+  session: ObjectSession,
+  targets: readonly Target[],
+  flags: DescribeFlags,
+): Promise<void> {
   const texts: string[] = [];
-  for (const target of parseTargets(session.kinds, words)) {
+  for (const target of targets) {
     const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
     const body = await session.request({ method: "GET", path: session.pathOf(target), query });
     const objects = target.name === undefined ? parsePlainList(body).items : [parsePlainObject(body)];
@@ -61,7 +71,7 @@ async function describeTargets(session: ObjectSession, words: readonly string[],
   session.io.out(texts.join("\n\n"));
 }
 
-/** The voters have these figures in memory, because each change of a Node is itself a write. Only administrators get them. */
+/** The voters have these figures in memory, because each change of a Node is itself a write. The users of a namespace do not get them. */
 async function readWrites(session: ObjectSession) {
   const answer = await session.request({ method: "GET", path: overviewPath }).catch(() => undefined);
   return overviewSchema.safeParse(answer).data?.writes ?? [];

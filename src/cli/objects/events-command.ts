@@ -5,23 +5,29 @@ import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { fieldEquals } from "../../api/selectors/field-selector.ts";
 import { textTable } from "../output.ts";
 import { fieldText, lastSeenMs } from "./describe-command.ts";
+import { findApplicationWord, isPartOf } from "./named-application.ts";
+import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import { parseTarget } from "./targets.ts";
 import { watchUntilInterrupted } from "./watch-until-interrupted.ts";
 
-export interface EventsFlags {
-  /** Shows only the events of this object, given as `KIND/NAME`. */
+export interface EventsFlags extends PlaceFlags {
+  /** Shows only the events of this object, given as `KIND/NAME`, or of `app/NAME`. */
   readonly for?: string;
   readonly types?: readonly string[];
   readonly watch: boolean;
 }
 
-export async function showEvents(session: ObjectSession, flags: EventsFlags): Promise<void> {
-  const query = eventQuery(session, flags);
+export async function showEvents(opened: ObjectSession, flags: EventsFlags): Promise<void> {
+  const application = await findApplicationWord(opened, flags.for ?? "", flags);
+  const session = application?.session ?? opened;
+  const query = application === undefined ? eventQuery(session, flags) : {};
   const path = session.namespace === undefined ? "/api/v1/events" : `/api/v1/namespaces/${session.namespace}/events`;
   const list = parsePlainList(await session.request({ method: "GET", path, query }));
-  const isShown = (event: PlainObject) => flags.types === undefined || flags.types.includes(fieldText(event, "type"));
+  const isShown = (event: PlainObject) =>
+    (flags.types === undefined || flags.types.includes(fieldText(event, "type"))) &&
+    (application === undefined || isPartOf(application, readSubject(event)));
   const events = list.items.filter(isShown).sort((one, other) => lastSeenMs(one) - lastSeenMs(other));
   if (events.length === 0 && !flags.watch) session.io.err("No events found.\n");
   else {
@@ -38,15 +44,19 @@ export async function showEvents(session: ObjectSession, flags: EventsFlags): Pr
   }
 }
 
-function eventRow(event: PlainObject, { io }: ObjectSession, withNamespace: boolean): string[] {
-  const { involvedObject } = event;
+function readSubject({ involvedObject }: PlainObject): { readonly kind: string; readonly name: string } {
   const about = typeof involvedObject === "object" && involvedObject !== null ? { ...involvedObject } : {};
+  return { kind: fieldText(about, "kind"), name: fieldText(about, "name") };
+}
+
+function eventRow(event: PlainObject, { io }: ObjectSession, withNamespace: boolean): string[] {
+  const { kind, name } = readSubject(event);
   return [
     ...(withNamespace ? [event.metadata.namespace ?? ""] : []),
     shortDuration(io.nowMs() - lastSeenMs(event)),
     fieldText(event, "type"),
     fieldText(event, "reason"),
-    `${fieldText(about, "kind").toLowerCase()}/${fieldText(about, "name")}`,
+    `${kind.toLowerCase()}/${name}`,
     fieldText(event, "message"),
   ];
 }

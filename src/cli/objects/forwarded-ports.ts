@@ -8,7 +8,7 @@ import type { PortForwardRequest } from "../cli-actions.ts";
 import { optionalPortParser, portParser } from "../option-values.ts";
 import { chooseApplicationPod } from "./application-pods.ts";
 import { chooseRunningPod } from "./logs-command.ts";
-import { findNamedApplication } from "./named-application.ts";
+import { findApplicationWord, findNamedApplication } from "./named-application.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { parseTarget } from "./targets.ts";
@@ -20,13 +20,7 @@ export async function findForwardedPorts(
   texts: readonly string[],
   flags: PlaceFlags,
 ): Promise<Omit<PortForwardRequest, "addresses">> {
-  const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
-  const service =
-    kind.plural === "services" ? await read(session, serviceResource, name, session.namespace) : undefined;
-  const pod = await chooseRunningPod(session, word).catch(async (error: unknown) => {
-    if (!isMissing(error, podResource, word)) throw error;
-    return chooseApplicationPod(await findNamedApplication(session, word, flags, error));
-  });
+  const { pod, service } = await findDestination(session, word, flags);
   const ports = texts.map((text) => {
     const [, localText, remoteText] = /^(?:(\d*):)?([\w-]+)$/.exec(text) ?? [];
     if (remoteText === undefined)
@@ -42,6 +36,23 @@ export async function findForwardedPorts(
     return { local, remote };
   });
   return { namespace: pod.metadata.namespace ?? "", pod: pod.metadata.name, ports };
+}
+
+async function findDestination(
+  session: ObjectSession,
+  word: string,
+  flags: PlaceFlags,
+): Promise<{ readonly pod: Pod; readonly service?: Service | undefined }> {
+  const application = await findApplicationWord(session, word, flags);
+  if (application !== undefined) return { pod: await chooseApplicationPod(application) };
+  const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
+  const service =
+    kind.plural === "services" ? await read(session, serviceResource, name, session.namespace) : undefined;
+  const pod = await chooseRunningPod(session, word).catch(async (error: unknown) => {
+    if (!isMissing(error, podResource, word)) throw error;
+    return chooseApplicationPod(await findNamedApplication(session, word, flags, error));
+  });
+  return { pod, service };
 }
 
 function findServicePort({ metadata, spec }: Service, given: number | string) {

@@ -1,15 +1,23 @@
 /** `bramble create job` runs a CronJob now; `bramble suspend` and `resume` pause CronJobs and Jobs. */
+
 import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { findTarget, type WorkloadNeed } from "./application-targets.ts";
+import type { PlaceFlags } from "./object-options.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
-import { parseTarget, parseTargets } from "./targets.ts";
+import { parseTargets } from "./targets.ts";
 
-export async function createJob(session: ObjectSession, name: string, from: string): Promise<void> {
-  const target = parseTarget(session.kinds, [from]);
+export async function createJob(
+  session: ObjectSession,
+  name: string,
+  flags: PlaceFlags & { readonly from: string },
+): Promise<void> {
+  const need: WorkloadNeed = { what: "CronJob", suits: ({ plural }) => plural === "cronjobs" };
+  const target = await findTarget(session, [flags.from], flags, need);
   if (target.kind.plural !== "cronjobs") throw new UsageError("--from needs a CronJob, as in `--from=cronjob/backup`");
   const cronJob = await session.request({ method: "GET", path: session.pathOf(target) });
   const kind = session.kinds.kindOfObject("batch/v1", "Job");
-  const path = session.pathOf({ kind, name: undefined });
+  const path = session.pathOf({ kind, name: undefined }, target.namespace);
   await session.request({ method: "POST", path, body: buildManualJob(cronJob, { name }) });
   session.io.out(`${formatObjectName(kind, name)} created\n`);
 }

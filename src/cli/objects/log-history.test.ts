@@ -98,3 +98,29 @@ it("prints what there is, and names what is missing", async () => {
     'warning: logs on shed are missing: offline, or of an earlier release\nwarning: pods "a" not found\n',
   );
 });
+
+it("prints the others before it waits for slow boards, and tells which stay silent", async () => {
+  const [near, far] = [runOf("a", 2), runOf("b", 1)];
+  const runs = [near.run, { ...far.run, node: "shed" }];
+  const said = { out: "", err: "" };
+  let outBeforeWait = "";
+  const request: ApiTransport["request"] = async (asked, signal) => {
+    if (asked.path !== logRunsPath("default")) return api.request(asked, signal);
+    const prompt = { runs: [near.run], missing: ["barn", "shed"], slow: ["barn", "shed"], isCut: false };
+    if (asked.query?.["answerMs"] !== undefined) return { status: 200, body: prompt };
+    outBeforeWait = said.out;
+    return { status: 200, body: { runs, missing: ["barn"], isCut: false } };
+  };
+  const connection = connectionTo(
+    { watch: (...asked) => api.watch(...asked), request },
+    {
+      async *text(_, query) {
+        yield Buffer.from(query["pod"] === "a" ? near.log : far.log);
+      },
+    },
+  );
+  await brambleCommand("logs --history daemonset/web", { said, actions: { connect: async () => connection } });
+  expect(outBeforeWait).toMatch(/^b1 .* a é 2\n$/);
+  expect(said.out).toMatch(/^b1 .* a é 2\nshed .* b é 1\n$/);
+  expect(said.err).toContain("logs on barn are missing");
+});

@@ -1,5 +1,7 @@
 /** `bramble logs --history`, and logs of deleted pods. Merges container runs (start to exit) from all boards by time. */
+import { ApiError } from "../../api/api-error.ts";
 import { isNotFound } from "../../client/refusal.ts";
+import { formatBoardNames } from "../../lib/board-names.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type LogRun, logRunsPath, logRunsSchema, type RunFilter, runsMax } from "../../protocol/log-runs.ts";
 import { BoardColumn } from "./board-column.ts";
@@ -24,28 +26,68 @@ interface Line {
 const openMax = 32;
 const chunkLength = 32 * 1024;
 
-/** Lists the stored container logs of a pod or workload, oldest first. Warns if some may be missing. */
+/** The time that boards have before the logs of the others are printed. */
+const promptAnswerMs = 1_000;
+
+/**
+ * Returns a function that prints all stored logs of pods or workloads; undefined if no board has any. The logs of boards
+ * that are slow to answer follow those of the others.
+ */
+export async function findLogHistory(
+  session: ObjectSession,
+  words: readonly string[],
+  flags: HistoryFlags,
+): Promise<(() => Promise<void>) | undefined> {
+  const { runs, slow } = await listRuns(session, words, flags, promptAnswerMs);
+  if (slow.length === 0) return runs.length === 0 ? undefined : () => printStoredLogs(session, runs, flags);
+  session.io.err(`${formatBoardNames(slow)} did not answer at once, and will be asked again\n`);
+  const listLate = async () =>
+    (await listRuns(session, words, { ...flags, onBoards: (board) => slow.includes(board) })).runs;
+  if (runs.length === 0) {
+    const late = await listLate();
+    return late.length === 0 ? undefined : () => printStoredLogs(session, late, flags);
+  }
+  return async () => {
+    const named = { onBoards: () => true, ...flags };
+    const left = await printRuns(session, runs, named);
+    if (left > 0 && !session.io.signal.aborted)
+      await printRuns(session, await listLate(), { ...named, limitBytes: left });
+  };
+}
+
+/** Lists the runs on the chosen boards, oldest first, and the boards that needed more than `answerMs`. Warns of gaps. */
+async function listRuns(session: ObjectSession, words: readonly string[], flags: HistoryFlags, answerMs?: number) {
+  const { io, namespace = "" } = session;
+  const answers = await Promise.all(
+    words.map(async (word) => {
+      const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
+      const subject: RunFilter = kind.plural === "pods" ? { pod: name } : { resource: kind.plural, name };
+      const query = toQuery({ ...subject, ...timeRange(session, flags), answerMs });
+      return logRunsSchema.parse(await session.request({ method: "GET", path: logRunsPath(namespace), query }));
+    }),
+  );
+  const isChosen = flags.onBoards ?? (() => true);
+  const slow = new Set(answers.flatMap((answer) => answer.slow ?? []).filter(isChosen));
+  const missing = new Set(answers.flatMap((answer) => answer.missing).filter(isChosen)).difference(slow);
+  if (missing.size > 0)
+    io.err(`warning: logs on ${[...missing].join(", ")} are missing: offline, or of an earlier release\n`);
+  if (answers.some(({ isCut }) => isCut))
+    io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
+  const runs = answers
+    .flatMap((answer) => answer.runs)
+    .filter(({ container, node }) => container === (flags.container ?? container) && isChosen(node) && !slow.has(node))
+    .sort((one, other) => one.startMs - other.startMs);
+  return { runs, slow: [...slow] };
+}
+
+/** Lists the last stored logs of a pod or workload, oldest first. Warns if some may be missing. */
 export async function findStoredLogs(
   session: ObjectSession,
   word: string,
   flags: HistoryFlags,
 ): Promise<readonly LogRun[]> {
-  const { io, namespace = "" } = session;
-  const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
-  const filter: RunFilter = {
-    ...(kind.plural === "pods" ? { pod: name } : { resource: kind.plural, name }),
-    ...timeRange(session, flags),
-  };
-  const answer = await session.request({ method: "GET", path: logRunsPath(namespace), query: toQuery(filter) });
-  const { runs, missing: allMissing, isCut } = logRunsSchema.parse(answer);
-  const isChosen = flags.onBoards ?? (() => true);
-  const missing = allMissing.filter(isChosen);
-  if (missing.length > 0)
-    io.err(`warning: logs on ${missing.join(", ")} are missing: offline, or of an earlier release\n`);
-  if (isCut) io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
-  const wanted = runs.filter(({ container, node }) => container === (flags.container ?? container) && isChosen(node));
-  if (flags.history) return wanted;
-  // Without `--history`, take each container's last run in the latest pod, or with `--previous` the one before.
+  const { runs: wanted } = await listRuns(session, [word], flags);
+  // Take each container's last run in the latest pod, or with `--previous` the one before.
   const last = wanted.at(-1);
   const ofLastPod = Map.groupBy(
     wanted.filter(({ pod }) => pod === last?.pod),
@@ -69,6 +111,16 @@ export async function printStoredLogs(
   flags: HistoryFlags,
   formatPrefix?: (run: LogRun) => string,
 ): Promise<void> {
+  await printRuns(session, runs, flags, formatPrefix);
+}
+
+/** Returns the number of bytes that `--limit-bytes` still allows. */
+async function printRuns(
+  session: ObjectSession,
+  runs: readonly LogRun[],
+  flags: HistoryFlags,
+  formatPrefix?: (run: LogRun) => string,
+): Promise<number> {
   const { untilMs } = timeRange(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
   const column = new BoardColumn(flags.onBoards !== undefined).add(runs.map(({ node }) => node));
@@ -90,11 +142,12 @@ export async function printStoredLogs(
       const isWanted = time <= until && (search === undefined || text.toLowerCase().includes(search));
       if (isWanted) out += `${prefix(run)}${flags.timestamps ? `${time} ` : ""}${text}\n`;
       if (out.length >= chunkLength) flush();
-      if (left <= 0) return;
+      if (left <= 0) break;
     }
   } finally {
     flush();
   }
+  return left;
 }
 
 /** Docker notes a start only after the program runs, so the first lines can be earlier than that. */
@@ -161,8 +214,8 @@ async function* readRunLines(session: ObjectSession, run: LogRun, flags: History
       for (const line of lines) yield lineOf(line);
     }
   } catch (thrown) {
-    // The board deleted this log after it was listed, to stay within its size limit.
-    if (!isNotFound(thrown)) throw thrown;
+    // Since the listing, the board has gone, or has deleted this log to stay within its size limit.
+    if (!isNotFound(thrown) && !(thrown instanceof ApiError && thrown.code >= 502)) throw thrown;
     io.err(`warning: ${messageOf(thrown)}\n`);
   }
   if (rest !== "") yield lineOf(rest);

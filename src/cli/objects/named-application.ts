@@ -1,9 +1,11 @@
 /** Finds the application that a bare name stands for, once no pod has that name. */
+import { resourceOfKind } from "../../api/api-path.ts";
 import { chooseByName } from "../../api/rules/applications/application-ref.ts";
 import type { Application } from "../../api/rules/applications/find-applications.ts";
 import { listApplications } from "../../api/rules/applications/read-applications.ts";
 import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { isOfWorkload, unknownOwner } from "../../protocol/log-runs.ts";
 import { parseApplications } from "./application-words.ts";
 import { findNamed } from "./find-named-applications.ts";
 import type { PlaceFlags } from "./object-options.ts";
@@ -55,6 +57,19 @@ export async function findApplicationWord(
   const named = word.includes("/") ? parseApplications(session, [word], flags) : undefined;
   const [found] = named === undefined ? [] : await findNamed(named);
   return found && { ...found, session: session.inNamespace(found.namespace) };
+}
+
+/** Whether an object is one of the application's workloads, or has the name of a pod, ReplicaSet or Job that one makes. */
+export function isPartOf({ workloads }: NamedApplication, part: { readonly kind: string; readonly name: string }) {
+  return workloads.some(({ kind, metadata: { name = "" } }) => {
+    const filter = { resource: resourceOfKind(kind), name };
+    if (part.kind === "Pod") return isOfWorkload(filter, { resource: unknownOwner, name: part.name });
+    if (part.kind === "ReplicaSet") return kind === "Deployment" && part.name.replace(/-\w+$/, "") === name;
+    return (
+      (part.kind === kind && part.name === name) ||
+      isOfWorkload(filter, { resource: resourceOfKind(part.kind), name: part.name })
+    );
+  });
 }
 
 const isDnsLabel = (name: string) => /^[a-z\d-]+$/.test(name);

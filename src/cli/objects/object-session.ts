@@ -55,8 +55,8 @@ export class ObjectSession {
     }
   }
 
-  /** Returns the API path of a target, by default in the session's namespace. */
-  pathOf({ kind, name }: Target, namespace = this.namespace): string {
+  /** Returns the API path of a target, by default in its own namespace or else the session's. */
+  pathOf({ kind, name, namespace: own }: Target, namespace = own ?? this.namespace): string {
     const within = kind.namespaced ? namespace : undefined;
     return name === undefined ? collectionPath(kind, within) : objectPath(kind, { namespace: within, name });
   }

@@ -13,7 +13,13 @@ import { addGroupOptions, type GroupFlags } from "../run-on-boards.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { ExitCode } from "./exit-code.ts";
 import { addLogFilterOptions, findLogBoards } from "./log-filter-options.ts";
-import { findStoredLogs, type HistoryFlags, printStoredLogs, requireHistoryFlags } from "./log-history.ts";
+import {
+  findLogHistory,
+  findStoredLogs,
+  type HistoryFlags,
+  printStoredLogs,
+  requireHistoryFlags,
+} from "./log-history.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import { type Flags, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -150,8 +156,8 @@ async function showHistory(word: string | undefined, given: ShowFlags, open: Ope
   const flags = { ...given, ...(await findLogBoards(session, given)) };
   const ofApplication = await findLogsOfApplicationWord(session, name, flags);
   if (ofApplication !== undefined) return ofApplication();
-  const runs = await findStoredLogs(session, name, flags);
-  if (runs.length > 0) return printStoredLogs(session, runs, flags);
+  const ofObject = await findLogHistory(session, [name], flags);
+  if (ofObject !== undefined) return ofObject();
   const miss = new UsageError(`no board has a log of ${name} in namespace ${session.namespace} for this time`);
   if (name.includes("/")) throw miss;
   const print = await findLogsOfName(session, name, flags, miss);

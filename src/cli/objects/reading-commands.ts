@@ -44,7 +44,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
       (await import("./describe-command.ts")).describeObjects(await open(flags), words, flags),
     );
   namespacedCommand(program.command("events").description("show recent events"), true)
-    .option("--for <object>", "events of this object, as in pod/web-0")
+    .option("--for <object>", "events of this object, as in pod/web-0; app/NAME includes its pods")
     .addOption(
       new Option("--types <types>", "events of these types, as in Warning").argParser((text) => text.split(",")),
     )
@@ -81,7 +81,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
       (await import("./explain-command.ts")).explainField(await open(flags), path),
     );
   namespacedCommand(program.command("wait").description("wait until objects have a condition, or are gone"))
-    .argument("<objects...>", "a kind and names, or KIND/NAME")
+    .argument("<objects...>", "a kind and names, KIND/NAME, or app/NAME for its workloads")
     .requiredOption("--for <state>", "condition=NAME, condition=NAME=VALUE, or delete")
     .addOption(selectorOption())
     .option("--all", "all objects of the kind", false)
@@ -102,7 +102,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
       (await import("./top-command.ts")).topNodes(await open(flags), name),
     );
   namespacedCommand(top.command("pod").alias("pods").description("show the CPU and memory use of pods"), true)
-    .argument("[name]")
+    .argument("[name]", "a pod, or app/NAME")
     .addOption(selectorOption())
     .option("--containers", "show each container separately", false)
     .action(async (name: string | undefined, flags: Flags & Parameters<typeof topPods>[1]) =>

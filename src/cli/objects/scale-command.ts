@@ -1,31 +1,43 @@
 /** `bramble scale` sets a workload's number of pods; `bramble autoscale` lets the fleet choose it. */
-import { UsageError } from "../../lib/errors.ts";
-import { formatObjectName, type ObjectSession } from "./object-session.ts";
-import { parseTarget, parseTargets } from "./targets.ts";
 
-export async function scaleWorkloads(
-  session: ObjectSession,
-  words: readonly string[],
-  replicas: number,
-): Promise<void> {
-  const targets = parseTargets(session.kinds, words).map(({ kind, name }) => {
+import { UsageError } from "../../lib/errors.ts";
+import { findTarget, findWorkloadTargets, requireOneEach, type WorkloadNeed } from "./application-targets.ts";
+import type { PlaceFlags } from "./object-options.ts";
+import { formatObjectName, type ObjectSession } from "./object-session.ts";
+import { parseTargets } from "./targets.ts";
+
+const scalable: WorkloadNeed = {
+  what: "Deployment or StatefulSet, whose number of pods could be set",
+  suits: ({ isScalable }) => isScalable,
+};
+
+export interface ScaleFlags extends PlaceFlags {
+  readonly replicas: number;
+}
+
+export async function scaleWorkloads(session: ObjectSession, words: readonly string[], flags: ScaleFlags) {
+  const { replicas } = flags;
+  const workloads = await findWorkloadTargets(session, words, flags, scalable);
+  requireOneEach(workloads ?? []);
+  const targets = (workloads ?? parseTargets(session.kinds, words)).map((target) => {
+    const { kind, name } = target;
     if (name === undefined) throw new UsageError(`name the ${kind.singular} to scale, as in \`${kind.singular}/web\``);
     if (!kind.isScalable)
       throw new UsageError(`a ${kind.singular} cannot be scaled: use a deployment, replicaset or statefulset`);
-    return { kind, name };
+    return { ...target, name };
   });
-  for (const { kind, name } of targets) {
+  for (const target of targets) {
     await session.request({
       method: "PATCH",
-      path: `${session.pathOf({ kind, name })}/scale`,
+      path: `${session.pathOf(target)}/scale`,
       contentType: "application/merge-patch+json",
       body: { spec: { replicas } },
     });
-    session.io.out(`${formatObjectName(kind, name)} scaled\n`);
+    session.io.out(`${formatObjectName(target.kind, target.name)} scaled\n`);
   }
 }
 
-export interface AutoscaleFlags {
+export interface AutoscaleFlags extends PlaceFlags {
   readonly min?: number;
   readonly max: number;
   readonly cpuPercent?: number;
@@ -35,9 +47,10 @@ export interface AutoscaleFlags {
 export async function autoscaleWorkload(
   session: ObjectSession,
   words: readonly string[],
-  { min, max, cpuPercent, name }: AutoscaleFlags,
+  flags: AutoscaleFlags,
 ): Promise<void> {
-  const { kind, name: target } = parseTarget(session.kinds, words);
+  const { min, max, cpuPercent, name } = flags;
+  const { kind, name: target, namespace } = await findTarget(session, words, flags, scalable);
   if (!kind.isScalable)
     throw new UsageError(`a ${kind.singular} cannot be autoscaled: use a deployment, replicaset or statefulset`);
   const autoscaler = session.kinds.kindOfObject("autoscaling/v2", "HorizontalPodAutoscaler");
@@ -51,6 +64,10 @@ export async function autoscaleWorkload(
       ...(cpuPercent !== undefined && { metrics: [{ type: "Resource", resource }] }),
     },
   };
-  await session.request({ method: "POST", path: session.pathOf({ kind: autoscaler, name: undefined }), body });
+  await session.request({
+    method: "POST",
+    path: session.pathOf({ kind: autoscaler, name: undefined }, namespace),
+    body,
+  });
   session.io.out(`${formatObjectName(autoscaler, name ?? target)} autoscaled\n`);
 }

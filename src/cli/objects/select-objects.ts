@@ -2,22 +2,27 @@
 
 import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { findWorkloadTargets } from "./application-targets.ts";
+import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { parseTargets, type Target } from "./targets.ts";
 
-export interface SelectionFlags {
+export interface SelectionFlags extends PlaceFlags {
   readonly selector?: string;
   readonly all?: boolean;
 }
 
 export type NamedTarget = Target & { readonly name: string };
 
-/** Throws `UsageError` for a kind without names, unless the flags select objects. */
+/** An application stands for all its workloads. Throws `UsageError` for a kind without names, unless the flags select objects. */
 export async function selectObjects(
   session: ObjectSession,
   words: readonly string[],
-  { selector, all }: SelectionFlags,
+  flags: SelectionFlags,
 ): Promise<NamedTarget[]> {
+  const { selector, all } = flags;
+  const workloads = await findWorkloadTargets(session, words, flags);
+  if (workloads !== undefined) return workloads;
   const found = parseTargets(session.kinds, words).map(async ({ kind, name }) => {
     if (name !== undefined) return [{ kind, name }];
     if (selector === undefined && !all) throw new UsageError("name an object, select some with -l, or use --all");

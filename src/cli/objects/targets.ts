@@ -6,6 +6,8 @@ export interface Target {
   readonly kind: ServedKind;
   /** The object's name; undefined selects all objects of the kind. */
   readonly name: string | undefined;
+  /** By default the session's. */
+  readonly namespace?: string | undefined;
 }
 
 /** Parses arguments such as `pod web-0` or `pod/web-0` into kinds and names. Throws `UsageError`. */

@@ -5,6 +5,8 @@ import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { formatTemperature, formatUsedShare, readBoardList } from "../board-measurements.ts";
 import { textTable } from "../output.ts";
+import { findApplicationWord, isPartOf } from "./named-application.ts";
+import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 
 const usageSchema = z.object({ cpu: z.string(), memory: z.string() });
@@ -44,14 +46,22 @@ export async function topNodes(session: ObjectSession, name: string | undefined)
   session.io.out(textTable([["NAME", "CPU(cores)", "CPU%", "MEMORY(bytes)", "MEMORY%", ...measuredHeads], ...rows]));
 }
 
-export async function topPods(
-  session: ObjectSession,
-  { name, selector, containers }: { readonly name?: string; readonly selector?: string; readonly containers: boolean },
-): Promise<void> {
+export interface TopPodsFlags extends PlaceFlags {
+  readonly name?: string;
+  readonly selector?: string;
+  readonly containers: boolean;
+}
+
+export async function topPods(opened: ObjectSession, flags: TopPodsFlags): Promise<void> {
+  const { name, selector, containers } = flags;
+  const application = await findApplicationWord(opened, name ?? "", flags);
+  const session = application?.session ?? opened;
+  const isChosen = (pod = "") =>
+    application === undefined ? pod === (name ?? pod) : isPartOf(application, { kind: "Pod", name: pod });
   const within = session.namespace === undefined ? "" : `/namespaces/${session.namespace}`;
   const query = selector === undefined ? {} : { labelSelector: selector };
-  const pods = (await fetchItems(session, `${metricsApi}${within}/pods`, query)).filter(
-    ({ metadata }) => name === undefined || metadata.name === name,
+  const pods = (await fetchItems(session, `${metricsApi}${within}/pods`, query)).filter(({ metadata }) =>
+    isChosen(metadata.name),
   );
   const withNamespace = session.namespace === undefined;
   const rows = pods.flatMap((item) => {
@@ -63,7 +73,8 @@ export async function topPods(
     const bytes = used.reduce((sum, { usage }) => sum + quantityValue(usage.memory), 0);
     return [[...pod, `${milliCores}m`, `${Math.round(bytes / bytesPerMebibyte)}Mi`]];
   });
-  if (rows.length === 0) throw new UsageError(noMetricsMessage(name === undefined ? "pods" : `pod ${name}`));
+  if (rows.length === 0)
+    throw new UsageError(noMetricsMessage(name === undefined ? "pods" : (application?.name ?? `pod ${name}`)));
   const header = [...(withNamespace ? ["NAMESPACE"] : []), "POD", ...(containers ? ["NAME"] : [])];
   session.io.out(textTable([[...header, "CPU(cores)", "MEMORY(bytes)"], ...rows]));
 }

@@ -19,7 +19,7 @@ export function addTransferCommands(program: Command, actions: CliActions, io: C
       await io.interruptible((signal) => actions.forwardPorts(flags, { ...forwarded, addresses }, io, signal));
     });
   namespacedCommand(program.command("cp").description("copy a file or a folder to or from a pod whose image has tar"))
-    .argument("<from>", "a local path, [NAMESPACE/]POD:PATH, or APPLICATION:PATH")
+    .argument("<from>", "a local path, [NAMESPACE/]POD:PATH, or app/NAME:PATH")
     .argument("<to>", "the same; one of the two is in a pod")
     .option("-c, --container <name>", "the pod's container")
     .action(async (from: string, to: string, flags: Flags & Pick<PodPath, "container">) => {
@@ -29,7 +29,7 @@ export function addTransferCommands(program: Command, actions: CliActions, io: C
         actions.copyFiles(flags, { ...request, remote }, (line) => io.err(`Warning: ${line}\n`));
       const inApplication = async (error: unknown) => {
         const { findPodInstead } = await import("./application-pods.ts");
-        return copy({ ...named, ...(await findPodInstead(error, named.pod, named, sessionOpener(actions, io))) });
+        return copy({ ...named, ...(await findPodInstead(error, request.remote, flags, sessionOpener(actions, io))) });
       };
       await copy(named).catch(inApplication).catch(explainStoppedContainer);
     });

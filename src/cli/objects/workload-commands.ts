@@ -4,17 +4,17 @@ import { type Command, Option } from "commander";
 import { type ApplicationCommands, parseApplications, yesOption } from "./application-words.ts";
 import { type Flags, namespacedCommand, type Open } from "./object-options.ts";
 import { parseWholeNumber } from "./object-values.ts";
-import type { AutoscaleFlags } from "./scale-command.ts";
+import type { AutoscaleFlags, ScaleFlags } from "./scale-command.ts";
 
 export function addWorkloadCommands(program: Command, open: Open, applications?: ApplicationCommands): void {
   namespacedCommand(program.command("scale").description("set the number of a workload's pods"))
-    .argument("<objects...>", "as in deployment/web")
+    .argument("<objects...>", "as in app/notes or deployment/web")
     .addOption(new Option("--replicas <n>", "number of pods").argParser(parseWholeNumber).makeOptionMandatory())
-    .action(async (words: string[], flags: Flags & { readonly replicas: number }) =>
-      (await import("./scale-command.ts")).scaleWorkloads(await open(flags), words, flags.replicas),
+    .action(async (words: string[], flags: Flags & ScaleFlags) =>
+      (await import("./scale-command.ts")).scaleWorkloads(await open(flags), words, flags),
     );
   namespacedCommand(program.command("autoscale").description("let the fleet choose the number of a workload's pods"))
-    .argument("<object...>", "as in deployment/web")
+    .argument("<object...>", "as in app/notes or deployment/web")
     .addOption(new Option("--min <n>", "lowest number of pods; by default 1").argParser(parseWholeNumber))
     .addOption(new Option("--max <n>", "highest number of pods").argParser(parseWholeNumber).makeOptionMandatory())
     .addOption(

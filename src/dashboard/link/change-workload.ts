@@ -1,12 +1,9 @@
-/** What the forms for a workload's image and variables share: reading the workload, and changing its template. */
+/** What the forms for a workload's image and variables share: reading the workload, and telling when its pods get a change. */
 import { z } from "zod";
 import { apiPath, groupOf } from "../../api/api-path.ts";
 import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
-import { listContainers, type TemplateContainer } from "../../api/rules/template-containers.ts";
-import { UsageError } from "../../lib/errors.ts";
 import type { ObjectPlace } from "../routes.ts";
 import type { Action, KubeApi } from "./kube-api.ts";
-import type { PlannedChange } from "./planned-change.ts";
 
 /** A Job's template is immutable, and a ReplicaSet does not replace its pods. */
 export function isChangeable({ resource }: ObjectPlace): boolean {
@@ -24,22 +21,6 @@ export function buildPatchAction({
 /** Throws `ApiError`. */
 export async function readWorkload(api: KubeApi, place: ObjectPlace): Promise<PlainObject> {
   return plainObjectSchema.parse((await api.request({ method: "GET", path: apiPath(place) })).body);
-}
-
-/** Throws `UsageError` if the container was removed while the form was open. */
-export function findContainer({ spec }: PlainObject, name: string): TemplateContainer {
-  const container = listContainers(spec).find((each) => each.name === name);
-  if (container === undefined) throw new UsageError(`The container ${name} does not exist any more.`);
-  return container;
-}
-
-export function planWorkloadChange(workload: PlainObject, change: (current: PlainObject) => object): PlannedChange {
-  const { apiVersion, kind, metadata } = workload;
-  return {
-    type: "update",
-    target: { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" },
-    change,
-  };
 }
 
 const specSchema = z.object({

@@ -1,6 +1,8 @@
 /** The changes that a form asks for: their preview by a dry run, and the requests that make exactly those changes. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { KindFinder } from "../../api/requests/kind-finder.ts";
+import type { ObjectChange } from "../../api/requests/object-change.ts";
 import { findObject } from "../../api/requests/plain-objects.ts";
 import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
 import { hasStatus, httpStatus, ignoreStatus } from "../../api/send-request.ts";
@@ -18,27 +20,10 @@ import type { KubeApi, KubeRequest } from "./kube-api.ts";
 import { listOriginWarnings } from "./object-origin.ts";
 import type { Manifest } from "./read-manifests.ts";
 
-export interface ChangeTarget {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly namespace?: string | undefined;
-  readonly name: string;
-}
-
 export type PlannedChange =
-  /** Refused if the object exists. The preview leaves out the warnings that an earlier change of the plan will end. */
-  | { readonly type: "create"; readonly object: object; readonly isExpectedWarning?: (warning: string) => boolean }
-  | {
-      readonly type: "update";
-      readonly target: ChangeTarget;
-      /** Returns the whole object as it should be. It may throw `UsageError`. */
-      change(current: PlainObject): object;
-      /** Whether the changed fields keep their managers, so that no later apply by any tool has a conflict. */
-      readonly keepsManagers?: boolean;
-    }
+  | ObjectChange
   /** Creates the object, or replaces its content. Other labels and annotations stay. */
-  | { readonly type: "put"; readonly object: object }
-  | { readonly type: "delete"; readonly target: ChangeTarget };
+  | { readonly type: "put"; readonly object: object };
 
 export interface PreviewedChange {
   /** The object as the form wants it. Its body is empty if the form deletes the object. */

@@ -1,19 +1,13 @@
 /** The images of a workload's containers, and the form that changes one. */
 
 import { useSignal } from "@preact/signals";
+import { planWorkloadChange } from "../../api/requests/object-change.ts";
 import { isImageName } from "../../api/rules/images/image-name.ts";
 import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import { listContainers } from "../../api/rules/template-containers.ts";
+import { listContainers, requireContainer } from "../../api/rules/template-containers.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { Sections } from "../extension.tsx";
-import {
-  buildPatchAction,
-  describeRollout,
-  findContainer,
-  isChangeable,
-  planWorkloadChange,
-  readWorkload,
-} from "../link/change-workload.ts";
+import { buildPatchAction, describeRollout, isChangeable, readWorkload } from "../link/change-workload.ts";
 import { useIsAllowed } from "../parts/actions.tsx";
 import { ChangeForm } from "../parts/form/change-form.tsx";
 import { TextField } from "../parts/form/fields.tsx";
@@ -91,7 +85,7 @@ function ImageForm({ workload, object, draft, onChanged }: ImageFormProps) {
   const plan = () => {
     if (!isImageName(image)) throw new UsageError("Type the name of an image, such as nginx:1.27.");
     const change = (current: PlainObject) => {
-      findContainer(current, container).image = image;
+      requireContainer(current, container).image = image;
       return current;
     };
     return [planWorkloadChange(object, change)];

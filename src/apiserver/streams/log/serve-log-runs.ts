@@ -12,8 +12,7 @@ import {
   isRunOfNamespace,
   type LogRun,
   type LogRuns,
-  type RunFilter,
-  runFilterSchema,
+  runQuerySchema,
   runsMax,
 } from "../../../protocol/log-runs.ts";
 import { mergedLogQuerySchema } from "../../../protocol/merged-logs/merged-log-messages.ts";
@@ -51,7 +50,7 @@ export async function serveLogRuns(
   }
   const place = { namespace, namespaceCreatedMs: await readCreationMs(sources, namespace, signal) };
   if (query["run"] === undefined)
-    return apiReply(200, await listRuns(sources, place, parseQuery(runFilterSchema, query), signal));
+    return apiReply(200, await listRuns(sources, place, parseQuery(runQuerySchema, query), signal));
   const { node, ...asked } = parseQuery(readSchema, query);
   const write = await openBoardLog(sources.boards, node, { type: "logRun", ...place, ...asked }, signal);
   return () => write(httpLogClient(response));
@@ -71,12 +70,13 @@ async function readCreationMs({ objects }: LogSources, name: string, signal: Abo
 async function listRuns(
   { objects, boards }: LogSources,
   { namespace, namespaceCreatedMs }: { readonly namespace: string; readonly namespaceCreatedMs: number },
-  filter: RunFilter,
+  { answerMs = listMsMax, ...filter }: z.infer<typeof runQuerySchema>,
   signal: AbortSignal,
 ): Promise<LogRuns> {
   const { items } = nodesSchema.parse(await objects.list(nodeResource, "", {}, signal));
   let runs: LogRun[] = [];
   const missing: string[] = [];
+  const slow: string[] = [];
   await inParallel(items, boardsAtOnce, async ({ metadata: { name: node } }) => {
     signal.throwIfAborted();
     try {
@@ -84,18 +84,24 @@ async function listRuns(
         boards,
         node,
         { type: "logRuns", namespace, filter },
-        { signal, answerMsMax: listMsMax },
+        { signal, answerMsMax: Math.min(answerMs, listMsMax) },
       );
       const found = boardRunsSchema
         .parse(JSON.parse(answer.toString()))
         .filter((run) => isRunOfNamespace(run, namespaceCreatedMs))
         .map((run) => ({ ...run, node }));
       runs = [...runs, ...found].sort((one, other) => one.startMs - other.startMs).slice(-runsMax - 1);
-    } catch {
+    } catch (thrown) {
       missing.push(node);
+      if (answerMs < listMsMax && thrown instanceof ApiError && thrown.code === 504) slow.push(node);
     }
   });
-  return { runs: runs.slice(-runsMax), missing: missing.sort(), isCut: runs.length > runsMax };
+  return {
+    runs: runs.slice(-runsMax),
+    missing: missing.sort(),
+    ...(slow.length > 0 && { slow: slow.sort() }),
+    isCut: runs.length > runsMax,
+  };
 }
 
 function parseQuery<T>(schema: z.ZodType<T>, query: unknown): T {

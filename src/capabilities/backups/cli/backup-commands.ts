@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { acceptApplicationAsClaim } from "../../../cli/objects/application-claim.ts";
 import { type ApplicationCommands, parseApplications } from "../../../cli/objects/application-words.ts";
 import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -70,6 +71,7 @@ export function addBackupCommands(
   const restore = backup
     .command("restore")
     .description("restore an application, a claim, a path, a namespace or the whole fleet");
+  acceptApplicationAsClaim(restore, openShare);
   addRestoreOptions(
     namespacedCommand(
       restore
@@ -93,7 +95,7 @@ export function addBackupCommands(
       restore.command("claim").description("restore a claim's data; its current data is kept separately"),
     ),
   )
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .option("--to <board>", "the board that gets the data, if the claim has no board, or a lost one")
     .option("--beside", "restore into a new claim; no pod is stopped, and the current data stays in use")
     .addOption(onlyOption())

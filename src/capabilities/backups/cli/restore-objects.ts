@@ -5,6 +5,7 @@ import {
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../api/meta/time.ts";
+import { findApplication } from "../../../api/rules/applications/read-applications.ts";
 import { createUnlessExists } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -68,9 +69,27 @@ export interface ClaimFlags extends ReplaceFlags, ChoiceFlags {
 export async function restoreClaim(session: ObjectSession, name: string, flags: ClaimFlags): Promise<void> {
   const claim = { namespace: session.namespace ?? "", name };
   const key = objectKey({ metadata: claim });
-  if (flags.beside !== true) return restoreGroup(session, key, await listClaimsUsedWith(session, claim), flags);
+  if (flags.beside !== true)
+    return restoreGroup(session, key, await listClaimsUsedWith(session, claim), flags).catch(async (error: unknown) => {
+      throw await pointToApplication(session, claim, error);
+    });
   const choice = chooseRestore(await readScheduleBackups(session, flags), key, [], { ...flags, only: true });
   await (await prepareRestoreBeside(session, claim, choice, flags.to)).run();
+}
+
+/** Returns `error`, with the right command if the name is no claim's but an application's. */
+async function pointToApplication(session: ObjectSession, claim: { namespace: string; name: string }, error: unknown) {
+  if (!(error instanceof UsageError) || (await findClaim(session, claim).catch(() => claim)) !== undefined)
+    return error;
+  const { namespace, name } = claim;
+  const found = await findApplication(session.request, namespace, name, { orOwnNamespace: true }).catch(
+    () => undefined,
+  );
+  if (found === undefined) return error;
+  const command = `bramble backup restore app/${name} -n ${found.namespace}`;
+  return new UsageError(`${error.message}. For the data of the application ${name}, run \`${command}\``, {
+    cause: error,
+  });
 }
 
 export async function restorePath(

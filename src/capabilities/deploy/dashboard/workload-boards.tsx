@@ -1,5 +1,7 @@
 /** The boards on which an application may run, and the form that changes them. */
+
 import { useSignal } from "@preact/signals";
+import { planWorkloadChange } from "../../../api/requests/object-change.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { type Labels, matchesRequirements } from "../../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
@@ -8,7 +10,6 @@ import {
   buildPatchAction,
   describeRollout,
   isChangeable,
-  planWorkloadChange,
   readWorkload,
 } from "../../../dashboard/link/change-workload.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";

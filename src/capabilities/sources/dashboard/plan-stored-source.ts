@@ -1,10 +1,12 @@
 /** Plans the change and the removal of a source, which depend on the objects around it. Throws `UsageError`. */
+
 import { z } from "zod";
 import { apiPath, pathOfObject } from "../../../api/api-path.ts";
+import type { ChangeTarget } from "../../../api/requests/object-change.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
 import { hasStatus, httpStatus } from "../../../api/send-request.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { ChangeTarget, PlannedChange } from "../../../dashboard/link/planned-change.ts";
+import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { listRequiredRights } from "../contract/required-rights.ts";
 import { companionLabel, nameCompanions, planSourceChange, type RepositoryInput } from "./plan-source.ts";

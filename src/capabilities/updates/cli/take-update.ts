@@ -3,7 +3,10 @@
 import type { Resource } from "../../../api/resource.ts";
 import { workloadResources } from "../../../api/rules/workload-kinds.ts";
 import type { Workload } from "../../../api/rules/workload-template.ts";
+import { findWorkloadTargets, requireOneEach, type WorkloadTarget } from "../../../cli/objects/application-targets.ts";
+import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { NamedTarget } from "../../../cli/objects/select-objects.ts";
 import { parseTarget } from "../../../cli/objects/targets.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { retryOnConflict } from "../../../client/retry-on-conflict.ts";
@@ -16,14 +19,35 @@ import { updatesAnnotation } from "../contract/update-settings.ts";
 import { buildOwnersPatch, type ChosenUpdate, withUpdates } from "../contract/workload-images.ts";
 import { requestUpdate } from "./request-update.ts";
 
-export interface TakeFlags {
+export interface TakeFlags extends PlaceFlags {
   readonly to?: string;
   readonly container?: string;
   readonly withoutData: boolean;
 }
 
 export async function takeUpdate(session: ObjectSession, words: readonly string[], flags: TakeFlags): Promise<void> {
-  const { kind, name } = parseTarget(session.kinds, words);
+  const workloads = await findWorkloadTargets(session, words, flags);
+  if (workloads === undefined) return updateWorkload(session, parseTarget(session.kinds, words), flags);
+  const offered = workloads.length === 1 ? workloads : await listOffered(session, workloads, flags);
+  if (flags.to !== undefined) requireOneEach(offered, "choose a container with -c");
+  for (const target of offered) await updateWorkload(session.inNamespace(target.namespace), target, flags);
+}
+
+/** Returns the workloads that have an update which the flags allow. Throws `UsageError` if none has. */
+async function listOffered(session: ObjectSession, workloads: readonly WorkloadTarget[], flags: TakeFlags) {
+  const client = new ApiClient(session.api);
+  const offered: WorkloadTarget[] = [];
+  for (const target of workloads) {
+    const { namespace, kind, name } = target;
+    const state = await client.find(imageUpdateResource, { namespace, name: rolloutStateName(kind.kind, name) });
+    if (state === undefined || isSwitchedOff(state)) continue;
+    if (pickUpdates(listOffers(state.status.containers ?? [], flags), flags).length > 0) offered.push(target);
+  }
+  if (offered.length > 0) return offered;
+  throw new UsageError("no service has such an update, and a major version needs --to: see `bramble image updates`");
+}
+
+async function updateWorkload(session: ObjectSession, { kind, name }: NamedTarget, flags: TakeFlags): Promise<void> {
   const shown = formatObjectName(kind, name);
   const resource = workloadResources.find(({ plural }) => plural === kind.plural);
   if (resource === undefined)
@@ -56,16 +80,25 @@ async function changeWorkload(
   await client.mergePatch(resource, metadata, buildOwnersPatch(workload));
 }
 
-/** Returns the highest update of each container that the flags allow. Throws `UsageError` if there is none. */
-function chooseUpdates(containers: readonly ContainerUpdates[], { to, container }: TakeFlags, shown: string) {
-  const offers = containers
+function listOffers(containers: readonly ContainerUpdates[], { to, container }: TakeFlags) {
+  return containers
     .filter(({ name }) => container === undefined || name === container)
     .map(({ name, image = "", newer = [] }) =>
       newer.filter(({ tag }) => to === undefined || tag === to).map((each) => ({ ...each, container: name, image })),
     );
-  const chosen = offers.flatMap(
+}
+
+/** Returns the highest update of each container that the flags allow. */
+function pickUpdates(offers: ReturnType<typeof listOffers>, { to }: TakeFlags) {
+  return offers.flatMap(
     (list) => list.find((each) => canBeTaken(each) && (to !== undefined || each.level !== "major")) ?? [],
   );
+}
+
+/** Like `pickUpdates`, but throws `UsageError` if there is none. */
+function chooseUpdates(containers: readonly ContainerUpdates[], flags: TakeFlags, shown: string) {
+  const offers = listOffers(containers, flags);
+  const chosen = pickUpdates(offers, flags);
   if (chosen.length > 0) return chosen;
   const [first] = offers.flat();
   if (first === undefined)

@@ -26,7 +26,7 @@ function addCommands(program: Command, open: Open): void {
       (await import("./list-updates.ts")).listUpdates(await open(flags), flags),
     );
   namespacedCommand(image.command("update").description("roll out a workload's newer images, except major versions"))
-    .argument("<object...>", "as in daemonset/web")
+    .argument("<object...>", "as in app/notes or daemonset/web")
     .option("--to <tag>", "take this tag of `bramble image updates`, also if it is a major version")
     .option("-c, --container <name>", "update only this container")
     .option("--without-data", "do not keep the claims' data first, so that an undo cannot return to it", false)

@@ -4,10 +4,10 @@ import { basename } from "node:path";
 import { apiPath } from "../../../api/api-path.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import { findObject } from "../../../api/requests/plain-objects.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import { findApplication } from "../../../api/rules/applications/read-applications.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
 import type { CliContext } from "../../../cli/cli-actions.ts";
+import { chooseOnlyClaim } from "../../../cli/objects/application-claim.ts";
 import type { Flags } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type OutputFormat, textTable } from "../../../cli/output.ts";
@@ -182,16 +182,5 @@ async function chooseClaim(send: SendRequest, typed: ClaimName, orOwnNamespace: 
   const application = await findApplication(send, typed.namespace, typed.name, { orOwnNamespace }).catch(
     unlessForbidden,
   );
-  if (application === undefined) return typed;
-  const { namespace, parts, shared } = application;
-  const [name, ...others] = [...parts, ...shared.map(({ object }) => object)]
-    .filter(({ kind, metadata }) => kind === "PersistentVolumeClaim" && !isBoardClaim(metadata.name))
-    .flatMap(({ metadata }) => metadata.name ?? []);
-  if (name === undefined)
-    throw new UsageError(`the application ${typed.name} has no claim: use \`bramble cp\` for a container's own files`);
-  if (others.length > 0)
-    throw new UsageError(
-      `the application ${typed.name} has several claims: name one of ${[name, ...others].join(", ")}, with -n ${namespace}`,
-    );
-  return { namespace, name };
+  return application === undefined ? typed : chooseOnlyClaim(application);
 }

@@ -46,7 +46,7 @@ export function addTrashCommands(
       .command("restore")
       .description("bring a deleted application or claim back with its data, or give an MqttBridge its backlog"),
   )
-    .argument("<claim>", "its name, an ID from the list, or app/NAME for an application with all its claims and files")
+    .argument("<name>", "a claim, an ID from the list, or app/NAME for an application with all its claims and files")
     .option("--only", "of data that was kept before an update: leave the other claims as they are", false)
     .action(async (name: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
@@ -88,7 +88,7 @@ export function addTrashCommands(
     .argument("<id>", "from `bramble volume strays`")
     .action(async (id: string, flags: Flags) => discardStray(await open(flags), id));
   namespacedCommand(volume.command("start-empty").description("give an empty volume to a claim whose data is missing"))
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .option("--to <board>", "the board that gets the volume, if the claim's board was removed")
     .option("--force", "do it even if a board has a copy, which is then overwritten", false)
     .action(async (claim: string, flags: Flags & StartEmptyFlags) => startEmpty(await open(flags), claim, flags));

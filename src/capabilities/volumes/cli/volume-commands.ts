@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { acceptApplicationAsClaim } from "../../../cli/objects/application-claim.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
@@ -38,6 +39,7 @@ export function addVolumeCommands(
   const volume = program
     .command("volume")
     .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
+  acceptApplicationAsClaim(volume, open);
   namespacedCommand(
     volume
       .command("status")
@@ -55,12 +57,12 @@ export function addVolumeCommands(
     if (retained !== undefined) io.out(`\n${retained}`);
   });
   namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .action(async (claim: string, flags: Flags) => verifyCopies(await openShare(flags), claim));
   namespacedCommand(
     volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
   )
-    .argument("[claim]")
+    .argument("[claim]", "its name, or app/NAME")
     .option("--board <board>", "instead of a claim: all applications of this lost board, from copies or else backups")
     .option("--to <board>", "the board whose copy is used; by default the one with the newest")
     .option("--yes", "do not ask", false)
@@ -81,7 +83,7 @@ export function addVolumeCommands(
       await recoveries.recoverBoard(await open(flags), board, flags);
     });
   namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .requiredOption("--to <board>", "the board that gets the data; its present board calls a move off")
     .option(
       "--archive",
@@ -99,7 +101,7 @@ export function addVolumeCommands(
       ),
     );
   namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .argument("<file>", "a new file")
     .option("--live", "leave the pods running; files that change meanwhile may be inconsistent", false)
     .option("--partial", "skip what cannot be read, as on a failing card", false)
@@ -115,7 +117,7 @@ export function addVolumeCommands(
       },
     );
   namespacedCommand(volume.command("restore").description("replace a claim's data with the content of a tar file"))
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .argument("<file>", "a file written by `bramble volume save`, or any tar file")
     .option("--to <board>", "the board that gets the data; by default the one that has the volume")
     .option("--force", forceText, false)
@@ -130,7 +132,7 @@ export function addVolumeCommands(
       );
     });
   namespacedCommand(volume.command("operation").description("watch the restore or save that holds a claim"))
-    .argument("<claim>")
+    .argument("<claim>", "its name, or app/NAME")
     .option("--continue", "after a failure halfway: try the rest again", false)
     .option("--undo", "call it off, and give the claims their former data", false)
     .action(async (claim: string, flags: Flags & OperationFlags) =>

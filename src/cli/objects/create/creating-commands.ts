@@ -38,12 +38,12 @@ export function addCreatingCommands(program: Command, open: Open, io: CliContext
   addAccountCommands(create, addKind);
   namespacedCommand(create.command("job").description("run a CronJob now"))
     .argument("<name>", "name of the new Job")
-    .requiredOption("--from <cronjob>", "the CronJob to run, as in cronjob/backup")
+    .requiredOption("--from <cronjob>", "the CronJob to run, as in cronjob/backup or app/backup")
     .action(async (name: string, flags: Flags & { readonly from: string }) =>
-      (await import("../job-commands.ts")).createJob(await open(flags), name, flags.from),
+      (await import("../job-commands.ts")).createJob(await open(flags), name, flags),
     );
   addCreateOptions(program.command("expose").description("create a Service for a workload's pods"))
-    .argument("<object...>", "as in deployment/web")
+    .argument("<object...>", "as in app/notes or deployment/web")
     .option("--port <port>", "the Service's port; by default the containers' ports", portParser("--port"))
     .option("--target-port <port>", "the number or name of the pods' port; by default the same")
     .addOption(new Option("--protocol <protocol>", "with --port: its protocol").choices(["TCP", "UDP"]))

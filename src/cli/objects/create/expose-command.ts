@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { findTarget } from "../application-targets.ts";
 import type { ObjectSession } from "../object-session.ts";
-import { parseTarget } from "../targets.ts";
 import { type CreateFlags, createObject } from "./create-object.ts";
 
 export interface ExposeFlags extends CreateFlags {
@@ -34,8 +34,9 @@ const exposedSchema = z.union([
     .transform(({ metadata, spec }) => ({ metadata, selector: metadata.labels, pod: spec })),
 ]);
 
-export async function exposeWorkload(session: ObjectSession, words: readonly string[], flags: ExposeFlags) {
-  const target = parseTarget(session.kinds, words);
+export async function exposeWorkload(opened: ObjectSession, words: readonly string[], flags: ExposeFlags) {
+  const target = await findTarget(opened, words, flags);
+  const session = target.namespace === undefined ? opened : opened.inNamespace(target.namespace);
   const exposed = exposedSchema.safeParse(await session.request({ method: "GET", path: session.pathOf(target) })).data;
   if (exposed === undefined)
     throw new UsageError(

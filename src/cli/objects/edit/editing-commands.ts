@@ -27,14 +27,17 @@ export function addEditingCommands(program: Command, open: Open): void {
       .addOption(dryRunOption())
       .addOption(outputOption());
   addSetCommand("image", "change the images of a workload's containers")
-    .argument("<words...>", "objects, then CONTAINER=IMAGE; the container * stands for all")
+    .argument("<words...>", "objects or app/NAME, then CONTAINER=IMAGE; the container * stands for all")
     .action(async (words: string[], flags: Flags & SetFlags) =>
       (await import("./set-commands.ts")).setImages(await open(flags), words, flags),
     );
   addSetCommand("env", "set a workload's variables with NAME=VALUE, or remove them with NAME-")
-    .argument("<words...>", "objects, then changes")
+    .argument("<words...>", "objects or app/NAME, then changes")
     .option("-e, --env <change>", "one more change; may be repeated", collectValues)
-    .option("-c, --containers <name>", "only the containers with this name, in which * stands for any text", "*")
+    .option(
+      "-c, --containers <name>",
+      "only the containers with this name, in which * stands for any text; by default all",
+    )
     .option("--from <object>", "refer to each key of configmap/NAME or secret/NAME")
     .option("--keys <keys>", "with --from: only these keys, separated by commas")
     .option("--prefix <text>", "begin each variable's name with this text", "")
@@ -43,7 +46,7 @@ export function addEditingCommands(program: Command, open: Open): void {
       (await import("./set-commands.ts")).setVariables(await open(flags), words, flags),
     );
   namespacedCommand(program.command("patch").description("change some fields of an object"))
-    .argument("<object...>", "as in service/web")
+    .argument("<object...>", "as in service/web; app/NAME is the workload of an application")
     .requiredOption("-p, --patch <text>", "the patch, in JSON or YAML")
     .addOption(
       new Option("--type <type>", "the patch's format").choices(["strategic", "merge", "json"]).default("strategic"),

@@ -5,10 +5,11 @@ import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { sameJson } from "../../../lib/same-json.ts";
+import { findTarget } from "../application-targets.ts";
+import type { PlaceFlags } from "../object-options.ts";
 import type { ObjectSession } from "../object-session.ts";
 import { type OutputForm, printOutcome } from "../output-form.ts";
 import { parsePlainObject } from "../plain-object.ts";
-import { parseTarget } from "../targets.ts";
 import { findSourceWarning } from "./source-warning.ts";
 
 const contentTypes = {
@@ -17,7 +18,7 @@ const contentTypes = {
   json: "application/json-patch+json",
 };
 
-export interface PatchFlags {
+export interface PatchFlags extends PlaceFlags {
   readonly patch: string;
   readonly type: keyof typeof contentTypes;
   readonly dryRun: boolean;
@@ -25,7 +26,7 @@ export interface PatchFlags {
 }
 
 export async function patchObject(session: ObjectSession, words: readonly string[], flags: PatchFlags): Promise<void> {
-  const path = session.pathOf(parseTarget(session.kinds, words));
+  const path = session.pathOf(await findTarget(session, words, flags));
   const body = parsePatch(flags, (warning) => session.io.err(`Warning: --patch: ${warning}\n`));
   const query = { fieldManager: "bramble-patch", fieldValidation: "Strict", ...(flags.dryRun && { dryRun: "All" }) };
   const before = await session.request({ method: "GET", path });

@@ -1,4 +1,5 @@
 /** `bramble set image` and `bramble set env`: change the containers of a workload's template. */
+
 import { z } from "zod";
 import {
   listContainers,
@@ -7,6 +8,7 @@ import {
   type VariableSource,
 } from "../../../api/rules/template-containers.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { findWorkloadTargets, requireOneEach, type WorkloadNeed, type WorkloadTarget } from "../application-targets.ts";
 import { formatObjectName, type ObjectSession } from "../object-session.ts";
 import { type OutputForm, printOutcome } from "../output-form.ts";
 import { type PlainObject, parsePlainObject } from "../plain-object.ts";
@@ -22,7 +24,7 @@ export interface SetFlags extends SelectionFlags {
 
 export interface SetEnvFlags extends SetFlags {
   readonly env?: readonly string[];
-  readonly containers: string;
+  readonly containers?: string;
   readonly from?: string;
   readonly keys?: string;
   readonly prefix: string;
@@ -33,37 +35,69 @@ export async function setImages(session: ObjectSession, words: readonly string[]
   const { objects, changes } = splitObjectsAndChanges(words);
   if (changes.size === 0 || !Array.from(changes.values()).every(Boolean))
     throw new UsageError("name a container and its image, as in `bramble set image deployment/web web=nginx:1.27`");
-  await changeWorkloads(session, objects, flags, "image updated", (workload) => {
+  const patterns = [...changes.keys()];
+  const workloads = await findWorkloadsWith(session, objects, flags, patterns);
+  for (const pattern of patterns)
+    requireOneEach(workloads?.filter(({ workload }) => matchContainers(workload, pattern).length > 0) ?? []);
+  const find = workloads === undefined ? findContainers : matchContainers;
+  const targets = workloads ?? (await selectObjects(session, objects, flags));
+  await changeWorkloads(session, targets, flags, "image updated", (workload) => {
     for (const [pattern, image] of changes)
-      for (const container of findContainers(workload, pattern)) container.image = image ?? "";
+      for (const container of find(workload, pattern)) container.image = image ?? "";
   });
 }
 
 export async function setVariables(session: ObjectSession, words: readonly string[], flags: SetEnvFlags) {
   const { objects, changes } = splitObjectsAndChanges([...words, ...(flags.env ?? [])]);
-  const variables = new Map<string, VariableSource | null>(await readReferences(session, flags));
+  const { containers: pattern = "*" } = flags;
+  const workloads = await findWorkloadsWith(session, objects, flags, [pattern]);
+  const targets = workloads ?? (await selectObjects(session, objects, flags));
+  const references = await readReferences(session, flags, workloads?.[0]?.namespace);
+  const variables = new Map<string, VariableSource | null>(references);
   for (const [name, value] of changes) variables.set(name, value === null ? null : { ...(value !== "" && { value }) });
   if (flags.list === variables.size > 0)
     throw new UsageError("give either changes or --list: `ROOM=attic` sets a variable, and `ROOM-` removes it");
   if (flags.list) {
-    for (const target of await selectObjects(session, objects, flags)) await listVariables(session, target, flags);
+    for (const target of targets) await listVariables(session, target, pattern);
     return;
   }
-  await changeWorkloads(session, objects, flags, "env updated", (workload) => {
-    for (const container of findContainers(workload, flags.containers))
+  if (flags.containers === undefined) requireOneEach(workloads ?? [], "choose containers with `-c NAME` or `-c '*'`");
+  await changeWorkloads(session, targets, flags, "env updated", (workload) => {
+    for (const container of findContainers(workload, pattern))
       for (const [name, source] of variables) setVariable(container, `${flags.prefix}${name}`, source);
   });
 }
 
-/** Changes each selected workload. `change` alters a copy of it in place. */
-async function changeWorkloads(
+/**
+ * Returns the applications' workloads in which one of the patterns finds a container; undefined if the words name other
+ * objects. Throws `UsageError` for a pattern that finds none.
+ */
+async function findWorkloadsWith(
   session: ObjectSession,
   words: readonly string[],
+  flags: SetFlags,
+  patterns: readonly string[],
+): Promise<readonly WorkloadTarget[] | undefined> {
+  const need: WorkloadNeed = { what: "workload whose template can change", suits: ({ kind }) => kind !== "Job" };
+  const targets = await findWorkloadTargets(session, words, flags, need);
+  if (targets === undefined) return undefined;
+  for (const [application, own] of Map.groupBy(targets, (each) => each.application)) {
+    const unknown = patterns.find((each) => own.every(({ workload }) => matchContainers(workload, each).length === 0));
+    const names = own.flatMap(({ workload }) => listContainers(workload["spec"]).map(({ name }) => name));
+    if (unknown !== undefined)
+      throw new UsageError(`${application} has no container ${unknown}: name one of ${names.join(", ")}`);
+  }
+  return targets.filter(({ workload }) => patterns.some((each) => matchContainers(workload, each).length > 0));
+}
+
+/** `change` alters a copy of each workload in place. */
+async function changeWorkloads(
+  session: ObjectSession,
+  targets: readonly NamedTarget[],
   flags: SetFlags,
   outcome: string,
   change: (workload: PlainObject) => void,
 ): Promise<void> {
-  const targets = await selectObjects(session, words, flags);
   if (targets.length === 0) throw new UsageError("no objects match: see `bramble get`");
   const options = { fieldManager: "bramble-set", dryRun: flags.dryRun };
   for (const target of targets) {
@@ -83,15 +117,19 @@ function findContainers(workload: PlainObject, pattern: string): readonly Templa
   const shown = `the ${workload.kind} ${workload.metadata.name}`;
   const all = listContainers(workload["spec"]);
   if (all.length === 0) throw new UsageError(`${shown} has no containers: name a workload, as in deployment/web`);
-  const parts = pattern.split("*").map((part) => part.replaceAll(/[^\w-]/g, "\\$&"));
-  const found = all.filter(({ name }) => new RegExp(`^${parts.join(".*")}$`).test(name));
+  const found = matchContainers(workload, pattern);
   if (found.length > 0) return found;
   throw new UsageError(`${shown} has no container ${pattern}: name one of ${all.map(({ name }) => name).join(", ")}`);
 }
 
-async function listVariables(session: ObjectSession, target: NamedTarget, flags: SetEnvFlags): Promise<void> {
+function matchContainers({ spec }: PlainObject, pattern: string): readonly TemplateContainer[] {
+  const parts = pattern.split("*").map((part) => part.replaceAll(/[^\w-]/g, "\\$&"));
+  return listContainers(spec).filter(({ name }) => new RegExp(`^${parts.join(".*")}$`).test(name));
+}
+
+async function listVariables(session: ObjectSession, target: NamedTarget, pattern: string): Promise<void> {
   const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
-  for (const { name: container, env = [] } of findContainers(workload, flags.containers)) {
+  for (const { name: container, env = [] } of findContainers(workload, pattern)) {
     session.io.out(`# ${formatObjectName(target.kind, target.name)}, container ${container}\n`);
     for (const { name, value = "", valueFrom } of env)
       session.io.out(valueFrom === undefined ? `${name}=${value}\n` : `# ${name} from ${JSON.stringify(valueFrom)}\n`);
@@ -101,12 +139,12 @@ async function listVariables(session: ObjectSession, target: NamedTarget, flags:
 const dataSchema = z.object({ data: z.record(z.string(), z.string()).default({}) });
 
 /** Returns a variable for each key of the ConfigMap or Secret of `--from`. The key `db.host` gives `DB_HOST`. */
-async function readReferences(session: ObjectSession, { from, keys }: SetEnvFlags) {
+async function readReferences(session: ObjectSession, { from, keys }: SetEnvFlags, namespace: string | undefined) {
   if (from === undefined) return [];
   const target = parseTarget(session.kinds, [from]);
   const field = { ConfigMap: "configMapKeyRef", Secret: "secretKeyRef" }[target.kind.kind];
   if (field === undefined) throw new UsageError("--from needs configmap/NAME or secret/NAME");
-  const { data } = dataSchema.parse(await session.request({ method: "GET", path: session.pathOf(target) }));
+  const { data } = dataSchema.parse(await session.request({ method: "GET", path: session.pathOf(target, namespace) }));
   return (keys?.split(",") ?? Object.keys(data)).map((key) => {
     if (!Object.hasOwn(data, key)) throw new UsageError(`${from} has no key ${key}: correct --keys`);
     return [key.replaceAll(/\W/g, "_").toUpperCase(), { valueFrom: { [field]: { name: target.name, key } } }] as const;

@@ -1,4 +1,4 @@
-/** Keeps the variables that the dashboard has moved to a ConfigMap, where boards can have their own values. */
+/** Keeps the variables that the dashboard or `bramble values` has moved to a ConfigMap, where boards can have their own values. */
 import { textOfBase64 } from "../../../../api/meta/base64.ts";
 import { isPlainObject } from "../../../../api/meta/schema.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";

@@ -1,13 +1,17 @@
 /** Implements `bramble values set` and `bramble values unset`. */
+
 import { closeSync, openSync, readSync } from "node:fs";
 import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
 import { configKey, dnsSubdomain } from "../../../../api/validation/names.ts";
+import type { PlaceFlags } from "../../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { boardSelector, planValueChange, type ValueChanges } from "../../contract/values/value-change.ts";
-import { formatKindAndName, missingBaseError, readWithVariants } from "./read-families.ts";
+import { changeVariables, type VariableFlags } from "./change-variables.ts";
+import { formatKindAndName, missingBaseError } from "./read-families.ts";
+import { findValuesOwner } from "./read-variables.ts";
 
-export interface ChangeFlags {
+export interface ChangeFlags extends PlaceFlags, VariableFlags {
   readonly board?: string;
   readonly group?: string;
 }
@@ -18,13 +22,24 @@ export async function changeValues(
   session: ObjectSession,
   word: string,
   changes: ValueChanges,
-  { board, group }: ChangeFlags,
+  flags: ChangeFlags,
 ): Promise<void> {
-  const { kind, name, base, variants } = await readWithVariants(session, word);
-  if (base === undefined) throw missingBaseError(session, kind, name);
+  const { board, group } = flags;
+  const owner = await findValuesOwner(session, word, flags);
   if (board !== undefined && dnsSubdomain(board) !== undefined)
     throw new UsageError(`no board can have the name ${JSON.stringify(board)}: \`bramble get boards\` lists them`);
   const selector = board === undefined ? group : boardSelector(board);
+  if ("workloads" in owner) {
+    if (!selector)
+      throw new UsageError(
+        "give --board NAME or --group LABELS; for all boards, use `bramble set env` or `bramble edit`",
+      );
+    return changeVariables(owner, selector, changes, flags);
+  }
+  const { kind, name, base, variants } = owner;
+  if (base === undefined) throw missingBaseError(session, kind, name);
+  if (flags.container !== undefined || flags.secret)
+    throw new UsageError("-c and --secret are for the variables of an application: write app/NAME");
   if (selector === undefined)
     throw new UsageError(
       `give --board NAME or --group LABELS; the values for all boards are in ${formatKindAndName(kind, name)} itself`,

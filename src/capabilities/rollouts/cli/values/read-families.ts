@@ -6,13 +6,10 @@ import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../../client/api-client.ts";
 import { isForbidden } from "../../../../client/refusal.ts";
 import { UsageError } from "../../../../lib/errors.ts";
-import type { Family } from "../../contract/values/family.ts";
 import { type Board, toBoard, type Values, type ValuesKind, variantBaseName } from "../../contract/values/variant.ts";
+import type { NamedFamily } from "../../contract/variables/plan-value.ts";
 
-export interface NamedFamily extends Family {
-  readonly kind: ValuesKind;
-  readonly name: string;
-}
+export class MissingValuesError extends UsageError {}
 
 const kindsByWord: ReadonlyMap<string, ValuesKind> = new Map([
   ["cm", "ConfigMap"],
@@ -31,10 +28,14 @@ export async function readAllWithVariants(session: ObjectSession, only?: ValuesK
   const options = { namespace: session.namespace ?? "default" };
   const families: NamedFamily[] = [];
   if (only !== "Secret")
-    families.push(...groupVariantsByBase("ConfigMap", (await client.list(configMapResource, options)).items));
+    families.push(
+      ...groupVariantsByBase("ConfigMap", options.namespace, (await client.list(configMapResource, options)).items),
+    );
   try {
     if (only !== "ConfigMap")
-      families.push(...groupVariantsByBase("Secret", (await client.list(secretResource, options)).items));
+      families.push(
+        ...groupVariantsByBase("Secret", options.namespace, (await client.list(secretResource, options)).items),
+      );
   } catch (error) {
     if (only !== undefined || !isForbidden(error)) throw error;
     session.io.err("Warning: Secrets are left out, because your roles do not allow listing them\n");
@@ -47,7 +48,7 @@ export async function readWithVariants(session: ObjectSession, word: string): Pr
   const slash = word.indexOf("/");
   const kind = kindsByWord.get(word.slice(0, Math.max(0, slash)).toLowerCase());
   if (slash >= 0 && kind === undefined)
-    throw new UsageError(`${word} has no values: write configmap/NAME or secret/NAME`);
+    throw new UsageError(`${word} has no values: write configmap/NAME or secret/NAME, or app/NAME`);
   const name = word.slice(slash + 1);
   const all = await readAllWithVariants(session, kind);
   const [found, other] = all.filter((family) => family.name === name);
@@ -62,8 +63,8 @@ export async function readWithVariants(session: ObjectSession, word: string): Pr
 
 export function missingBaseError({ namespace }: ObjectSession, kind: ValuesKind | undefined, name: string): UsageError {
   const command = `bramble create ${kind === "Secret" ? "secret generic" : "configmap"} ${name} -n ${namespace}`;
-  return new UsageError(
-    `the namespace ${namespace} has no ${kind ?? "ConfigMap or Secret"} ${name}: create it with the values for all boards, or empty with \`${command}\``,
+  return new MissingValuesError(
+    `the namespace ${namespace} has no ${kind ?? "ConfigMap or Secret"} ${name}: create it with the values for all boards, or empty with \`${command}\`. For an application's variables, write app/NAME`,
   );
 }
 
@@ -84,11 +85,12 @@ export async function readBoards(session: ObjectSession): Promise<readonly Board
   }
 }
 
-function groupVariantsByBase(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
+function groupVariantsByBase(kind: ValuesKind, namespace: string, objects: readonly Values[]): readonly NamedFamily[] {
   const byName = new Map(objects.map((object) => [object.metadata.name, object]));
   const groups = Map.groupBy(objects, (object) => variantBaseName(object) ?? object.metadata.name);
   return Array.from(groups, ([name, members]) => ({
     kind,
+    namespace,
     name,
     base: byName.get(name),
     variants: members.filter((member) => variantBaseName(member) !== undefined),

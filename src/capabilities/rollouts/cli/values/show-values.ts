@@ -1,5 +1,6 @@
 /** `bramble values show`: lists all variants with their keys, or one board's values with their sources. */
 
+import type { PlaceFlags } from "../../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { type OutputFormat, textTable } from "../../../../cli/output.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
@@ -11,9 +12,15 @@ import {
   valuesStoredIn,
 } from "../../contract/values/family.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
-import { formatKindAndName, readAllWithVariants, readBoard, readBoards, readWithVariants } from "./read-families.ts";
+import {
+  type Application,
+  listVariableRows,
+  listVariableRowsOnBoard,
+} from "../../contract/variables/list-variables.ts";
+import { formatKindAndName, readAllWithVariants, readBoard, readBoards } from "./read-families.ts";
+import { findValuesOwner, type NamedWorkloads, readVariableSources } from "./read-variables.ts";
 
-export interface ShowFlags {
+export interface ShowFlags extends PlaceFlags {
   readonly board?: string;
   readonly showSecrets: boolean;
   readonly output: OutputFormat;
@@ -23,11 +30,11 @@ const valueLengthMax = 60;
 
 export async function showValues(session: ObjectSession, word: string | undefined, flags: ShowFlags): Promise<void> {
   const { io, namespace } = session;
+  const owner = word === undefined ? undefined : await findValuesOwner(session, word, flags);
+  if (owner !== undefined && "workloads" in owner) return showVariables(owner, flags);
   const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
   const families =
-    word === undefined
-      ? (await readAllWithVariants(session)).filter(({ variants }) => variants.length > 0)
-      : [await readWithVariants(session, word)];
+    owner === undefined ? (await readAllWithVariants(session)).filter(({ variants }) => variants.length > 0) : [owner];
   const rows = families.flatMap((family) => {
     const { kind, name, base, variants } = family;
     const values = board
@@ -56,4 +63,28 @@ export async function showValues(session: ObjectSession, word: string | undefine
   if (boards === undefined) return;
   for (const family of families)
     for (const fault of listVariantProblems(family, boards, board)) io.err(`Warning: ${toOneLine(fault)}\n`);
+}
+
+async function showVariables({ session, workloads }: NamedWorkloads, flags: ShowFlags): Promise<void> {
+  const { io } = session;
+  const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
+  const families = await readVariableSources(session);
+  const rows = workloads
+    .map((object): Application => ({ object, families }))
+    .flatMap((each) => (board === undefined ? listVariableRows(each) : listVariableRowsOnBoard(each, board)))
+    .map(({ container, name: key, text, note, isSecret, from, boards }) => ({
+      container,
+      key,
+      ...(text === undefined ? { note } : isSecret && !flags.showSecrets ? { hidden: true } : { value: text }),
+      from: from?.name,
+      boards,
+    }));
+  if (flags.output === "json") return io.out(`${JSON.stringify(rows, null, 2)}\n`);
+  if (rows.length === 0) return io.err("There are no variables.\n");
+  const cells = rows.map((row) => {
+    const value =
+      "value" in row ? toOneLine(row.value, valueLengthMax) || '""' : `<${"note" in row ? row.note : "hidden"}>`;
+    return [row.container, row.key, value, row.from ?? "-", toOneLine(row.boards)];
+  });
+  io.out(textTable([["CONTAINER", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
 }

@@ -5,12 +5,12 @@ import { formatOption } from "../../../../cli/output.ts";
 import { type ChangeFlags, changeValues, parseAssignments } from "./change-values.ts";
 import { type ShowFlags, showValues } from "./show-values.ts";
 
-const objectText = "configmap/NAME, secret/NAME, or NAME alone";
+const objectText = "app/NAME for its variables, configmap/NAME, secret/NAME, or NAME alone";
 
 export function addValuesCommands(program: Command, open: Open): void {
   const values = program
     .command("values")
-    .description("show and set the values of ConfigMaps and Secrets for each board");
+    .description("show and set variables, and the values of ConfigMaps and Secrets, for each board");
   namespacedCommand(
     values
       .command("show")
@@ -31,6 +31,7 @@ export function addValuesCommands(program: Command, open: Open): void {
       "take a value from a file, or with - from standard input; may be repeated",
       (text: string, earlier: readonly string[] = []) => [...earlier, text],
     )
+    .option("--secret", "keep a variable that an application does not have yet in a Secret", false)
     .action(async (object: string, words: string[], flags: Flags & ChangeFlags & { readonly fromFile?: string[] }) => {
       const changes = parseAssignments(words, flags.fromFile ?? []);
       await changeValues(await open(flags), object, changes, flags);
@@ -50,5 +51,6 @@ function addChangeOptions(command: Command): Command {
   return namespacedCommand(command)
     .argument("<object>", objectText)
     .addOption(new Option("--board <board>", "for this board").conflicts("group"))
-    .option("--group <labels>", "for the boards with these labels, as in room=kitchen");
+    .option("--group <labels>", "for the boards with these labels, as in room=kitchen")
+    .option("-c, --container <name>", "of an application: only this container; by default all that have the variable");
 }

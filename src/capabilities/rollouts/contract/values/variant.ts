@@ -86,7 +86,7 @@ export function toBoard({ metadata: { name, labels } }: Pick<Values, "metadata">
   return { name, labels };
 }
 
-/** Names the ConfigMap and the Secret in which the dashboard stores a container's variables. The name fits a label. */
+/** Names the ConfigMap and the Secret in which the dashboard and `bramble values` store a container's variables. The name fits a label. */
 export function nameVariablesObject(workload: string, container: string, containerCount: number): string {
   const owner = containerCount === 1 ? workload : `${workload}-${container}`;
   const short = owner.length <= 53 ? owner : `${owner.slice(0, 42).replace(/[.-]+$/, "")}-${hashName(owner)}`;

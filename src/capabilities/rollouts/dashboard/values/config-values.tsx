@@ -11,11 +11,11 @@ import { boardsByName, hidden } from "../../../../dashboard/store.ts";
 import { describeSelectedBoards, listVariantProblems, valuesOnBoard } from "../../contract/values/family.ts";
 import { boardSelector } from "../../contract/values/value-change.ts";
 import { restartAnnotation, type Values, variantBaseName } from "../../contract/values/variant.ts";
-import { planValue } from "./plan-value.ts";
-import type { VariableEdit } from "./plan-variable.ts";
+import { planValue } from "../../contract/variables/plan-value.ts";
+import type { VariableEdit } from "../../contract/variables/plan-variable.ts";
+import { buildValueRow, listFamilyValues, sortRows } from "../../contract/variables/value-rows.ts";
 import { readFamily, type StoredFamily } from "./read-family.ts";
 import { ValueCard } from "./value-card.tsx";
-import { buildValueRow, listFamilyValues, sortRows } from "./value-rows.ts";
 
 const everyMs = 5_000;
 

@@ -8,9 +8,9 @@ import { variantPriority } from "../../contract/values/resolve.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import { type Board, nodesAnnotation, restartAnnotation, selectsBoard } from "../../contract/values/variant.ts";
 import { formatNameList } from "../../contract/values/variant-faults.ts";
-import type { Application } from "./list-variables.ts";
-import { allBoards } from "./plan-value.ts";
-import { needsRestartAnnotation, type VariableDecision } from "./plan-variable.ts";
+import type { Application } from "../../contract/variables/list-variables.ts";
+import { allBoards } from "../../contract/variables/plan-value.ts";
+import { needsRestartAnnotation, type VariableDecision } from "../../contract/variables/plan-variable.ts";
 
 /** `boards` are those on which the application has pods; undefined if the user may not see pods or boards. */
 export function describeRestarts(

@@ -9,8 +9,8 @@ import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx"
 import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
 import { formatCount } from "../../../../dashboard/state/format-values.ts";
 import { boards as knownBoards, pods, workloads } from "../../../../dashboard/store.ts";
+import { type Application, listVariableRows } from "../../contract/variables/list-variables.ts";
 import { WorkloadChoice } from "../workload-choice.tsx";
-import { type Application, listVariableRows } from "./list-variables.ts";
 import { planGroupValue, selectByName } from "./plan-group-value.ts";
 import { explainDraft } from "./value-card.tsx";
 import { closedDraft, readDraft, type ValueDraft } from "./value-draft.ts";

@@ -3,8 +3,8 @@ import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts
 import { valuesOnBoard } from "../../contract/values/family.ts";
 import { boardSelector, isSameSelector } from "../../contract/values/value-change.ts";
 import { type Board, hostnameLabel, variantSelection, variantSelectorText } from "../../contract/values/variant.ts";
-import { planValue } from "./plan-value.ts";
-import { planVariable, type VariablePlanInput } from "./plan-variable.ts";
+import { planValue } from "../../contract/variables/plan-value.ts";
+import { planVariable, type VariablePlanInput } from "../../contract/variables/plan-variable.ts";
 
 export function selectByName(boards: readonly string[]): string {
   return boards.length === 1 ? boardSelector(boards[0] ?? "") : `${hostnameLabel} in (${boards.join(",")})`;

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { boardSelector } from "../../contract/values/value-change.ts";
+import { type Application, listVariableRows } from "../../contract/variables/list-variables.ts";
+import type { NamedFamily } from "../../contract/variables/plan-value.ts";
+import { decideVariable, planVariable, type VariableEdit } from "../../contract/variables/plan-variable.ts";
 import { describeRestarts } from "./describe-restarts.ts";
-import { type Application, listVariableRows } from "./list-variables.ts";
-import type { NamedFamily } from "./plan-value.ts";
-import { decideVariable, planVariable, type VariableEdit } from "./plan-variable.ts";
 import { buildUndoDraft, closedDraft } from "./value-draft.ts";
 
 const restarts = { "bramble.io/restart-on-change": "true" };

@@ -9,7 +9,7 @@ import { listAll, listRows } from "../../../../dashboard/link/list-objects.ts";
 import type { ConfigKind } from "../../../../dashboard/routes.ts";
 import type { ValuesRef } from "../../contract/values/stamped-copies.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
-import type { NamedFamily } from "./plan-value.ts";
+import type { NamedFamily } from "../../contract/variables/plan-value.ts";
 
 const texts = z.record(z.string(), z.string()).optional();
 const metadata = z.object({

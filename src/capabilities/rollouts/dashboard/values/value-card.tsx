@@ -9,11 +9,11 @@ import { OpenedForm } from "../../../../dashboard/parts/form/opened-form.tsx";
 import { type Draft, useDraft } from "../../../../dashboard/parts/form/use-draft.ts";
 import { Nothing } from "../../../../dashboard/parts/page.tsx";
 import { UsageError } from "../../../../lib/errors.ts";
+import type { VariableEdit } from "../../contract/variables/plan-variable.ts";
+import type { ValueRow } from "../../contract/variables/value-rows.ts";
 import { listBoardNames } from "./board-names.ts";
-import type { VariableEdit } from "./plan-variable.ts";
 import { buildDraft, buildUndoDraft, closedDraft, readDraft, someGroup, type ValueDraft } from "./value-draft.ts";
 import { ValueFields } from "./value-fields.tsx";
-import type { ValueRow } from "./value-rows.ts";
 import { ValueTable } from "./value-table.tsx";
 
 export interface ValueCardProps {

@@ -2,9 +2,9 @@
 import { UsageError } from "../../../../lib/errors.ts";
 import { boardSelector, isSameSelector } from "../../contract/values/value-change.ts";
 import { parseSelection } from "../../contract/values/variant.ts";
-import { allBoards } from "./plan-value.ts";
-import type { VariableEdit } from "./plan-variable.ts";
-import type { ValueRow } from "./value-rows.ts";
+import { allBoards } from "../../contract/variables/plan-value.ts";
+import type { VariableEdit } from "../../contract/variables/plan-variable.ts";
+import type { ValueRow } from "../../contract/variables/value-rows.ts";
 
 export interface ValueDraft {
   readonly mode: "closed" | "add" | "change" | "remove";

@@ -5,10 +5,10 @@ import type { Draft } from "../../../../dashboard/parts/form/use-draft.ts";
 import { boardsByName } from "../../../../dashboard/store.ts";
 import { boardSelector } from "../../contract/values/value-change.ts";
 import { hostnameLabel } from "../../contract/values/variant.ts";
+import { allBoards } from "../../contract/variables/plan-value.ts";
+import type { ValueRow } from "../../contract/variables/value-rows.ts";
 import { listBoardNames } from "./board-names.ts";
-import { allBoards } from "./plan-value.ts";
 import { someGroup, type ValueDraft } from "./value-draft.ts";
-import type { ValueRow } from "./value-rows.ts";
 
 export interface ValueFieldsProps {
   readonly draft: Draft<ValueDraft>;

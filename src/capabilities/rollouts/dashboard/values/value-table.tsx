@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { Filter } from "../../../../dashboard/parts/page.tsx";
 import { hrefOf } from "../../../../dashboard/routes.ts";
-import type { ValueRow } from "./value-rows.ts";
+import type { ValueRow } from "../../contract/variables/value-rows.ts";
 
 export interface ValueTableProps {
   readonly label: string;

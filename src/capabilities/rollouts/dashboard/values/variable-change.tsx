@@ -5,15 +5,15 @@ import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
 import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Board } from "../../contract/values/variant.ts";
-import { describeRestarts } from "./describe-restarts.ts";
-import { type Application, listVariableReferences } from "./list-variables.ts";
+import { type Application, listVariableReferences } from "../../contract/variables/list-variables.ts";
 import {
   decideVariable,
   mayBeShared,
   needsRestartAnnotation,
   type VariableEdit,
   type VariablePlanInput,
-} from "./plan-variable.ts";
+} from "../../contract/variables/plan-variable.ts";
+import { describeRestarts } from "./describe-restarts.ts";
 import { readFamily, type StoredFamily, unlessForbidden } from "./read-family.ts";
 
 export interface StoredApplication extends Application {

@@ -11,8 +11,8 @@ import { boards, hidden, podsByName } from "../../../../dashboard/store.ts";
 import { listVariantProblems } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Board } from "../../contract/values/variant.ts";
-import { listVariableReferences, listVariableRows } from "./list-variables.ts";
-import { planVariable } from "./plan-variable.ts";
+import { listVariableReferences, listVariableRows } from "../../contract/variables/list-variables.ts";
+import { planVariable } from "../../contract/variables/plan-variable.ts";
 import { ValueCard } from "./value-card.tsx";
 import { explainVariable, readApplication, readPlanInput, type StoredApplication } from "./variable-change.tsx";
 

@@ -1,13 +1,12 @@
 /** The rows of a table of values: one for each name and each choice of boards. Pure. */
-import type { ConfigPlace } from "../../../../dashboard/routes.ts";
 import {
   describeSelectedBoards,
   type Family,
   type ShownValue,
   sortLeastSpecificFirst,
   valuesStoredIn,
-} from "../../contract/values/family.ts";
-import { variantBaseName, variantSelectorText } from "../../contract/values/variant.ts";
+} from "../values/family.ts";
+import { variantBaseName, variantSelectorText } from "../values/variant.ts";
 import { allBoards } from "./plan-value.ts";
 
 export interface ValueRow {
@@ -25,7 +24,9 @@ export interface ValueRow {
   readonly note?: string | undefined;
   readonly isSecret: boolean;
   /** The ConfigMap or Secret that has the value. */
-  readonly from?: ConfigPlace | undefined;
+  readonly from?:
+    | { readonly resource: "configmaps" | "secrets"; readonly namespace: string; readonly name: string }
+    | undefined;
 }
 
 export const forAllBoards = { selector: allBoards, boards: "all boards" } as const;

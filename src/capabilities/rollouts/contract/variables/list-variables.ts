@@ -1,9 +1,12 @@
 /** Finds the variables of a workload's containers, and where each gets its values. Pure. */
+
 import type { EnvFromSource, EnvVar } from "../../../../api/kinds/container.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { listContainers, type TemplateContainer, unescapeDollars } from "../../../../api/rules/template-containers.ts";
-import { dataEntries } from "../../contract/values/resolve.ts";
-import { formatValuesRef, type ValuesRef } from "../../contract/values/stamped-copies.ts";
+import { valuesOnBoard } from "../values/family.ts";
+import { dataEntries } from "../values/resolve.ts";
+import { formatValuesRef, type ValuesRef } from "../values/stamped-copies.ts";
+import type { Board } from "../values/variant.ts";
 import { allBoards, type NamedFamily } from "./plan-value.ts";
 import { buildValueRow, forAllBoards, listFamilyValues, sortRows, type ValueRow } from "./value-rows.ts";
 
@@ -35,6 +38,20 @@ export function listVariableRows(application: Application): readonly ValueRow[] 
   return listContainers(application.object["spec"]).flatMap((container) => {
     const origins = [...findOrigins(application, container).values()].flatMap((list) => list.toReversed());
     return sortRows(origins.flatMap(({ rows }) => rows));
+  });
+}
+
+/** Returns for each variable the row that decides on this board. */
+export function listVariableRowsOnBoard(application: Application, board: Board): readonly ValueRow[] {
+  const findRow = ({ stored, rows }: Origin) => {
+    const family = stored && application.families.get(formatValuesRef(stored.ref));
+    if (family === undefined) return rows[0];
+    const value = valuesOnBoard(family, board).find(({ key }) => key === stored?.key);
+    return value && rows.find(({ from, text }) => text !== undefined && from?.name === value.from.metadata.name);
+  };
+  return listContainers(application.object["spec"]).flatMap((container) => {
+    const origins = [...findOrigins(application, container).values()];
+    return sortRows(origins.flatMap((list) => list.map(findRow).find((row) => row !== undefined) ?? []));
   });
 }
 

@@ -1,12 +1,12 @@
 /** Plans the change of one key of a ConfigMap or Secret, for all boards or for some. Pure. */
 import { base64OfText } from "../../../../api/meta/base64.ts";
+import type { ObjectChange } from "../../../../api/requests/object-change.ts";
 import { applyMergePatch } from "../../../../api-machinery/patch/merge-patch.ts";
-import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
-import type { Family } from "../../contract/values/family.ts";
-import { dataEntries } from "../../contract/values/resolve.ts";
-import type { ValuesRef } from "../../contract/values/stamped-copies.ts";
-import { isSameSelector, planValueChange } from "../../contract/values/value-change.ts";
-import { type Values, variantSelectorText } from "../../contract/values/variant.ts";
+import type { Family } from "../values/family.ts";
+import { dataEntries } from "../values/resolve.ts";
+import type { ValuesRef } from "../values/stamped-copies.ts";
+import { isSameSelector, planValueChange } from "../values/value-change.ts";
+import { type Values, variantSelectorText } from "../values/variant.ts";
 
 /** The selector that stands for the ConfigMap or Secret itself. */
 export const allBoards = "";
@@ -23,7 +23,7 @@ export interface ValueEdit {
 }
 
 /** Creates the ConfigMap or Secret if it is missing. Throws `UsageError` for a wrong selector. */
-export function planValue(family: NamedFamily, { key, selector, text }: ValueEdit): readonly PlannedChange[] {
+export function planValue(family: NamedFamily, { key, selector, text }: ValueEdit): readonly ObjectChange[] {
   if (selector === allBoards) return planBaseValue(family, key, text);
   const isMissing = family.base === undefined && text !== undefined;
   return [...(isMissing ? [planCreation(family, {})] : []), ...planVariantValue(family, { key, selector, text })];
@@ -33,7 +33,7 @@ export function planValue(family: NamedFamily, { key, selector, text }: ValueEdi
  * Like `planValue`, for a key that no pod reads yet. The other boards get `general`. Values that variants still have
  * from an earlier use of the key are removed.
  */
-export function planFirstValue(family: NamedFamily, edit: ValueEdit, general?: string): readonly PlannedChange[] {
+export function planFirstValue(family: NamedFamily, edit: ValueEdit, general?: string): readonly ObjectChange[] {
   const { key, selector } = edit;
   const leftovers = family.variants
     .filter((variant) => dataEntries(variant).has(key) && !isSameSelector(variantSelectorText(variant), selector))
@@ -47,7 +47,7 @@ export function planFirstValue(family: NamedFamily, edit: ValueEdit, general?: s
   return [...base, ...leftovers, ...planVariantValue(family, edit)];
 }
 
-function planBaseValue(family: NamedFamily, key: string, text: string | undefined): readonly PlannedChange[] {
+function planBaseValue(family: NamedFamily, key: string, text: string | undefined): readonly ObjectChange[] {
   const { base, kind, name } = family;
   const entry = base && dataEntries(base).get(key);
   if (text === undefined && entry === undefined) return [];
@@ -57,24 +57,24 @@ function planBaseValue(family: NamedFamily, key: string, text: string | undefine
 }
 
 /** Turns the requests of `bramble values` into planned changes. */
-function planVariantValue(family: NamedFamily, { key, selector, text }: ValueEdit): readonly PlannedChange[] {
+function planVariantValue(family: NamedFamily, { key, selector, text }: ValueEdit): readonly ObjectChange[] {
   const { kind, name, namespace, variants } = family;
   const base: Values = family.base ?? { kind, metadata: { name, namespace } };
   const changes = new Map([[key, text === undefined ? undefined : new TextEncoder().encode(text)]]);
   // The same form creates a missing base first, but the dry run of its variant does not see that.
   const isExpectedWarning = (warning: string) => family.base === undefined && warning.includes(`no ${kind} ${name},`);
-  return planValueChange(base, variants, selector, changes).map(({ variant, outcome, request }): PlannedChange => {
+  return planValueChange(base, variants, selector, changes).map(({ variant, outcome, request }): ObjectChange => {
     if (outcome === "created") return { type: "create", object: Object(request.body), isExpectedWarning };
     if (outcome === "changed") return planPatch(family, variant, request.body);
     return { type: "delete", target: { apiVersion: "v1", kind, namespace, name: variant } };
   });
 }
 
-function planCreation({ kind, name, namespace }: NamedFamily, data: object): PlannedChange {
+function planCreation({ kind, name, namespace }: NamedFamily, data: object): ObjectChange {
   return { type: "create", object: { apiVersion: "v1", kind, metadata: { name, namespace }, data } };
 }
 
-function planPatch({ kind, namespace }: NamedFamily, name: string, patch: unknown): PlannedChange {
+function planPatch({ kind, namespace }: NamedFamily, name: string, patch: unknown): ObjectChange {
   const target = { apiVersion: "v1", kind, namespace, name };
   return { type: "update", target, change: (current) => applyMergePatch(current, patch) };
 }

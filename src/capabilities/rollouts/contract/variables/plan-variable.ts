@@ -1,21 +1,23 @@
 /** Decides where the change of an application's variable is stored, and plans it. Pure. */
+
+import type { ObjectChange } from "../../../../api/requests/object-change.ts";
+import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
 import {
   escapeDollars,
   listContainers,
+  requireContainer,
   setVariable,
   type TemplateContainer,
   unescapeDollars,
   type VariableSource,
 } from "../../../../api/rules/template-containers.ts";
 import { applyMergePatch } from "../../../../api-machinery/patch/merge-patch.ts";
-import { findContainer, planWorkloadChange } from "../../../../dashboard/link/change-workload.ts";
-import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
 import { UsageError } from "../../../../lib/errors.ts";
-import type { ValuesRef } from "../../contract/values/stamped-copies.ts";
-import { isSameSelector } from "../../contract/values/value-change.ts";
-import { nameVariablesObject, restartAnnotation, type ValuesKind } from "../../contract/values/variant.ts";
+import type { ValuesRef } from "../values/stamped-copies.ts";
+import { isSameSelector } from "../values/value-change.ts";
+import { nameVariablesObject, restartAnnotation, type ValuesKind } from "../values/variant.ts";
 import { type Application, findOrigins, type Origin, readWholeReference } from "./list-variables.ts";
 import { allBoards, type NamedFamily, planFirstValue, planValue } from "./plan-value.ts";
 
@@ -41,7 +43,7 @@ export interface VariableDecision {
 /** Throws `UsageError` for a change that cannot be made. */
 export function decideVariable(application: Application, edit: VariableEdit): VariableDecision {
   const { object } = application;
-  const container = findContainer(object, edit.container);
+  const container = requireContainer(object, edit.container);
   const origins = findOrigins(application, container).get(edit.name) ?? [];
   const origin =
     origins.find(({ rows }) => rows.some(({ selector }) => isSameSelector(selector, edit.selector))) ?? origins[0];
@@ -126,7 +128,7 @@ export interface VariablePlanInput {
 }
 
 /** The values come first, so that the new pods find them. */
-export function planVariable(input: VariablePlanInput): readonly PlannedChange[] {
+export function planVariable(input: VariablePlanInput): readonly ObjectChange[] {
   const { object, edit, decision, time } = input;
   const { source } = decision;
   const isAnnotated = needsRestartAnnotation(object, decision);
@@ -134,7 +136,7 @@ export function planVariable(input: VariablePlanInput): readonly PlannedChange[]
   // The values may be stored already, by an attempt that failed before it changed the workload.
   if (source === undefined && !isAnnotated) return values;
   const change = (current: PlainObject) => {
-    if (source !== undefined) setVariable(findContainer(current, edit.container), edit.name, source);
+    if (source !== undefined) setVariable(requireContainer(current, edit.container), edit.name, source);
     if (!isAnnotated) return current;
     const restart = { template: { metadata: { annotations: { "kubectl.kubernetes.io/restartedAt": time } } } };
     const metadata = { annotations: { [restartAnnotation]: "true" } };

@@ -1,0 +1,122 @@
+/** `bramble values set` and `unset` for the variables of an application. They plan as the dashboard's form does. */
+import { type ObjectChange, planWorkloadChange } from "../../../../api/requests/object-change.ts";
+import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { listContainers } from "../../../../api/rules/template-containers.ts";
+import { changeObject } from "../../../../cli/objects/edit/change-object.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { parsePlainObject } from "../../../../cli/objects/plain-object.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { decodeUtf8 } from "../../contract/values/family.ts";
+import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
+import type { ValueChanges } from "../../contract/values/value-change.ts";
+import { type Application, findOrigins } from "../../contract/variables/list-variables.ts";
+import { decideVariable, planVariable, type VariableEdit } from "../../contract/variables/plan-variable.ts";
+import { formatKindAndName } from "./read-families.ts";
+import { type NamedWorkloads, readVariableSources } from "./read-variables.ts";
+
+export interface VariableFlags {
+  readonly container?: string;
+  readonly secret?: boolean;
+}
+
+type Update = Extract<ObjectChange, { type: "update" }>;
+
+/** Decides all before it changes any. Each workload is changed once, at the end, so that it starts one rollout. */
+export async function changeVariables(
+  { session, workloads }: NamedWorkloads,
+  selector: string,
+  changes: ValueChanges,
+  flags: VariableFlags,
+): Promise<void> {
+  let families = await readVariableSources(session);
+  const steps = Array.from(changes).flatMap(([name, bytes]) => {
+    const text = bytes && decodeUtf8(bytes);
+    if (bytes !== undefined && text === undefined)
+      throw new UsageError(`${name} is a variable, so its value must be text`);
+    const places = chooseContainers(workloads, families, name, text !== undefined, flags.container);
+    return places.map(({ object, container }) => {
+      const edit: VariableEdit = { container, name, selector, text, isSecret: flags.secret === true };
+      const decision = decideVariable({ object, families }, edit);
+      if (edit.isSecret && decision.stored?.ref.kind !== "Secret")
+        throw new UsageError(
+          `${name} is not in a Secret for the other boards: move it there first, or leave out --secret`,
+        );
+      return { object, edit, decision };
+    });
+  });
+  const time = new Date(session.io.nowMs()).toISOString();
+  const updates = new Map<PlainObject, Update[]>();
+  let isChanged = false;
+  for (const step of steps) {
+    const ref = step.decision.stored?.ref;
+    const absent = ref && { ...ref, namespace: session.namespace ?? "", base: undefined, variants: [] };
+    const family = ref && (families.get(formatValuesRef(ref)) ?? absent);
+    for (const change of planVariable({ ...step, family, time })) {
+      if (change.type === "update" && change.target.kind === step.object.kind)
+        updates.set(step.object, [...(updates.get(step.object) ?? []), change]);
+      else if (await sendChange(session, change)) isChanged = true;
+    }
+    if (step !== steps.at(-1)) families = await readVariableSources(session);
+  }
+  for (const [workload, own] of updates) {
+    const note = workload.kind === "CronJob" ? "" : rolloutNote;
+    if (await sendChange(session, combineUpdates(workload, own), note)) isChanged = true;
+  }
+  if (!isChanged) session.io.out("unchanged: these boards have these values already\n");
+}
+
+const rolloutNote = ": this rolls out to all boards, and later values restart only their own boards";
+
+/** Returns the containers that have the variable, or for a new one the only container. Throws `UsageError`. */
+function chooseContainers(
+  workloads: readonly PlainObject[],
+  families: Application["families"],
+  variable: string,
+  mayBeNew: boolean,
+  wanted: string | undefined,
+) {
+  const all = workloads.flatMap((object) =>
+    listContainers(object["spec"]).map((each) => ({
+      object,
+      container: each.name,
+      hasVariable: findOrigins({ object, families }, each).has(variable),
+    })),
+  );
+  const names = all.map(({ container }) => container).join(", ");
+  const chosen = all.filter(({ container }) => container === (wanted ?? container));
+  if (chosen.length === 0) throw new UsageError(`there is no container ${wanted}: name one of ${names}`);
+  const having = chosen.filter(({ hasVariable }) => hasVariable);
+  if (having.length > 0) return having;
+  if (!mayBeNew) throw new UsageError(`no container has the variable ${variable}: see \`bramble values show\``);
+  if (chosen.length === 1) return chosen;
+  throw new UsageError(`no container has the variable ${variable} yet: choose one of ${names} with -c`);
+}
+
+function combineUpdates(workload: PlainObject, updates: readonly Update[]): ObjectChange {
+  return planWorkloadChange(workload, (current) =>
+    updates.reduce((object, { change }) => parsePlainObject(change(object)), current),
+  );
+}
+
+/** Uses the field managers of `bramble create` and `bramble set`, so that the next apply has no conflict. */
+async function sendChange(session: ObjectSession, change: ObjectChange, note = ""): Promise<boolean> {
+  const { apiVersion, kind, name = "" } = change.type === "create" ? nameObject(change.object) : change.target;
+  const target = { kind: session.kinds.kindOfObject(apiVersion, kind), name };
+  if (change.type === "create") {
+    const path = session.pathOf({ ...target, name: undefined });
+    await session.request({ method: "POST", path, query: { fieldManager: "bramble-create" }, body: change.object });
+  } else if (change.type === "delete") await session.request({ method: "DELETE", path: session.pathOf(target) });
+  else {
+    const update = (current: PlainObject) => parsePlainObject(change.change(structuredClone(current)));
+    const { isChanged } = await changeObject(session, target, { fieldManager: "bramble-set", dryRun: false }, update);
+    if (!isChanged) return false;
+  }
+  const outcome = { create: "created", update: "changed", delete: "deleted" }[change.type];
+  session.io.out(`${formatKindAndName(kind, name)} ${outcome}${note}\n`);
+  return true;
+}
+
+function nameObject(object: object) {
+  const { apiVersion, kind, metadata } = parsePlainObject(object);
+  return { apiVersion, kind, name: metadata.name };
+}
