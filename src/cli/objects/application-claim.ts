@@ -8,13 +8,14 @@ import { parseApplications } from "./application-words.ts";
 import { findNamed } from "./find-named-applications.ts";
 import type { Flags, Open } from "./object-options.ts";
 
-/** Covers each command below `group` whose first argument is called `claim`, and that has `-n`. */
-export function acceptApplicationAsClaim(group: Command, open: Open): void {
-  group.hook("preAction", async (_, command) => {
+/** Covers each command below `command` whose first argument is called `claim`. Call it once they are all registered. */
+export function acceptApplicationAsClaim(command: Command, open: Open): void {
+  for (const below of command.commands) acceptApplicationAsClaim(below, open);
+  if (command.registeredArguments[0]?.name() !== "claim") return;
+  // This follows the command's own hook, which reads KUBECONFIG.
+  command.hook("preAction", async () => {
     const [word] = command.processedArgs;
-    const takesClaim =
-      command.registeredArguments[0]?.name() === "claim" && command.options.some(({ long }) => long === "--namespace");
-    if (!takesClaim || typeof word !== "string" || !word.includes("/")) return;
+    if (typeof word !== "string" || !word.includes("/")) return;
     const flags = command.opts<Flags>();
     const named = parseApplications(await open(flags), [word], flags);
     const [application] = named === undefined ? [] : await findNamed(named);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { afterAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { fullName, listRunnable } from "../../../scripts/command-help.ts";
 import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo, programOfBramble } from "../../../test/support/cli/bramble-command.ts";
@@ -83,6 +83,7 @@ const others = [
 ];
 
 const folder = mkdtempSync(join(tmpdir(), "bramble-words-"));
+const kubeconfig = join(folder, "kubeconfig");
 let fleet: TestApi;
 
 async function bramble(line: string) {
@@ -95,7 +96,10 @@ async function bramble(line: string) {
         : real.request(request),
   };
   const actions: Partial<CliActions> = {
-    connect: async () => connectionTo(api),
+    async connect(flags) {
+      expect(flags.kubeconfigList).toBe(kubeconfig);
+      return connectionTo(api);
+    },
     async copyFiles(_, { remote }) {
       successBody(
         await real.request({ method: "GET", path: `/api/v1/namespaces/${remote.namespace}/pods/${remote.pod}` }),
@@ -117,6 +121,7 @@ const screen = { image: "kiosk:1", deploy: { mode: "global" }, environment: { GR
 const upKiosk = (own: object = screen) => up("kiosk", { screen: own, db: { image: "db:1" } });
 
 beforeEach(async () => {
+  vi.stubEnv("KUBECONFIG", kubeconfig);
   fleet = await TestApi.open();
   for (const name of ["b1", "b2"]) await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
   await up(
@@ -126,7 +131,10 @@ beforeEach(async () => {
   );
   await upKiosk();
 });
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+});
 
 describe("the table of commands", () => {
   const namesObject = (command: Command) =>

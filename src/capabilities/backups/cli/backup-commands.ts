@@ -71,7 +71,6 @@ export function addBackupCommands(
   const restore = backup
     .command("restore")
     .description("restore an application, a claim, a path, a namespace or the whole fleet");
-  acceptApplicationAsClaim(restore, openShare);
   addRestoreOptions(
     namespacedCommand(
       restore
@@ -144,6 +143,7 @@ export function addBackupCommands(
     .option("--fleet <name>", "a new name, to run beside the original fleet", nameParser("--fleet"))
     .option("-y, --yes", "replace the fleet that this board has founded, without asking", false)
     .action(async (flags: FleetFlags) => (await import("./restore-fleet.ts")).restoreFleet(flags, actions, io));
+  acceptApplicationAsClaim(restore, openShare);
 }
 
 const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule, if there are several");

@@ -39,7 +39,6 @@ export function addVolumeCommands(
   const volume = program
     .command("volume")
     .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
-  acceptApplicationAsClaim(volume, open);
   namespacedCommand(
     volume
       .command("status")
@@ -140,6 +139,7 @@ export function addVolumeCommands(
     );
   addFilesCommands(volume, open, actions, io);
   addTrashCommands(volume, open, (flags) => createArchiveTransfer(actions, flags, io), otherData, recoveries);
+  acceptApplicationAsClaim(volume, open);
 }
 
 export function createArchiveTransfer(
