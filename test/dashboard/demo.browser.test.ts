@@ -35,12 +35,13 @@ async function open(hash: string): Promise<void> {
 it("signs the visitor in, and runs what they deploy and roll out", { timeout: 300_000 }, async () => {
   await page.goto(demo.link);
   await page.getByRole("link", { name: "sensor", exact: true }).first().waitFor();
+  expect(await page.getByRole("heading", { name: "First steps" }).count()).toBe(0);
   await open("#/deploy/image/nginx%3A1.27");
   await button("Deploy").click();
   await page.getByRole("heading", { name: "nginx", level: 1 }).waitFor();
   await poll("logs deploy/nginx").toContain("simulated: nothing of nginx:1.27 runs");
 
-  expect(await bramble("set image daemonset/sensor sensor=example.org/sensor:2")).toMatchObject({ code: 0 });
+  expect(await bramble("set image app/sensor sensor=example.org/sensor:2")).toMatchObject({ code: 0 });
   await poll("logs daemonset/sensor").toSatisfy((out: string) => out.match(/sensor:2 runs/g)?.length === 3);
 });
 
@@ -96,7 +97,7 @@ it("restores a deleted application from the trash, and offers to go on without a
   await poll("get boards").toContain("NotReady");
   await page.getByRole("button", { name: `Recover the applications of ${board}` }).click();
   const dialog = page.getByRole("dialog", { name: `Go on without ${board}?` });
-  await dialog.getByText(/shop\/shop \(db\): there is no complete copy of db/).waitFor();
+  await dialog.getByText(/shop \(db\): there is no complete copy of db/).waitFor();
   await dialog.getByText(/without data on .*: started elsewhere/).waitFor();
   await dialog.getByRole("button", { name: "Recover" }).click();
   await page.getByText(`The applications go on without ${board}. Some data is only on that board`).waitFor();
@@ -117,4 +118,24 @@ it("runs beside a second demo, refuses a taken port, and leaves nothing behind",
 
   expect(await demo.stop("SIGHUP")).toMatchObject({ code: 0, err: "" });
   expect(await visitor.listFiles()).toEqual([]);
+});
+
+it("shows a fleet of kiosks in the middle of a rollout, also to a user who may only look", {
+  timeout: 300_000,
+}, async () => {
+  expect((await visitor.bramble("demo", "--boards", "101")).err).toContain("not a number from 3 to 100");
+  demo = await visitor.startDemo({ boards: 10 });
+  await bramble("set image app/sensor sensor=example.org/sensor:broken");
+  for (const [filter, board] of Object.entries({ pinned: "pi-6", hot: "pi-7", full: "pi-8", offline: "pi-9" }))
+    await poll(`boards list --${filter} -o name`).toBe(`node/${board}\n`);
+  await poll("logs app/kiosk --search ERROR").toMatch(/^pi-8 /);
+  const greetings = await bramble("exec app/kiosk --board pi-8 --board pi-9 -- printenv GREETING");
+  expect(greetings).toMatchObject({ code: 1, out: "pi-8 | Welcome\n" });
+
+  const [, token] = /"token": "(.*)"/.exec((await bramble("access grant anna --role view")).out) ?? [];
+  await page.goto(demo.link.replace(/#.*/, `#token=${token}`));
+  const problems = page.getByRole("list", { name: "Needs attention" });
+  for (const title of [/kiosk waits for approval/, /sensor was undone/, /^pi-7 /, /pi-8/])
+    await problems.getByText(title).waitFor();
+  await poll("get app kiosk").toContain("kiosk:3 on 5");
 });

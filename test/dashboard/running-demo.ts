@@ -52,8 +52,8 @@ export class Visitor implements AsyncDisposable {
     return this.#spawn(words, false).ended;
   }
 
-  async startDemo({ isMac = false } = {}): Promise<RunningDemo> {
-    const { child, output, ended } = this.#spawn(["demo", "--no-open"], isMac);
+  async startDemo({ isMac = false, boards = 3 } = {}): Promise<RunningDemo> {
+    const { child, output, ended } = this.#spawn(["demo", "--no-open", "--boards", `${boards}`], isMac);
     await waitUntil("the demo runs", 180_000, async () => output.out.includes("Ctrl-C") || child.exitCode !== null);
     const [link] = /^http:.*/m.exec(output.out) ?? [];
     const [, kubeconfig] = /KUBECONFIG='?([^'\n]+)/.exec(output.out) ?? [];

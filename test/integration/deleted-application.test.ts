@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { planBoards } from "../../src/capabilities/demo/contract/plan-boards.ts";
 import { DemoFleet } from "../../src/capabilities/demo/linux/demo-fleet.ts";
 import { demoMachinery } from "../../src/daemon/lists/demo.ts";
 import { silentLogger } from "../../src/lib/logger.ts";
@@ -21,6 +22,7 @@ let isDiskFull = false;
 let transport: HttpsTransport;
 let voter: { readonly server: string; readonly caPem: string };
 const fleet = new DemoFleet({
+  boards: planBoards(3),
   directory,
   port: 0,
   machinery: {

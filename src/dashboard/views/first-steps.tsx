@@ -13,6 +13,8 @@ const closedFor = signal(localStorage.getItem(storageKey));
 
 export function FirstSteps() {
   const fleet = session.value?.facts.caSha256;
+  // The demo has taken the first two steps, and refuses the others.
+  if (session.value?.facts.isDemo) return null;
   if (fleet === undefined || fleet === closedFor.value || !isNewFleet()) return null;
   const close = () => {
     localStorage.setItem(storageKey, fleet);

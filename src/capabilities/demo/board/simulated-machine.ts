@@ -1,9 +1,11 @@
 /** What a demo's board tells about its hardware: the figures of a quiet Raspberry Pi, and none of the visitor's machine. */
+
 import type { BoardFacts } from "../../../agent/ports/machine.ts";
 import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { Random } from "../../../lib/random.ts";
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
+import type { Peculiarity } from "../contract/plan-boards.ts";
 
 const megabyte = 1024 ** 2;
 export const cardBytes = 32_768 * megabyte;
@@ -43,8 +45,15 @@ export function simulateFacts(name: string, address: string, bootId: string): Bo
 }
 
 /** Measures a board that has just booted. Its load grows with its pods. */
-export function simulateGauge(clock: Clock, random: Random, countPods: () => number): BoardGauge {
+export function simulateGauge(
+  clock: Clock,
+  random: Random,
+  countPods: () => number,
+  peculiarity: Peculiarity | undefined,
+): BoardGauge {
   const bootMs = clock.monotonicMs();
+  const idleCelsius = peculiarity === "hot" ? 81 : 40 + 12 * random.next();
+  const usedBytes = peculiarity === "full" ? Math.round(0.93 * cardBytes) : systemBytes;
   let cpu = { busyMs: 0, totalMs: 0 };
   return {
     async read() {
@@ -57,8 +66,8 @@ export function simulateGauge(clock: Clock, random: Random, countPods: () => num
         uptimeSeconds: Math.round(uptimeMs / 1_000),
         load1: busyShare * cpuCount,
         memory: { usedBytes: Math.min(memoryBytes, (310 + 24 * countPods()) * megabyte), totalBytes: memoryBytes },
-        disk: { usedBytes: systemBytes, totalBytes: cardBytes },
-        temperatureCelsius: 44 + 25 * busyShare + random.next(),
+        disk: { usedBytes, totalBytes: cardBytes },
+        temperatureCelsius: idleCelsius + 25 * busyShare + random.next(),
         link: { receivedBytes: Math.round(uptimeMs), sentBytes: Math.round(uptimeMs / 2) },
       };
     },

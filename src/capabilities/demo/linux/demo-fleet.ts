@@ -1,4 +1,5 @@
-/** The demo's fleet: three boards in this process, behind one port that leads to a voter with power. */
+/** The demo's fleet: its boards in this process, behind one port that leads to a voter with power. */
+
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { ApiError } from "../../../api/api-error.ts";
@@ -11,12 +12,15 @@ import type { Logger } from "../../../lib/logger.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { Board } from "../../../platform/board/board.ts";
 import { BoardCredentials } from "../../../platform/board/board-credentials.ts";
-import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import { FleetDirectory, type FleetFiles } from "../../../platform/host/fleet-directory.ts";
+import { bramble } from "../../../platform/host/release.ts";
 import { systemClock, systemRandom } from "../../../platform/host/system-clock.ts";
-import { type AuthorityPems, createFleetAuthority } from "../../../platform/pki/fleet-authority.ts";
+import { createKeyAndCsr } from "../../../platform/pki/board-key.ts";
+import { type AuthorityPems, createFleetAuthority, openFleetAuthority } from "../../../platform/pki/fleet-authority.ts";
 import type { Member } from "../../../replication/ports.ts";
 import { defaultReplicationTuning } from "../../../replication/tuning.ts";
 import { explainLimit } from "../contract/explain-limit.ts";
+import type { PlannedBoard } from "../contract/plan-boards.ts";
 import type { PlugRequest } from "../contract/plug.ts";
 import { demoApiPlugin } from "../leader/api-plugin.ts";
 import { DemoBoard } from "./demo-board.ts";
@@ -24,7 +28,6 @@ import type { DemoMachinery, DemoVoter } from "./demo-machinery.ts";
 import { loopback, Relay } from "./relay.ts";
 
 const fleet = "demo";
-const names = ["pi-1", "pi-2", "pi-3"];
 /** The time for the answer to leave a voter whose own plug is pulled. */
 const answerMs = 200;
 
@@ -32,6 +35,7 @@ export interface DemoFleetOptions {
   readonly directory: string;
   /** The visitor's port; 0 for any free one. */
   readonly port: number;
+  readonly boards: readonly PlannedBoard[];
   readonly machinery: DemoMachinery;
   readonly log: Logger;
   readonly fail: (error: unknown) => void;
@@ -57,20 +61,24 @@ export class DemoFleet implements AsyncDisposable {
 
   /** Founds the fleet, and powers its boards. Throws `UsageError` if the port is taken. */
   async start(): Promise<{ readonly port: number; readonly kubeconfigPath: string }> {
-    const { directory, machinery, fail } = this.#options;
+    const { directory, boards, machinery, fail } = this.#options;
     const pems = await createFleetAuthority(fleet);
     const findServer = () => this.voter?.addresses.api;
     const { port } = this.#relays.use(await Relay.open({ port: this.#options.port, findServer, caPem: pems.caPem }));
-    const founders = await Promise.all(names.map((node) => this.#prepareFounder(node, port, pems)));
-    const members = founders.flatMap(({ identity }): readonly Member[] => identity.members);
+    const prepared = await Promise.all(
+      boards.map(async (plan) => ({
+        plan,
+        files: await (plan.isVoter ? this.#prepareFounder(plan.name, port, pems) : prepareBoard(plan.name, pems)),
+      })),
+    );
+    const members = prepared.flatMap(({ files }): readonly Member[] => files.identity.members);
     const voters = members.map(({ address }) => address);
     const secrets = { caKeyPem: pems.caKeyPem, encryptionKeys: keyringText([newEncryptionKey()]) };
-    for (const [index, files] of founders.entries()) {
-      const own = new FleetDirectory(join(directory, files.identity.node));
-      await own.write({ ...files, ...secrets, identity: { ...files.identity, members, voters } });
-      // These addresses are reserved for examples (RFC 5737), so that no link leads to a real machine.
-      const shownAddress = `192.0.2.${11 + index}`;
-      this.#boards.push(new DemoBoard({ board: await this.#readBoard(own), shownAddress, machinery, fail }));
+    for (const { plan, files } of prepared) {
+      const own = new FleetDirectory(join(directory, plan.name));
+      const identity = { ...files.identity, voters, ...(plan.isVoter && { members }) };
+      await own.write({ ...files, ...(plan.isVoter && secrets), identity });
+      this.#boards.push(new DemoBoard({ board: await this.#readBoard(own), plan, machinery, fail }));
     }
     for (const board of this.#boards) await board.plugIn();
     return { port, kubeconfigPath: new FleetDirectory(join(directory, "pi-1")).adminKubeconfigPath };
@@ -111,7 +119,7 @@ export class DemoFleet implements AsyncDisposable {
       staticPods: {},
       confinement: {
         listensAt: { address: loopback, port: 0 },
-        apiPlugin: demoApiPlugin((request) => this.#setPlug(request)),
+        apiPlugin: demoApiPlugin((request) => this.setPlug(request)),
         extensionTransport: {
           request() {
             throw new Error(explainLimit("call another server"));
@@ -128,14 +136,14 @@ export class DemoFleet implements AsyncDisposable {
   }
 
   /** Resolves once the board has started, or just before it stops. Throws `ApiError`. */
-  #setPlug({ board: name, isPluggedIn }: PlugRequest): Promise<void> {
+  setPlug({ board: name, isPluggedIn }: PlugRequest): Promise<void> {
     const answer = Promise.withResolvers<void>();
     const move = async () => {
       const board = this.#findBoard(name);
       if (board === undefined || this.#isClosed) return answer.reject(ApiError.notFound(nodeResource, name));
       if (isPluggedIn) return board.plugIn().then(answer.resolve);
-      const off = this.#boards.find((other) => other !== board && other.voter === undefined);
-      if (off !== undefined) {
+      const off = this.#boards.find((other) => other !== board && other.isVoter && other.voter === undefined);
+      if (board.isVoter && off !== undefined) {
         const why = `the fleet needs two of its three voters to decide anything: plug ${off.name} in first`;
         return answer.reject(ApiError.badRequest(why));
       }
@@ -146,4 +154,25 @@ export class DemoFleet implements AsyncDisposable {
     this.#hand.run(move).catch(this.#options.fail);
     return answer.promise;
   }
+}
+
+/** The files that a board which does not vote would get by joining, apart from the voters' addresses. */
+async function prepareBoard(node: string, pems: AuthorityPems): Promise<FleetFiles> {
+  const { caPem } = pems;
+  const { keyPem, csrPem } = await createKeyAndCsr(node);
+  const certificatePem = await openFleetAuthority(pems).signBoard({ csrPem, node, address: loopback, fleet });
+  const place = { address: loopback, ports: defaultPorts, podCidr: defaultPodCidr };
+  return {
+    identity: {
+      formatVersion: 1,
+      fleet,
+      node,
+      ...place,
+      voters: [],
+      members: [],
+      bootstrap: false,
+      firstVersion: bramble.version,
+    },
+    pki: { caPem, certificatePem: `${certificatePem.trim()}\n${caPem}`, keyPem },
+  };
 }

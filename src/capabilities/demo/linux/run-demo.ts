@@ -1,4 +1,5 @@
 /** `bramble demo`: starts the fleet, gives it something to run, signs the visitor in, and waits for the end. */
+
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
@@ -10,15 +11,18 @@ import { createSender } from "../../../client/reply.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { pinoLogger } from "../../../platform/host/pino-logger.ts";
+import { planBoards, voterCount } from "../contract/plan-boards.ts";
 import { sampleApplications } from "../contract/sample-applications.ts";
 import { makeDemoDirectory } from "./demo-directory.ts";
 import { DemoFleet } from "./demo-fleet.ts";
-import type { DemoMachinery } from "./demo-machinery.ts";
+import type { DemoMachinery, DemoVoter } from "./demo-machinery.ts";
 import { openBrowser } from "./open-browser.ts";
 import { signInVisitor } from "./sign-in-visitor.ts";
+import { stageKiosks } from "./stage-kiosks.ts";
 
 export interface DemoFlags {
   readonly port?: number;
+  readonly boards: number;
   readonly open: boolean;
 }
 
@@ -33,21 +37,28 @@ export async function runDemo(
 ): Promise<void> {
   const failed = new AbortController();
   const ending = AbortSignal.any([stop, failed.signal]);
+  const boards = planBoards(flags.boards);
+  const hasKiosks = boards.length > voterCount;
+  if (hasKiosks) io.err(`Starting ${boards.length} boards…\n`);
   using directory = makeDemoDirectory();
   await using fleet = new DemoFleet({
     directory: directory.path,
     port: flags.port ?? 0,
+    boards,
     machinery,
     log: io.debug ? pinoLogger("info") : silentLogger,
     fail: (error) => failed.abort(error),
   });
   const { port, kubeconfigPath } = await fleet.start();
-  const client = await waitForBoards(fleet, ending);
+  const client = await waitForBoards(fleet, boards.length, ending);
   if (client !== undefined) {
     const send = createSender(client.transport);
     for (const request of sampleApplications) await send(request);
+    if (hasKiosks) await stageKiosks(fleet, client, boards, ending);
+  }
+  if (client !== undefined && !ending.aborted) {
     const links = await signInVisitor(client.transport, port, io.random);
-    io.out(formatWelcome(links.lasting, kubeconfigPath));
+    io.out(formatWelcome(boards.length, links.lasting, kubeconfigPath));
     if (flags.open) openBrowser(links.once);
   }
   if (!ending.aborted) await once(ending, "abort");
@@ -57,35 +68,33 @@ export async function runDemo(
 }
 
 /** Resolves with a client once all boards take pods, or with undefined if the signal aborts first. */
-async function waitForBoards(fleet: DemoFleet, signal: AbortSignal): Promise<ApiClient | undefined> {
+async function waitForBoards(fleet: DemoFleet, count: number, signal: AbortSignal): Promise<ApiClient | undefined> {
   const late = AbortSignal.timeout(startMsMax);
   while (!signal.aborted) {
     const { voter } = fleet;
-    if (voter?.store.leadership.role === "leader" && (await isReady(voter).catch(() => false))) return voter.client;
+    if (voter?.store.leadership.role === "leader" && (await isReady(voter, count).catch(() => false)))
+      return voter.client;
     if (late.aborted) throw new UsageError("the demo's boards do not become ready: BRAMBLE_DEBUG=1 shows their log");
     await pause(100);
   }
   return undefined;
 }
 
-async function isReady({ client, store }: NonNullable<DemoFleet["voter"]>): Promise<boolean> {
+async function isReady({ client }: DemoVoter, count: number): Promise<boolean> {
   await client.get(serviceAccountResource, { namespace: "default", name: "default" });
   const { items } = await client.list(nodeResource);
-  return (
-    items.filter((node) => isNodeReady(node) && node.spec.podCIDR && !node.spec.taints?.length).length ===
-    store.members.length
-  );
+  return items.filter((node) => isNodeReady(node) && node.spec.podCIDR && !node.spec.taints?.length).length === count;
 }
 
-function formatWelcome(link: string, kubeconfigPath: string): string {
-  return `The demo runs: three boards, whose containers are simulated. This link signs you in:
+function formatWelcome(count: number, link: string, kubeconfigPath: string): string {
+  return `The demo runs: ${count} boards, whose containers are simulated. This link signs you in:
 
 ${link}
 
 To point bramble and kubectl at it, type in another terminal:
 
     ${kubeconfigLine(kubeconfigPath)}
-    bramble get apps
+    bramble ${count > voterCount ? "boards list" : "get apps"}
 
 Ctrl-C ends the demo, and removes all of it.
 `;

@@ -1,4 +1,5 @@
 /** The real agent of a demo's board, with a simulated engine, network and measurements. */
+
 import {
   agentExtensionList,
   claimDriverService,
@@ -22,6 +23,7 @@ import { type BoardPart, definePart } from "../../../platform/board/board-part.t
 import { simulatedPodsExtension } from "../board/simulate-pod.ts";
 import { simulatedHardware, simulateGauge } from "../board/simulated-machine.ts";
 import { explainLimit } from "../contract/explain-limit.ts";
+import type { Peculiarity } from "../contract/plan-boards.ts";
 import type { ConfinedSystem } from "./confined-system.ts";
 
 const network: PodNetwork = { attach: async () => [], adopt() {}, isAttached: () => true, detach: async () => {} };
@@ -42,7 +44,11 @@ const servers: StreamServers = {
   volumeWrite: refuse("copy data"),
 };
 
-export function simulatedPodsPart(runtime: Runtime, system: ConfinedSystem): BoardPart {
+export function simulatedPodsPart(
+  runtime: Runtime,
+  system: ConfinedSystem,
+  peculiarity: Peculiarity | undefined,
+): BoardPart {
   return definePart({
     name: "pods",
     needs: {
@@ -57,7 +63,7 @@ export function simulatedPodsPart(runtime: Runtime, system: ConfinedSystem): Boa
     async start(context) {
       const { board, services, desired, link, isConnected, clock, random } = context;
       const podCount = () => [...desired.slice.value.view.pods.values()].filter((pod) => !isPodFinished(pod)).length;
-      const gauge = simulateGauge(clock, random, podCount);
+      const gauge = simulateGauge(clock, random, podCount, peculiarity);
       const usage = new PodUsageWatch(({ id }) => runtime.usage(id), clock);
       const agent = await startAgent(context, {
         ...services,
