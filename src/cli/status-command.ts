@@ -3,6 +3,7 @@
  * reflects only this board, for scripts that wait for it. With a kubeconfig, only the applications are shown.
  */
 
+import { createSiblingTest, nameWorkload } from "../api/rules/applications/application-name.ts";
 import { successBody } from "../client/reply.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { toOneLine } from "../lib/one-line.ts";
@@ -161,10 +162,18 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[], n
   const sections = [versionsText(overview, nowMs), ...added, writesTable(overview)].filter(
     (section) => section !== undefined,
   );
-  const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
-    ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
-    ...[toOneLine(verdictText(verdict, nowMs)), toOneLine(address)],
-  ]);
+  const hasSiblings = createSiblingTest(applications);
+  const rows = applications.map((entry) => {
+    const { namespace, resource, name, application, verdict, ready, desired, addresses } = entry;
+    const part = hasSiblings(entry) ? ` (${name})` : "";
+    return [
+      namespace,
+      application === undefined ? `${resource.replace(/s$/, "")}/${name}` : `app/${application.name}${part}`,
+      resource.endsWith("jobs") ? "-" : `${ready}/${desired}`,
+      toOneLine(verdictText(verdict, nowMs)),
+      toOneLine(addresses[0] ?? ""),
+    ];
+  });
   const problems = attention
     .toSorted((one, other) => one.severity.localeCompare(other.severity))
     .slice(0, problemsMax)
@@ -179,9 +188,12 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[], n
 
 /** Lists the workloads whose boards do not all run the current version, or are pinned. */
 function versionsText({ applications }: Overview, nowMs: number): string | undefined {
+  const hasSiblings = createSiblingTest(applications);
   const lines = applications
     .filter(({ versions }) => versions?.some(({ current, pinned }) => !current || pinned))
-    .map((each) => `${each.namespace}/${each.name} runs ${toOneLine(describeVersions([each], nowMs), 500)}\n`);
+    .map(
+      (each) => `${nameWorkload(each, hasSiblings(each))} runs ${toOneLine(describeVersions([each], nowMs), 500)}\n`,
+    );
   return lines.length === 0 ? undefined : lines.join("");
 }
 

@@ -18,6 +18,7 @@ import { serviceResource } from "../api/kinds/service.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
+import { createSiblingTest } from "../api/rules/applications/application-name.ts";
 import { findGroup } from "../api/rules/applications/application-ref.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { readBoardPins } from "../api/rules/daemon-set/board-pins.ts";
@@ -118,7 +119,16 @@ export class Applications {
   }
 
   all(view: FleetView): Application[] {
-    return Array.from(this.workloadRefs()).flatMap((place) => this.find(place, view) ?? []);
+    const all = Array.from(this.workloadRefs()).flatMap((place) => this.find(place, view) ?? []);
+    const toMember = ({ namespace, resource, name, rollout: { application, owner } }: Application) => ({
+      namespace,
+      resource,
+      name,
+      application,
+      owner,
+    });
+    const hasSiblings = createSiblingTest(all.map(toMember));
+    return all.map((each) => (each.rollout.application ? { ...each, hasSiblings: hasSiblings(toMember(each)) } : each));
   }
 
   find(place: Pick<Application, "resource" | "namespace" | "name">, view: FleetView): Application | undefined {

@@ -141,7 +141,7 @@ describe("the timeline", () => {
     await go("#/workloads/default/daemonsets/thermometer");
     await expect
       .poll(() => readMoments("What happened"), patiently)
-      .toEqual([crash, "Administrator changed default/thermometer"]);
+      .toEqual([crash, "Administrator changed thermometer"]);
     fixture.say({ about: "node", node: "pi-4", what: "status" }, sampleStatus());
     await go("#/boards/pi-4");
     await expect

@@ -111,7 +111,7 @@ async function expectDashboardShowsBarnAway(): Promise<void> {
   await openView(page, "Sites");
   const card = page.getByRole("region", { name: "barn" });
   await card.getByText(/away since/).waitFor();
-  await card.locator("tr", { hasText: "default/pump" }).getByText("it stops: it has no standby").waitFor();
+  await card.locator("tr", { hasText: "pump" }).getByText("it stops: it has no standby").waitFor();
 }
 
 describe("a site of three boards", { tags: "long", timeout: cutMs + stepMsMax }, () => {

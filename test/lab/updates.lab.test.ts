@@ -124,7 +124,10 @@ describe("a Compose service with bramble.io/updates: patch", { tags: "long", tim
     page.setDefaultTimeout(60_000);
     await signIn(page, url, token);
     await page.getByRole("link", { name: /^Image updates: \d/ }).click();
-    await page.locator("section", { hasText: "default/tool" }).getByRole("button", { name: "Update to 4.0.0" }).click();
+    await page
+      .locator("section", { has: page.getByRole("link", { name: "tool", exact: true }) })
+      .getByRole("button", { name: "Update to 4.0.0" })
+      .click();
     await page.getByRole("button", { name: "Update", exact: true }).click();
     await expect
       .poll(() => kubectl("get deployment tool -o jsonpath={..image}"), patiently)

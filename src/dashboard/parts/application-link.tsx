@@ -1,7 +1,18 @@
+import { computed } from "@preact/signals";
+import { createSiblingTest, nameWorkload } from "../../api/rules/applications/application-name.ts";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
+import { omitDefaultNamespace } from "../state/omit-default-namespace.ts";
+import { workloads } from "../store.ts";
 
-/** A link to an application's page. It names the namespace unless that is `default`. */
+const hasSiblings = computed(() => createSiblingTest(workloads.value.values()));
+
 export function ApplicationLink({ place }: { readonly place: ObjectPlace }) {
-  const { namespace, name } = place;
-  return <a href={hrefOf({ view: "workload", ...place })}>{namespace === "default" ? name : `${namespace}/${name}`}</a>;
+  const { namespace, resource, name } = place;
+  return <a href={hrefOf({ view: "workload", namespace, resource, name })}>{nameOnPage(place)}</a>;
+}
+
+/** The name of a workload's application. */
+export function nameOnPage(place: ObjectPlace): string {
+  const workload = workloads.value.get(`${place.namespace}/${place.resource}/${place.name}`) ?? place;
+  return omitDefaultNamespace(nameWorkload(workload, hasSiblings.value(workload)));
 }

@@ -2,9 +2,11 @@
  * Computes the next fleet state from messages. Unchanged parts stay the same objects, so that nothing is redrawn for
  * them.
  */
+
 import type { TelemetryTopic } from "../../protocol/telemetry/topics.ts";
 import { type BoardState, type FleetState, type NewsState, newsMax } from "./fleet-state.ts";
 import { prependEarlierSamples, withSample } from "./metric-history.ts";
+import { omitDefaultNamespace } from "./omit-default-namespace.ts";
 import { type RawMessage, readMessage } from "./read-message.ts";
 import type { TelemetryMessage } from "./telemetry-message.ts";
 
@@ -60,9 +62,12 @@ function applyMessage(draft: Draft, news: TelemetryMessage, isRetained: boolean,
     case "event":
       draft.addNews({ ...news.content, namespace: news.namespace });
       return;
-    case "attention":
-      draft.attention.set(news.id, { ...news.content, id: news.id });
+    case "attention": {
+      const { title, impact } = news.content;
+      const words = { title: omitDefaultNamespace(title), ...(impact && { impact: omitDefaultNamespace(impact) }) };
+      draft.attention.set(news.id, { ...news.content, ...words, id: news.id });
       return;
+    }
     case "historyEntry":
       draft.historyNews += 1;
       return;

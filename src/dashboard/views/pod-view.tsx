@@ -2,6 +2,7 @@
 
 import { useSignal } from "@preact/signals";
 import { ActionButton } from "../parts/actions.tsx";
+import { ApplicationLink } from "../parts/application-link.tsx";
 import { BoardLink } from "../parts/board-link.tsx";
 import { Age, PodBadge } from "../parts/figures.tsx";
 import { MissingObject } from "../parts/missing-object.tsx";
@@ -123,7 +124,7 @@ function PodFacts({ pod }: { readonly pod: PodState }) {
 export function Owner({ place }: { readonly place: ObjectPlace }) {
   const { namespace, resource, name } = place;
   if (!workloads.value.has(`${namespace}/${resource}/${name}`)) return <>{name}</>;
-  return <a href={hrefOf({ view: "workload", ...place })}>{name}</a>;
+  return <ApplicationLink place={place} />;
 }
 
 function Delete({ pod: { namespace, name, owner } }: { readonly pod: PodState }) {

@@ -1,5 +1,7 @@
 /** The pages where problems can be solved. */
+
 import type { AddedPage } from "../extension.tsx";
+import { nameOnPage } from "../parts/application-link.tsx";
 import type { Route } from "../routes.ts";
 import type { AttentionState } from "../state/fleet-state.ts";
 import { claims, workloads } from "../store.ts";
@@ -30,7 +32,10 @@ export function linkToCause(
   }
   const resource = `${kind?.toLowerCase()}s`;
   if (workloads.value.has(`${namespace}/${resource}/${name}`) && namespace !== undefined && name !== undefined) {
-    return { to: { view: "workload", namespace, resource, name }, words: `${kind} ${name}` };
+    return {
+      to: { view: "workload", namespace, resource, name },
+      words: `Application ${nameOnPage({ namespace, resource, name })}`,
+    };
   }
   return node === undefined ? undefined : { to: { view: "board", node }, words: `Board ${node}` };
 }

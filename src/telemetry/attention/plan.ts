@@ -11,7 +11,7 @@ import type { Attention } from "../../protocol/telemetry/news.ts";
 import { compareVerdicts, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
-import { type Application, isOwnApplication } from "../verdicts/application.ts";
+import { type Application, formatApplication, isOwnApplication } from "../verdicts/application.ts";
 import { containerFailure } from "../verdicts/container-failure.ts";
 import type { DataState } from "../verdicts/pod-obstacle.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
@@ -154,6 +154,7 @@ function findPodProblems(view: TroubleView, sources: readonly TroubleSource[], f
     view.pods.filter((pod) => view.findDataState?.(pod) === undefined),
     isOfflineIn(view),
     view.nowMs,
+    view.applications,
   );
   for (const [id, trouble] of waiting.troubles) found.add(id, trouble);
   found.scheduleRecheck(waiting.recheckMs);
@@ -198,7 +199,7 @@ function describeImpact(applications: readonly Application[]): Pick<Attention, "
   const lines = applications
     .filter(({ verdict }) => isFailingVerdict(verdict) || verdict.state === "Unknown")
     .sort((one, other) => compareVerdicts(one.verdict, other.verdict))
-    .map(({ namespace, name, verdict }) => `${namespace}/${name} is ${verdictText(verdict)}`);
+    .map((each) => `${formatApplication(each)} is ${verdictText(each.verdict)}`);
   const more = lines.length > impactsMax ? [`${lines.length - impactsMax} more applications are concerned`] : [];
   return lines.length === 0 ? {} : { impact: [...lines.slice(0, impactsMax), ...more].join("; ") };
 }

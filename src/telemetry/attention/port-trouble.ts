@@ -1,5 +1,5 @@
 /** The problem of an application at whose port nothing listens. Pure. */
-import type { Application } from "../verdicts/application.ts";
+import { type Application, formatApplication } from "../verdicts/application.ts";
 import { type ClosedPort, formatPorts } from "../verdicts/closed-port.ts";
 import type { Trouble } from "./trouble.ts";
 
@@ -20,7 +20,7 @@ export function portTrouble(
   const isWrongPort = onlyAt === undefined && others.length > 0;
   return {
     severity: "warning",
-    title: `${namespace}/${name} does not answer: ${words}`,
+    title: `${formatApplication(application)} does not answer: ${words}`,
     ...(isWrongPort ? adviseOnPort(formatPorts(others, "or")) : adviseOnProgram(application, closedPort)),
     namespace,
     kind,

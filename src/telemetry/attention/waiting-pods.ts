@@ -3,10 +3,12 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { nameApplication } from "../../api/rules/applications/application-name.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
 import { isFromFuture } from "../../lib/dates.ts";
 import { toShellWord } from "../../lib/quote-for-shell.ts";
 import { findFailureReason } from "../topics/pod-trouble.ts";
+import { type Application, formatApplication } from "../verdicts/application.ts";
 import type { Trouble } from "./trouble.ts";
 
 export interface WaitingPods {
@@ -30,7 +32,12 @@ const kinds: Readonly<Record<string, string>> = {
 };
 
 /** Finds the pods that have waited too long. Skips pods on offline boards, which are reported separately. */
-export function waitingPods(pods: Iterable<Pod>, isOffline: (node: string) => boolean, nowMs: number): WaitingPods {
+export function waitingPods(
+  pods: Iterable<Pod>,
+  isOffline: (node: string) => boolean,
+  nowMs: number,
+  applications: readonly Application[] = [],
+): WaitingPods {
   const unscheduled = new Map<string, Unscheduled>();
   const troubles = new Map<string, Trouble>();
   const rechecks: number[] = [];
@@ -54,7 +61,13 @@ export function waitingPods(pods: Iterable<Pod>, isOffline: (node: string) => bo
       known === undefined || wait.since < known.since ? { since: wait.since, message: wait.message } : known;
     unscheduled.set(id, { ...first, namespace, resource, name: owner, count: (known?.count ?? 0) + 1 });
   }
-  for (const [id, each] of unscheduled) troubles.set(id, unscheduledTrouble(each));
+  for (const [id, each] of unscheduled) {
+    const application = applications.find(
+      ({ namespace, resource, name }) =>
+        namespace === each.namespace && resource === each.resource && name === each.name,
+    );
+    troubles.set(id, unscheduledTrouble(each, application ? formatApplication(application) : nameApplication(each)));
+  }
   return { troubles, recheckMs: rechecks.length === 0 ? undefined : Math.min(...rechecks) };
 }
 
@@ -82,11 +95,11 @@ function pendingStateOf(pod: Pod, isOffline: (node: string) => boolean) {
   return isOffline(spec.nodeName) ? undefined : { since, sinceMs, message, timeoutMs: startingMs };
 }
 
-function unscheduledTrouble({ namespace, resource, name, count, since, message }: Unscheduled): Trouble {
+function unscheduledTrouble({ namespace, resource, name, count, since, message }: Unscheduled, shown: string): Trouble {
   const command = `bramble describe -n ${namespace} ${toShellWord(`${resource}/${name}`)}`;
   return {
     severity: "warning",
-    title: `${count === 1 ? "A pod" : `${count} pods`} of ${namespace}/${name} cannot be scheduled`,
+    title: `${count === 1 ? "A pod" : `${count} pods`} of ${shown} cannot be scheduled`,
     advice: message === "" ? `See why: ${command}` : message,
     ...(message === "" && { command }),
     namespace,

@@ -11,7 +11,7 @@ import { findSuccessorFault } from "../../api/rules/successor-wait.ts";
 import { toOneLine } from "../../lib/one-line.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
 import { withoutBrokenBoards } from "../topics/daemon-set.ts";
-import type { Application } from "../verdicts/application.ts";
+import { type Application, formatApplication, formatCommandTarget } from "../verdicts/application.ts";
 import type { ContainerFailure } from "../verdicts/container-failure.ts";
 import type { Trouble } from "./trouble.ts";
 
@@ -52,14 +52,17 @@ export function podTrouble(pod: Pod, { reason }: ContainerFailure): Trouble | un
   };
 }
 
-export function scheduleTrouble({ namespace, resource, kind, name, failedRun }: Application): Trouble | undefined {
+export function scheduleTrouble(application: Application): Trouble | undefined {
+  const { namespace, resource, kind, name, failedRun } = application;
   if (failedRun === undefined) return undefined;
   const { job, state } = failedRun;
   const command = `bramble describe -n ${namespace} job ${job.metadata.name}`;
   return {
     severity: "warning",
     title:
-      state === "failed" ? `The last run of ${namespace}/${name} failed` : `A run of ${namespace}/${name} is failing`,
+      state === "failed"
+        ? `The last run of ${formatApplication(application)} failed`
+        : `A run of ${formatApplication(application)} is failing`,
     advice: `See why: ${command}`,
     command,
     namespace,
@@ -70,7 +73,8 @@ export function scheduleTrouble({ namespace, resource, kind, name, failedRun }: 
   };
 }
 
-export function skippedRunsTrouble({ namespace, resource, kind, name, skippedRuns }: Application): Trouble | undefined {
+export function skippedRunsTrouble(application: Application): Trouble | undefined {
+  const { namespace, resource, kind, name, skippedRuns } = application;
   if (skippedRuns?.because === undefined) return undefined;
   const { count, because } = skippedRuns;
   const command = `bramble describe -n ${namespace} cronjob ${name}`;
@@ -80,7 +84,7 @@ export function skippedRunsTrouble({ namespace, resource, kind, name, skippedRun
       : `${count} so far, because ${toOneLine(because, 200)}. They are not made up for. The schedule goes on when the wait ends: ${command}`;
   return {
     severity: "warning",
-    title: `Runs of ${namespace}/${name} are skipped`,
+    title: `Runs of ${formatApplication(application)} are skipped`,
     advice,
     command,
     namespace,
@@ -91,11 +95,12 @@ export function skippedRunsTrouble({ namespace, resource, kind, name, skippedRun
 }
 
 /** The problem for an application that is Down or Degraded when no other problem explains why. */
-export function verdictTrouble({ namespace, resource, kind, name, verdict }: Application): Trouble {
-  const command = `bramble describe -n ${namespace} ${resource}/${name}`;
+export function verdictTrouble(application: Application): Trouble {
+  const { namespace, resource, kind, name, verdict } = application;
+  const command = `bramble describe ${formatCommandTarget(application)}`;
   return {
     severity: "warning",
-    title: `${namespace}/${name} is ${verdictText(verdict)}`,
+    title: `${formatApplication(application)} is ${verdictText(verdict)}`,
     advice: `See its events and those of its pods: ${command}`,
     command,
     namespace,
@@ -117,10 +122,10 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
   if (rollout.complete || (failed.length === 0 && !isOverdue && fault === undefined)) return undefined;
   const about = { severity: "warning", namespace, kind, name, workload: { resource, name } } as const;
   if (fault !== undefined && failed.length === 0 && judged.some(({ state }) => state === "updated")) {
-    const command = `bramble rollout status -n ${namespace} ${resource}/${name}`;
+    const command = `bramble rollout status ${formatCommandTarget(application)}`;
     return {
       ...about,
-      title: `The update of ${namespace}/${name} has left boards behind: ${fault.summary}`,
+      title: `The update of ${formatApplication(application)} has left boards behind: ${fault.summary}`,
       advice: `The old pod keeps running there, because ${toOneLine(fault.message, 500)}. The update follows once that is mended. See all boards: ${command}`,
       command,
     };
@@ -129,7 +134,7 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
     const command = `bramble rollout undo -n ${namespace} ${resource}/${name}`;
     return {
       ...about,
-      title: `The update of ${namespace}/${name} waits: ${fault.summary}`,
+      title: `The update of ${formatApplication(application)} waits: ${fault.summary}`,
       advice: `The old pod keeps running, because ${toOneLine(fault.message, 500)}. To give up the change: ${command}`,
       command,
     };
@@ -138,7 +143,7 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
   if (failed.length > 0 && failed.every(isOffline)) {
     return {
       ...about,
-      title: `The rollout of ${namespace}/${name} waits for ${where}, offline since its update began`,
+      title: `The rollout of ${formatApplication(application)} waits for ${where}, offline since its update began`,
       advice: "Bring the board back, or remove it from the fleet if it is gone for good.",
     };
   }
@@ -147,7 +152,7 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
   const command = `bramble ${helps ? "rollout undo" : "describe"} -n ${namespace} ${resource}/${name}`;
   return {
     ...about,
-    title: `The rollout of ${namespace}/${name} is stuck${failed.length === 0 ? "" : ` on ${where}`}`,
+    title: `The rollout of ${formatApplication(application)} is stuck${failed.length === 0 ? "" : ` on ${where}`}`,
     advice: `See the logs of its pods, or ${helps ? "return to the previous revision" : "its events"}: ${command}`,
     command,
   };

@@ -4,7 +4,9 @@ import type { SkippedRuns } from "../../api/kinds/batch/cron-job.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { nameWorkload } from "../../api/rules/applications/application-name.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
+import { toShellWord } from "../../lib/quote-for-shell.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";
@@ -14,6 +16,8 @@ export interface Application extends Judgement {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
+  /** Whether its Compose project or Helm release has further workloads. Only the list of all workloads tells. */
+  readonly hasSiblings?: boolean;
   readonly metadata: ApiObject["metadata"];
   readonly rollout: RolloutTelemetry;
   readonly pods: readonly Pod[];
@@ -35,6 +39,20 @@ export interface Application extends Judgement {
 /** Whether the workload counts as an application. A CronJob's Job does not: it is only one run of the CronJob. */
 export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boolean {
   return rollout.owner === undefined;
+}
+
+/** The name in the titles of problems. */
+export function formatApplication(application: Application): string {
+  return nameWorkload(
+    { ...application, application: application.rollout.application },
+    application.hasSiblings === true,
+  );
+}
+
+/** The words for a command: `-n kiosk app/kiosk`, or the workload if it is not its application's only one. */
+export function formatCommandTarget({ namespace, resource, name, rollout, hasSiblings }: Application): string {
+  const group = hasSiblings === false ? rollout.application : undefined;
+  return `-n ${namespace} ${group === undefined ? `${resource}/${name}` : toShellWord(`app/${group.name}`)}`;
 }
 
 /** Whether a Service's selector matches the labels. A Service without a selector matches nothing. */

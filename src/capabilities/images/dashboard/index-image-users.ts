@@ -1,6 +1,8 @@
+import { createSiblingTest, nameWorkload } from "../../../api/rules/applications/application-name.ts";
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import type { PodState, WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { omitDefaultNamespace } from "../../../dashboard/state/omit-default-namespace.ts";
 import type { ImageUser } from "../contract/image-use.ts";
 
 export interface LinkedUser extends ImageUser {
@@ -12,10 +14,14 @@ export function indexImageUsers(
   workloads: ReadonlyMap<string, WorkloadState>,
   pods: Iterable<PodState>,
 ): ReadonlyMap<string, readonly LinkedUser[]> {
-  const linkWorkload = ({ namespace, resource, name }: WorkloadState) => ({
-    name: `${namespace}/${name}`,
-    href: hrefOf({ view: "workload", namespace, resource, name }),
-  });
+  const hasSiblings = createSiblingTest(workloads.values());
+  const linkWorkload = (workload: WorkloadState) => {
+    const { namespace, resource, name } = workload;
+    return {
+      name: omitDefaultNamespace(nameWorkload(workload, hasSiblings(workload))),
+      href: hrefOf({ view: "workload", namespace, resource, name }),
+    };
+  };
   const uses: (LinkedUser & { readonly image: string })[] = [];
   for (const workload of workloads.values())
     for (const image of workload.images) uses.push({ ...linkWorkload(workload), image });

@@ -1,6 +1,8 @@
 /** The choice of an application in the forms for several boards. */
+
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { nameOnPage } from "../../../dashboard/parts/application-link.tsx";
 import { SelectField } from "../../../dashboard/parts/form/fields.tsx";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
@@ -14,7 +16,7 @@ interface WorkloadChoiceProps {
 }
 
 export function WorkloadChoice({ offered, nothing, onClose, children }: WorkloadChoiceProps) {
-  const sorted = sortByName(offered, nameWorkload);
+  const sorted = sortByName(offered, nameOnPage);
   const key = useSignal(sorted[0]?.key);
   // An application that is no longer offered is not replaced by another, which the user has not chosen.
   const chosen = sorted.find((each) => each.key === key.value);
@@ -29,7 +31,7 @@ export function WorkloadChoice({ offered, nothing, onClose, children }: Workload
         </div>
       </>
     );
-  const options = sorted.map((each) => ({ value: each.key, words: nameWorkload(each) }));
+  const options = sorted.map((each) => ({ value: each.key, words: nameOnPage(each) }));
   return (
     <>
       <div class="form">
@@ -43,10 +45,4 @@ export function WorkloadChoice({ offered, nothing, onClose, children }: Workload
       {children(chosen)}
     </>
   );
-}
-
-function nameWorkload({ namespace, name, application }: WorkloadState): string {
-  const whole = application?.name ?? name;
-  const words = whole === name ? name : `${whole}: ${name}`;
-  return namespace === "default" || namespace === whole ? words : `${words} (${namespace})`;
 }

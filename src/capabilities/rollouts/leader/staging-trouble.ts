@@ -2,18 +2,16 @@
 
 import { isPodReady } from "../../../api/kinds/pod-state.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { Application } from "../../../telemetry/verdicts/application.ts";
+import { type Application, formatApplication, formatCommandTarget } from "../../../telemetry/verdicts/application.ts";
 import { blamesRestoredVersion, describeFailure, findMainFailure } from "../contract/failure-text.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
-export function findRolloutTrouble(
-  { namespace, resource, kind, name, verdict, offline, pods }: Application,
-  staging: RolloutStatus,
-): Trouble | undefined {
+export function findRolloutTrouble(application: Application, staging: RolloutStatus): Trouble | undefined {
+  const { namespace, resource, kind, name, verdict, offline, pods } = application;
   const { phase, message = "", needsAttention, good, undoing } = staging;
-  const shown = `${namespace}/${name}`;
+  const shown = formatApplication(application);
   const about = { severity: "warning", namespace, kind, name, workload: { resource, name }, isPast: true } as const;
-  const command = `bramble rollout status -n ${namespace} ${resource}/${name}`;
+  const command = `bramble rollout status ${formatCommandTarget(application)}`;
   if (undoing !== undefined) {
     const advice = `${toSentence(message)} See all boards: ${command}`;
     return { ...about, title: `An update of ${shown} is being undone`, advice, command };
@@ -53,15 +51,13 @@ export function findRolloutTrouble(
 }
 
 /** Reports a stage that waits for approval. Each stage is a problem of its own, so that each raises an alert. */
-export function findApprovalTrouble(
-  { namespace, resource, kind, name }: Application,
-  approval: string,
-): readonly [id: string, Trouble] {
+export function findApprovalTrouble(application: Application, approval: string): readonly [id: string, Trouble] {
+  const { namespace, resource, kind, name } = application;
   const stage = approval.split("/").at(-1);
-  const command = `bramble rollout approve -n ${namespace} ${resource}/${name}`;
+  const command = `bramble rollout approve ${formatCommandTarget(application)}`;
   const trouble: Trouble = {
     severity: "warning",
-    title: `The rollout of ${namespace}/${name} waits for approval`,
+    title: `The rollout of ${formatApplication(application)} waits for approval`,
     advice: `If the new version works, start the stage ${stage}: ${command}`,
     command,
     namespace,

@@ -1,5 +1,7 @@
 /** Shows each site, its boards, and what it could do without its uplink. */
+
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
+import { ApplicationLink } from "../../../dashboard/parts/application-link.tsx";
 import { Badge } from "../../../dashboard/parts/figures.tsx";
 import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
@@ -74,7 +76,7 @@ function SiteApplications({ applications }: { readonly applications: readonly Si
         {applications.map(({ namespace, resource, name, boards, survives, failover }) => (
           <tr key={`${resource} ${namespace}/${name}`}>
             <td class="cell-name">
-              <a href={hrefOf({ view: "workload", namespace, resource, name })}>{`${namespace}/${name}`}</a>
+              <ApplicationLink place={{ namespace, resource, name }} />
             </td>
             <td data-label="Boards">{boards.join(", ")}</td>
             <td class="cell-verdict" data-label="If a board dies">

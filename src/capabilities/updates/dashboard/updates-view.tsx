@@ -1,9 +1,9 @@
 /** The newer images of all applications, and the form that switches updates on for a namespace. */
+import { ApplicationLink } from "../../../dashboard/parts/application-link.tsx";
 import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
 import { NamespaceField } from "../../../dashboard/parts/form/fields.tsx";
 import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
 import { Page } from "../../../dashboard/parts/page.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import { isLoaded, workloads } from "../../../dashboard/store.ts";
@@ -40,7 +40,7 @@ export function UpdatesView() {
         return (
           <section class="card" key={key}>
             <h2>
-              <a href={hrefOf({ view: "workload", namespace, resource, name })}>{`${namespace}/${name}`}</a>
+              <ApplicationLink place={{ namespace, resource, name }} />
             </h2>
             <div class="stack">
               <NewerImages workload={workload} />

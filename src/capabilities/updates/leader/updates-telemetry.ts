@@ -8,7 +8,7 @@ import type { ContainerUpdateTelemetry } from "../../../protocol/telemetry/workl
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
-import type { Application } from "../../../telemetry/verdicts/application.ts";
+import { type Application, formatApplication } from "../../../telemetry/verdicts/application.ts";
 import { rollbackWarnings } from "../../rollouts/contract/annotations.ts";
 import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
 import {
@@ -48,7 +48,7 @@ export const updatesTelemetry: TelemetryExtension = ({ follow }) => {
       const sinceMs = parseTime(since ?? "");
       if (sinceMs === undefined) return;
       const command = `bramble image updates --check -n ${namespace}`;
-      const title = `The fleet cannot look for newer images of ${namespace}/${name}`;
+      const title = `The fleet cannot look for newer images of ${formatApplication(application)}`;
       const advice = `${problem}. To try again now, run: ${command}`;
       const trouble = { severity: "warning", title, advice, command, kind, namespace, name, since } as const;
       found.addFrom(`updates.${namespace}.${resource}.${name}`, trouble, sinceMs + reportAfterMs);
@@ -61,7 +61,7 @@ function findDataProblem(application: Application, data: DataStatus = {}): Troub
   const about = { severity: "warning", kind, namespace, name, workload: { resource, name }, isPast: true } as const;
   // While the earlier version works with the present data, a return would only lose entries.
   if (data.undoCommand !== undefined && offline.length === 0 && isFailingVerdict(verdict)) {
-    const title = `${namespace}/${name} still has the data of an undone update`;
+    const title = `${formatApplication(application)} still has the data of an undone update`;
     return {
       ...about,
       title,
@@ -71,14 +71,14 @@ function findDataProblem(application: Application, data: DataStatus = {}): Troub
   }
   const { waits, command, undo } = data;
   if (command !== undefined) {
-    const title = `An update of ${namespace}/${name} cannot go on`;
+    const title = `An update of ${formatApplication(application)} cannot go on`;
     return { ...about, title, advice: `The update waits: ${waits}`, command };
   }
   // It ends with the alert of the undo. It has no command to run, because the application may need none.
   if (undo === undefined || rollbackWarnings(application).length === 0) return undefined;
   return {
     ...about,
-    title: `Check the data of ${namespace}/${name} after its undone update`,
+    title: `Check the data of ${formatApplication(application)} after its undone update`,
     advice: `${undo.charAt(0).toUpperCase()}${undo.slice(1)}`,
   };
 }

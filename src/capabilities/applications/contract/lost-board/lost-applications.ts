@@ -1,9 +1,11 @@
 /** Finds the data that was on a lost board, by application. */
+
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
 import { findPodTemplate } from "../../../../api/rules/applications/object-uses.ts";
 import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
 import { readClaimTies } from "../../../../api/rules/applications/read-claim-ties.ts";
@@ -88,7 +90,7 @@ async function findInNamespace(
     // A stopped application has no pods, nor has a board that was removed.
     const lostNames = [first, ...rest].map(({ claim }) => claim.metadata.name);
     const workloads = users.flatMap((each) => each.workloads).filter((each) => usesAnyClaim(each, lostNames));
-    const title = users.map(({ name }) => `${namespace}/${name}`).join(" and ");
+    const title = users.map(({ name }) => nameApplication({ namespace, name })).join(" and ");
     const lost: LostApplication = {
       namespace,
       title: title || `the claim ${namespace}/${first.claim.metadata.name}`,

@@ -1,4 +1,5 @@
 /** Entries of the history, newest first, under their days. */
+import { omitDefaultNamespace } from "../../../../dashboard/state/omit-default-namespace.ts";
 import type { Tone } from "../../../../dashboard/state/tone.ts";
 import { hash } from "../../../../dashboard/store.ts";
 import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
@@ -25,7 +26,8 @@ export function Timeline({ entries }: { readonly entries: readonly HistoryEntry[
 }
 
 function Moment({ entry }: { readonly entry: HistoryEntry }) {
-  const { severity, title, detail, startsAt, isOpen, page } = entry;
+  const { severity, detail, startsAt, isOpen, page } = entry;
+  const title = omitDefaultNamespace(entry.title);
   const notes = describeDuration(entry);
   const leadsElsewhere = page?.startsWith("#/") === true && page !== hash.value;
   return (
@@ -38,7 +40,7 @@ function Moment({ entry }: { readonly entry: HistoryEntry }) {
           {notes && " "}
           <span class="moment-notes">{notes}</span>
         </p>
-        {detail !== undefined && <p class="quiet">{detail}</p>}
+        {detail !== undefined && <p class="quiet">{omitDefaultNamespace(detail)}</p>}
       </div>
     </div>
   );

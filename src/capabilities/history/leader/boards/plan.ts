@@ -1,4 +1,5 @@
 /** A board's note as an entry of the history. Pure. */
+import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
 import { formatDuration } from "../../../../lib/duration-text.ts";
 import type { BoardNote, Happening, StartCause } from "../../contract/board-notes.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
@@ -63,7 +64,7 @@ function describePod(board: string, happening: Exclude<Happening, { type: "start
     return {
       ...subject,
       type: "update",
-      title: `${board} went back to the last good pod of ${namespace}/${workload?.name ?? pod}`,
+      title: `${board} went back to the last good pod of ${nameApplication({ namespace, name: application ?? workload?.name ?? pod })}`,
     };
   const { container, exitCode, outOfMemory } = happening;
   return {

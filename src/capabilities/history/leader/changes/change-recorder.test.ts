@@ -175,8 +175,8 @@ it("ignores dry runs, statuses and controllers, except for an update and its und
     body: { metadata, spec: { template: buildTemplate("web:1", [], { [taken]: null }) } },
   });
   expect(await told()).toEqual([
-    "default/web got a newer image | image web:1 -> web:2",
-    "default/web went back to its last good version | image web:2 -> web:1",
+    "default/wiki got a newer image | image web:1 -> web:2",
+    "default/wiki went back to its last good version | image web:2 -> web:1",
   ]);
 });
 

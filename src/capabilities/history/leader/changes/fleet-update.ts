@@ -1,5 +1,7 @@
 /** The fleet's own writes to a workload that the history records: it takes a newer image, or undoes a version. Pure. */
+
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
 import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
 import { takenUpdatesAnnotation } from "../../../../api/rules/one-writer.ts";
 import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
@@ -17,14 +19,15 @@ export function describeFleetUpdate({ resource, subresource, before, after }: Ob
   const isUndo = undo !== undefined && undo !== before.metadata.annotations?.[undoneAnnotation] && changes.length > 0;
   const isUpdate = readTakenUpdates(before) !== readTakenUpdates(after) && changes[0]?.startsWith("image ");
   if (!isUndo && !isUpdate) return undefined;
+  const application = findGroup(after.metadata)?.name ?? name;
   return {
     id: `update:${uid}.${resourceVersion}`,
     type: "update",
     severity: isUndo ? "warning" : "info",
-    title: `${namespace}/${name} ${isUndo ? "went back to its last good version" : "got a newer image"}`,
+    title: `${nameApplication({ namespace, name: application })} ${isUndo ? "went back to its last good version" : "got a newer image"}`,
     detail: changes.join(", "),
     namespace,
-    application: findGroup(after.metadata)?.name ?? name,
+    application,
     workload: { resource: resource.plural, name },
     page: `#/workloads/${namespace}/${resource.plural}/${name}`,
   };

@@ -1,4 +1,5 @@
 /** Turns the changes that one author has made in one go into a few entries. Pure. */
+import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
 export interface Author {
@@ -112,7 +113,7 @@ function describeApplication(application: string, changes: readonly ObjectChange
   const titleVerb = !isWhole ? "changed" : verb === "created" ? "deployed" : verb;
   return {
     type: "change",
-    title: `${describeSteering(application, changes) ?? titleVerb} ${namespace}/${application}`,
+    title: `${describeSteering(application, changes) ?? titleVerb} ${nameApplication({ namespace, name: application })}`,
     detail: describeDetail(application, [...workloads, ...others], changes),
     namespace,
     application,

@@ -57,7 +57,7 @@ it("tells a crash and an absence in order after a power cut, and nothing of a sh
     { type: "problem", title: "default/web keeps crashing", application: "wiki", durationSeconds: 120, count: 1 },
     { type: "absence", title: "shed is offline", boards: ["shed"], durationSeconds: 63 },
   ]);
-  expect(entries[1]?.detail).toBe("default/web is Down.");
+  expect(entries[1]?.detail).toBe("default/wiki is Down.");
   expect((await fleet.read()).entries).toEqual(entries);
   expect((await fleet.read({ application: "other" })).entries).toEqual([]);
 });
