@@ -2,7 +2,8 @@
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
 import { Sections } from "../../../../dashboard/extension.tsx";
-import { buildPatchAction, planWorkloadChange } from "../../../../dashboard/link/change-workload.ts";
+import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
+import { buildPatchAction } from "../../../../dashboard/link/change-workload.ts";
 import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
 import { useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
 import { ChangeForm } from "../../../../dashboard/parts/form/change-form.tsx";
