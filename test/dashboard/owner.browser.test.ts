@@ -165,7 +165,7 @@ describe("the timeline", () => {
     const token = await fixture.token("tenant", rules, ["default"]);
     ({ page } = await browser.page());
     await signIn(page, fixture.url, token);
-    await page.getByRole("heading", { name: "All is well" }).waitFor();
+    await page.getByRole("heading", { name: "No trouble in the part that you see" }).waitFor();
     await expect.poll(() => readMoments("The last day"), patiently).toEqual([crash]);
     fixture.history.record({ id: "stop", type: "change", title: "thermometer was stopped", namespace: "default" });
     await page.getByText("thermometer was stopped").waitFor();

@@ -13,8 +13,8 @@ export function simulatedHardwarePart(peculiarity: Peculiarity | undefined): Boa
         {
           name: "hardware",
           failure: {
-            reason: "MeasuringFailed",
-            message: "the board cannot be measured",
+            reason: "DiskFailed",
+            message: "the simulated disk cannot be measured",
             remedy: "start the demo again",
             condition: "Degraded",
           },

@@ -2,6 +2,7 @@
  * The page `#/deploy`. Its path may be `compose`, `yaml`, `image` with the name of an image to begin with, or `edit` with
  * the namespace, resource and name of a workload.
  */
+import { nameOnPage } from "../../../dashboard/parts/application-link.tsx";
 import { DeployTabs } from "../../../dashboard/parts/deploy-tabs.tsx";
 import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
 import { OriginNotice } from "../../../dashboard/parts/origin-notice.tsx";
@@ -33,8 +34,10 @@ export function DeployView({ path }: { readonly path: readonly string[] }) {
 
 function EditView({ workload }: { readonly workload: ObjectPlace }) {
   const answer = useAnswer((api) => readEdited(api.send, workload), connection.value.type);
+  // Headings leave out the namespace.
+  const name = nameOnPage(workload).replace(/^.*\//, "");
   return (
-    <Page title={`Edit ${workload.name}`} back={{ to: { view: "workload", ...workload }, label: workload.name }}>
+    <Page title={`Edit ${name}`} back={{ to: { view: "workload", ...workload }, label: name }}>
       <OriginNotice place={workload} isEditing />
       <Answered answer={answer}>
         {(edited) =>

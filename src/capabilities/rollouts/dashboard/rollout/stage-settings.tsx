@@ -1,8 +1,9 @@
 /** Says in which stages a workload gets new versions, and has the form that changes them. */
+
+import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
 import { Sections } from "../../../../dashboard/extension.tsx";
-import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
 import { buildPatchAction } from "../../../../dashboard/link/change-workload.ts";
 import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
 import { useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
