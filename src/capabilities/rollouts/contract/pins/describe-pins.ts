@@ -40,7 +40,7 @@ export function remindOfOldPins(pins: BoardPins, nowMs: number): string | undefi
   return `pinned for more than ${reminderDays} days, and so without updates: ${formatBoardNames(boards)}. \`bramble rollout unpin\` ends a pin`;
 }
 
-export function unreadablePinsWarnings(workload: ApiObject): readonly string[] {
+export function unreadablePinsWarnings(workload: Pick<ApiObject, "metadata">): readonly string[] {
   if (pinnedBoards.read(workload).state !== "unreadable") return [];
   const { name, namespace } = workload.metadata;
   const remedy = `bramble rollout unpin daemonset/${name} -n ${namespace} --all-boards`;
