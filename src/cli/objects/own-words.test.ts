@@ -213,3 +213,10 @@ describe("a name in another namespace", () => {
     expect(paths.filter((path) => path === "/api/v1/pods")).toHaveLength(1);
   });
 });
+
+it("takes app/NAME where a name with a slash also has another meaning", async () => {
+  expect((await bramble("cp app/wiki:/data here -c db")).pod).toBe("wiki/db-1");
+  expect((await bramble("cp wiki/web-1:/data here")).pod).toBe("wiki/web-1");
+  expect((await bramble("port-forward app/notes 80")).pod).toBe("default/notes-1");
+  expect((await bramble("status app/wiki")).out).toContain("db crashes");
+});

@@ -534,3 +534,11 @@ describe("a namespace that is newer than a backup", () => {
     expect(await warn("0000000b")).not.toContain("older than");
   });
 });
+
+it("points to `restore app/NAME` if a claim's name is that of an application", async () => {
+  const labels = { app: "diary" };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "diary", image: "diary" }] } };
+  const spec = { selector: { matchLabels: labels }, template };
+  await send("POST", "/apis/apps/v1/namespaces/default/deployments", { metadata: { name: "diary" }, spec });
+  expect((await run("backup restore claim diary")).err).toContain("run `bramble backup restore app/diary -n default`");
+});
