@@ -1,4 +1,5 @@
 /** Tells a pod that is broken from one that is only starting, as after a power cut. Pure. */
+import { memoize } from "../../lib/memoize.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { boardRestarted, boardRestartsOf } from "../kinds/pod-disruption.ts";
 import { isPodReady } from "../kinds/pod-state.ts";
@@ -82,13 +83,13 @@ function listCrashes(pod: Pod, nowMs: number): RestartFailure[] {
   return listRestarting(pod).flatMap((container) => restartFailure(container, boardRestartsOf(pod), nowMs) ?? []);
 }
 
-/** Lists the containers that have ended several times by themselves. */
-function listRestarting(pod: Pod): ContainerStatus[] {
+/** Lists the containers that have ended several times by themselves. Each plan of a rollout asks this for all pods. */
+const listRestarting = memoize((pod: Pod): readonly ContainerStatus[] => {
   const boardRestarts = boardRestartsOf(pod);
   // `restartCount` includes an end only once the next run has begun.
   const countEnds = ({ restartCount, state }: ContainerStatus) => restartCount + (state.running === undefined ? 1 : 0);
   return containerStatusesOf(pod).filter((container) => countEnds(container) - boardRestarts >= restartsMin);
-}
+});
 
 /** A container that has run before may only wait for something that starts with its board, such as a device. */
 function cannotStart({ state: { waiting }, lastState, restartCount }: ContainerStatus): boolean {
@@ -97,5 +98,6 @@ function cannotStart({ state: { waiting }, lastState, restartCount }: ContainerS
 }
 
 function containerStatusesOf({ status }: Pod): readonly ContainerStatus[] {
-  return [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const { initContainerStatuses, containerStatuses = [] } = status;
+  return initContainerStatuses === undefined ? containerStatuses : [...initContainerStatuses, ...containerStatuses];
 }

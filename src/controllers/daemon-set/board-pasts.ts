@@ -171,9 +171,10 @@ export function boardBrokenInMs({ node }: BoardView, pod: Pod, nowMs: number): n
   if (isUnreported(pod))
     return findCondition(pod.status.conditions, "PodScheduled")?.status === "False" ? 0 : undefined;
   const waitMs = brokenInMs(pod, nowMs);
+  if (waitMs === undefined) return undefined;
   const returnedMs = parseTime(findCondition(node.status.conditions, "Ready")?.lastTransitionTime ?? "") ?? 0;
   const sinceReturnMs = Math.abs(nowMs - returnedMs);
-  return waitMs === undefined ? undefined : Math.max(waitMs, reportMs - sinceReturnMs);
+  return Math.max(waitMs, reportMs - sinceReturnMs);
 }
 
 function readWorkedWith({ metadata }: Pod): string | undefined {

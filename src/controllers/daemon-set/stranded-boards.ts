@@ -30,8 +30,9 @@ export function chooseReturns(
     const reason = refusals.get(board.name)?.reason;
     // Admission would refuse the earlier version too, or soon take the new one.
     const version = reason === undefined || reason === "PodRefused" ? undefined : findWayBack(board, pasts);
+    if (version === undefined) continue;
     const mayWork = board.live.some((pod) => versionOfPod(pod) !== version && boardBrokenInMs(board, pod, nowMs) !== 0);
-    if (version !== undefined && !mayWork) returns.set(board.name, version);
+    if (!mayWork) returns.set(board.name, version);
   }
   return returns;
 }
