@@ -21,7 +21,8 @@ export async function gradual({ quick, boards = quick ? 12 : 48, keep, report }:
     const api = new FleetApi(lab.record.name, boardNamed(lab.record, "b1"), { keepsConnection: true, isPatient: true });
     const rollOut = (version: number) =>
       secondsOf(async () => {
-        await applyDaemonSet(lab, app, version, { maxUnavailable: 1 });
+        // With a Service, every board would follow every pod, and all of them on this machine's processors.
+        await applyDaemonSet(lab, app, version, { maxUnavailable: 1, hasService: false });
         await waitForRollout(api, app, boards);
       });
     await rollOut(1);

@@ -17,25 +17,30 @@ const progressSchema = z.object({
     .default({}),
 });
 
+interface DaemonSetShape {
+  readonly maxUnavailable?: number | string;
+  readonly hasService?: boolean;
+}
+
 /** Creates both, or changes one variable. The pods have no probe, which simulated boards could not answer. */
 export async function applyDaemonSet(
   lab: Lab,
   name: string,
   version: number,
-  rollingUpdate: { readonly maxUnavailable: number | string } = { maxUnavailable: "25%" },
+  { maxUnavailable = "25%", hasService = true }: DaemonSetShape = {},
 ): Promise<void> {
   const labels = { app: name };
   const env = [{ name: "VERSION", value: String(version) }];
   const containers = [{ name: "hello", image: sampleImageName, imagePullPolicy: "IfNotPresent", env }];
   const daemonSet = {
     selector: { matchLabels: labels },
-    updateStrategy: { type: "RollingUpdate", rollingUpdate },
+    updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable } },
     template: { metadata: { labels }, spec: { terminationGracePeriodSeconds: 3, containers } },
   };
   const service = { selector: labels, ports: [{ port: 80, targetPort: 8080 }] };
   const items = [
     { apiVersion: "apps/v1", kind: "DaemonSet", metadata: { name }, spec: daemonSet },
-    { apiVersion: "v1", kind: "Service", metadata: { name }, spec: service },
+    ...(hasService ? [{ apiVersion: "v1", kind: "Service", metadata: { name }, spec: service }] : []),
   ];
   await lab.kubectl(
     ["apply", "--validate=false", "-f", "-"],
