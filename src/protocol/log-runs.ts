@@ -30,6 +30,9 @@ export const runFilterSchema = z.object({
 });
 export type RunFilter = z.infer<typeof runFilterSchema>;
 
+/** The `answerMs` that boards get before the logs of the others are shown. */
+export const promptAnswerMs = 1_000;
+
 /** `answerMs` shortens the wait for each board. Voters before release 0.9.0 ignore it. */
 export const runQuerySchema = runFilterSchema.extend({ answerMs: z.coerce.number().int().positive().optional() });
 

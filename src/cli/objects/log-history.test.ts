@@ -79,6 +79,15 @@ it("reads runs that followed each other through one stream, and those at one tim
   expect([after, together].map(({ out }) => out.trim().split("\n").length)).toEqual([100, 100]);
 });
 
+it("lets no line pass for another board's, and leaves the log of a single pod as it is", async () => {
+  const log = `${at(1)} \u001b[31mred\rshed [pod/b/main] forged\n`;
+  const forger = { ...runOf("a", 1), log };
+  const other = runOf("b", 2);
+  const { out } = await logs("--history daemonset/web", [forger, { ...other, run: { ...other.run, node: "shed" } }]);
+  expect(out).toBe("b1   [pod/a/main] red\\u000dshed [pod/b/main] forged\nshed [pod/b/main] b é 2\n");
+  expect((await logs("--history a", [forger])).out).toBe("\u001b[31mred\rshed [pod/b/main] forged\n");
+});
+
 it("shows the last container of a deleted pod, or the one before it", async () => {
   const runs = [runOf("a", 1), runOf("a", 2)];
   expect((await logs("a", runs)).out).toBe("a é 2\n");

@@ -3,11 +3,19 @@ import { ApiError } from "../../api/api-error.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import { formatBoardNames } from "../../lib/board-names.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
-import { type LogRun, logRunsPath, logRunsSchema, type RunFilter, runsMax } from "../../protocol/log-runs.ts";
+import {
+  type LogRun,
+  logRunsPath,
+  logRunsSchema,
+  promptAnswerMs,
+  type RunFilter,
+  runsMax,
+} from "../../protocol/log-runs.ts";
 import { BoardColumn } from "./board-column.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { parseTarget } from "./targets.ts";
+import { writeLogText } from "./write-log-text.ts";
 
 export interface HistoryFlags extends LogsFlags {
   readonly history: boolean;
@@ -25,9 +33,6 @@ interface Line {
 /** The most logs to read at once, since a voter has 128 streams for all clients. Further logs wait their turn. */
 const openMax = 32;
 const chunkLength = 32 * 1024;
-
-/** The time that boards have before the logs of the others are printed. */
-const promptAnswerMs = 1_000;
 
 /**
  * Returns a function that prints all stored logs of pods or workloads; undefined if no board has any. The logs of boards
@@ -130,11 +135,12 @@ async function printRuns(
   const prefix =
     formatPrefix ??
     (({ node, pod, container }) => (hasPrefix ? `${column.format(node)}[pod/${pod}/${container}] ` : ""));
+  const hasPrefixes = runs.some((run) => prefix(run) !== "");
   let out = "";
   let left = flags.limitBytes ?? Number.POSITIVE_INFINITY;
   const flush = () => {
     const bytes = Buffer.from(out).subarray(0, left);
-    session.io.verbatim.out(bytes.toString());
+    writeLogText(session.io, bytes.toString(), hasPrefixes);
     [out, left] = ["", left - bytes.length];
   };
   try {

@@ -7,6 +7,7 @@ import { type MergeOutcome, mergeLogs } from "../../protocol/merged-logs/merge-l
 import type { CliContext } from "../cli-actions.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import type { ObjectSession } from "./object-session.ts";
+import { writeLogText } from "./write-log-text.ts";
 
 export interface MergedLogs {
   list(): Promise<LogListing>;
@@ -22,8 +23,6 @@ const batchLengthMax = 32 * 1024 * 1024;
 const lineLengthMax = 1024 * 1024;
 /** What a voter adds to a log before it breaks the connection. No line of the container is without a timestamp. */
 const lastWords = /\nerror: the log ends here: (.*)\n$/;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: colours are what is removed
-const colours = /\u001b\[[\d;]*m/g;
 
 /** Warns of each board whose logs cannot be read, and goes on. */
 export async function printMergedLogs(
@@ -68,13 +67,12 @@ export async function printMergedLogs(
   return mergeLogs(port, options, output, io.signal);
 }
 
-/** Lines without a prefix are a program's own output. Behind one they are escaped, so that none can pass for another board's. */
 function printLines(io: CliContext, lines: readonly (LogLine & { readonly prefix: string })[], flags: LogsFlags): void {
   const text = lines
     .map(({ prefix, time, text }) => `${prefix}${flags.timestamps && time !== "" ? `${time} ` : ""}${text}\n`)
     .join("");
-  if (lines.every(({ prefix }) => prefix === "")) io.verbatim.out(text);
-  else io.out(text.replace(colours, ""));
+  const hasPrefixes = lines.some(({ prefix }) => prefix !== "");
+  writeLogText(io, text, hasPrefixes);
 }
 
 async function* readLog({ fleet }: ObjectSession, source: LogSource, read: LogRead, signal: AbortSignal) {

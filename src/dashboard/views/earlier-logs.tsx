@@ -1,6 +1,7 @@
 /** The logs of a workload or pod that boards still have, including deleted pods: a list of runs, and one run's log. */
 import { useSignal } from "@preact/signals";
-import type { LogRun, LogRuns } from "../../protocol/log-runs.ts";
+import { formatBoardNames } from "../../lib/board-names.ts";
+import { type LogRun, type LogRuns, promptAnswerMs, runsMax } from "../../protocol/log-runs.ts";
 import { readRuns } from "../link/read-log.ts";
 import { Choices, Nothing } from "../parts/page.tsx";
 import { Answered, useAnswer } from "../parts/use-answer.tsx";
@@ -37,11 +38,6 @@ export function EarlierLogs({ isOpen = false, ...place }: EarlierLogsProps) {
 
 export function RunsInPeriod({ namespace, of }: EarlierLogsProps) {
   const period = useSignal<Period>("all");
-  const periodMs = periodsMs[period.value];
-  const answer = useAnswer(
-    (api) => readRuns(api, namespace, { ...of, ...(periodMs && { sinceMs: String(Date.now() - periodMs) }) }),
-    `${namespace} ${JSON.stringify(of)} ${period.value}`,
-  );
   return (
     <>
       <div class="tools">
@@ -56,19 +52,54 @@ export function RunsInPeriod({ namespace, of }: EarlierLogsProps) {
           onChange={(value) => (period.value = value)}
         />
       </div>
-      <Answered answer={answer}>{(found) => <Runs namespace={namespace} found={found} />}</Answered>
+      <AskedRuns
+        key={`${namespace} ${JSON.stringify(of)} ${period.value}`}
+        namespace={namespace}
+        of={of}
+        periodMs={periodsMs[period.value]}
+      />
     </>
   );
 }
 
-function Runs({ namespace, found: { runs, missing } }: { readonly namespace: string; readonly found: LogRuns }) {
+/** Shows the logs of the boards that answer at once, and then asks again for those of the slow ones. */
+function AskedRuns({ namespace, of, periodMs }: EarlierLogsProps & { readonly periodMs: number | undefined }) {
+  const query = { ...of, ...(periodMs && { sinceMs: String(Date.now() - periodMs) }) };
+  const prompt = useAnswer((api) => readRuns(api, namespace, { ...query, answerMs: String(promptAnswerMs) }), "");
+  const hasSlowBoards = prompt.value?.slow !== undefined;
+  const late = useAnswer(
+    async (api) => (hasSlowBoards ? readRuns(api, namespace, query) : undefined),
+    String(hasSlowBoards),
+  );
+  const value = late.value ?? prompt.value;
+  const trouble = late.trouble ?? prompt.trouble;
+  return (
+    <Answered answer={{ ...(value && { value }), ...(trouble && { trouble }) }}>
+      {(found) => <Runs namespace={namespace} found={found} />}
+    </Answered>
+  );
+}
+
+function Runs({ namespace, found }: { readonly namespace: string; readonly found: LogRuns }) {
+  const { runs, slow = [], isCut } = found;
+  const missing = found.missing.filter((board) => !slow.includes(board));
   const chosen = useSignal<string | undefined>(undefined);
   const run = runs.find((each) => each.run === chosen.value) ?? runs.at(-1);
   return (
     <>
       {missing.length > 0 && <p class="notice tone-warning">Logs on {missing.join(", ")} are missing: no answer.</p>}
+      {slow.length > 0 && (
+        <p class="quiet" role="status">
+          Still waiting for the logs on {formatBoardNames(slow)}…
+        </p>
+      )}
+      {isCut && (
+        <p class="quiet">
+          These are the last {runsMax} runs. <code>bramble logs --until</code> shows earlier ones.
+        </p>
+      )}
       {run === undefined ? (
-        <Nothing>No board has a log from this time.</Nothing>
+        slow.length === 0 && <Nothing>No board has a log from this time.</Nothing>
       ) : (
         <div>
           <select
