@@ -177,6 +177,7 @@ describe("an application with several services", () => {
     ["set env app/kiosk A=b", "several services"],
     ["patch app/kiosk -p {}", "`daemonset/screen -n kiosk`"],
     ["volume verify app/kiosk", "kiosk has no claim"],
+    ["values set app/kiosk GREETING=hi --board b1 --board b2", "one board here"],
     ["values set app/kiosk NEW=1 --board b1", "choose one of db, screen with -c"],
     ["values set app/kiosk GREETING=hi SIZE=2 --board b1 --secret", "not in a Secret"],
   ])("refuses `%s`, and changes nothing", async (line, why) => {
@@ -233,11 +234,37 @@ describe("a variable of a Compose file", () => {
     writeFileSync(join(folder, "screen.env"), "TOKEN=for-all\n");
     const own = { ...screen, env_file: "screen.env" };
     await upKiosk(own);
-    expect((await bramble("values set app/kiosk TOKEN=for-b1 --board b1")).out).toMatch(/^secret\//);
+    const said = await bramble("values set app/kiosk TOKEN=for-b1 --board b1");
+    expect(said).toMatchObject({ out: expect.stringMatching(/^secret\//), err: "" });
     writeFileSync(join(folder, "screen.env"), "TOKEN=newer\n");
     await upKiosk(own);
     expect((await bramble("values show app/kiosk --board b1")).out).not.toContain("for-b1");
     expect((await bramble("values show app/kiosk --board b1 --show-secrets")).out).toContain("for-b1");
     expect(await read("/api/v1/namespaces/kiosk/configmaps")).not.toContain("for-b1");
+  });
+});
+
+describe("a variable of a manifest", () => {
+  beforeEach(async () => {
+    const labels = { app: "till" };
+    const env = [{ name: "PLAIN", value: "1" }];
+    const containers = [{ name: "till", image: "till", env, envFrom: [{ configMapRef: { name: "shared" } }] }];
+    const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } };
+    await fleet.send("POST", "/api/v1/namespaces/default/configmaps", {
+      metadata: { name: "shared" },
+      data: { A: "a" },
+    });
+    await fleet.send("POST", "/apis/apps/v1/namespaces/default/daemonsets", { metadata: { name: "till" }, spec });
+  });
+
+  it("restarts no pod to remove a value that the board does not have", async () => {
+    const before = await readWorkload("default/daemonsets/till");
+    expect((await bramble("values unset app/till A --board b1")).out).toContain("no such value of their own");
+    expect(await readWorkload("default/daemonsets/till")).toBe(before);
+  });
+
+  it("tells what else the change affects", async () => {
+    expect((await bramble("values set app/till A=b --board b1")).err).toContain("that read configmap/shared");
+    expect((await bramble("values set app/till PLAIN=2 --board b1")).err).toContain("or its next apply fails");
   });
 });

@@ -1,5 +1,6 @@
 /** `bramble values set` and `unset` for the variables of an application. They plan as the dashboard's form does. */
 import { type ObjectChange, planWorkloadChange } from "../../../../api/requests/object-change.ts";
+import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { listContainers } from "../../../../api/rules/template-containers.ts";
 import { changeObject } from "../../../../cli/objects/edit/change-object.ts";
@@ -10,7 +11,13 @@ import { decodeUtf8 } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { ValueChanges } from "../../contract/values/value-change.ts";
 import { type Application, findOrigins } from "../../contract/variables/list-variables.ts";
-import { decideVariable, planVariable, type VariableEdit } from "../../contract/variables/plan-variable.ts";
+import {
+  decideVariable,
+  mayBeShared,
+  planVariable,
+  type VariableEdit,
+  type VariablePlanInput,
+} from "../../contract/variables/plan-variable.ts";
 import { formatKindAndName } from "./read-families.ts";
 import { type NamedWorkloads, readVariableSources } from "./read-variables.ts";
 
@@ -62,7 +69,25 @@ export async function changeVariables(
     const note = workload.kind === "CronJob" ? "" : rolloutNote;
     if (await sendChange(session, combineUpdates(workload, own), note)) isChanged = true;
   }
-  if (!isChanged) session.io.out("unchanged: these boards have these values already\n");
+  if (isChanged) {
+    for (const warning of new Set(steps.flatMap(listWarnings))) session.io.err(`Warning: ${warning}\n`);
+    return;
+  }
+  const isRemoval = steps.some(({ edit }) => edit.text === undefined);
+  session.io.out(`unchanged: these boards have ${isRemoval ? "no such value of their own" : "these values already"}\n`);
+}
+
+/** The effects beyond the chosen boards and containers, which the dashboard's form also tells. */
+function listWarnings({ object, edit, decision }: Pick<VariablePlanInput, "object" | "edit" | "decision">): string[] {
+  const { stored, moved } = decision;
+  // Each Compose service has objects of its own, and an apply keeps what has moved.
+  if (stored === undefined || findGroup(object.metadata)?.type === "compose") return [];
+  const source = formatKindAndName(stored.ref.kind, stored.ref.name);
+  if (mayBeShared(object, edit, stored.ref)) return [`other containers that read ${source} get this change, too`];
+  if (moved === undefined) return [];
+  return [
+    `${edit.name} has moved to ${source}: make the same change in your manifest or chart, or its next apply fails`,
+  ];
 }
 
 const rolloutNote = ": this rolls out to all boards, and later values restart only their own boards";

@@ -2,6 +2,7 @@
 import { type Command, Option } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../../cli/objects/object-options.ts";
 import { formatOption } from "../../../../cli/output.ts";
+import { UsageError } from "../../../../lib/errors.ts";
 import { type ChangeFlags, changeValues, parseAssignments } from "./change-values.ts";
 import { type ShowFlags, showValues } from "./show-values.ts";
 
@@ -50,7 +51,13 @@ export function addValuesCommands(program: Command, open: Open): void {
 function addChangeOptions(command: Command): Command {
   return namespacedCommand(command)
     .argument("<object>", objectText)
-    .addOption(new Option("--board <board>", "for this board").conflicts("group"))
+    .addOption(new Option("--board <board>", "for this board").argParser(parseOnlyBoard).conflicts("group"))
     .option("--group <labels>", "for the boards with these labels, as in room=kitchen")
     .option("-c, --container <name>", "of an application: only this container; by default all that have the variable");
+}
+
+/** Other commands take `--board` several times, so a second one must not silently replace the first. */
+function parseOnlyBoard(board: string, earlier: string | undefined): string {
+  if (earlier === undefined) return board;
+  throw new UsageError("--board takes one board here: run the command for each, or label them and use --group");
 }

@@ -131,8 +131,9 @@ export interface VariablePlanInput {
 export function planVariable(input: VariablePlanInput): readonly ObjectChange[] {
   const { object, edit, decision, time } = input;
   const { source } = decision;
-  const isAnnotated = needsRestartAnnotation(object, decision);
   const values = planStoredValue(input);
+  const removesNothing = edit.text === undefined && values.length === 0;
+  const isAnnotated = !removesNothing && needsRestartAnnotation(object, decision);
   // The values may be stored already, by an attempt that failed before it changed the workload.
   if (source === undefined && !isAnnotated) return values;
   const change = (current: PlainObject) => {
