@@ -108,7 +108,7 @@ describe("bramble status", () => {
       attention: [{ ...problem, severity: "critical" }],
     };
     const { code, out } = await brambleCommand("status", { actions: { ownNode: answering({ ...own, overview }) } });
-    expect(out).toMatch(/^default +deployment\/web +0\/2 +Down: shed is offline +http:\/\/web\.home\/$/m);
+    expect(out).toMatch(/^default +app\/web +0\/2 +Down: shed is offline +http:\/\/web\.home\/$/m);
     expect(out).toMatch(/^critical: web +\[2Jcrashes\n {4}Read its log\.$/m);
     expect(code).toBe(0);
   });

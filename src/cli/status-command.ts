@@ -3,7 +3,7 @@
  * reflects only this board, for scripts that wait for it. With a kubeconfig, only the applications are shown.
  */
 
-import { createSiblingTest, nameWorkload } from "../api/rules/applications/application-name.ts";
+import { createSiblingTest, createWordLookup, nameWorkload } from "../api/rules/applications/application-name.ts";
 import { successBody } from "../client/reply.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { toOneLine } from "../lib/one-line.ts";
@@ -162,13 +162,12 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[], n
   const sections = [versionsText(overview, nowMs), ...added, writesTable(overview)].filter(
     (section) => section !== undefined,
   );
-  const hasSiblings = createSiblingTest(applications);
+  const findWord = createWordLookup(applications);
   const rows = applications.map((entry) => {
-    const { namespace, resource, name, application, verdict, ready, desired, addresses } = entry;
-    const part = hasSiblings(entry) ? ` (${name})` : "";
+    const { namespace, resource, verdict, ready, desired, addresses } = entry;
     return [
       namespace,
-      application === undefined ? `${resource.replace(/s$/, "")}/${name}` : `app/${application.name}${part}`,
+      findWord(entry),
       resource.endsWith("jobs") ? "-" : `${ready}/${desired}`,
       toOneLine(verdictText(verdict, nowMs)),
       toOneLine(addresses[0] ?? ""),

@@ -155,7 +155,7 @@ describe("setting up", () => {
   it("shows where an application answers, and what a board is made of", async () => {
     const address = await row("web").getByRole("link", { name: "Open web" }).getAttribute("href");
     await expect.poll(async () => (await fetch(address ?? "")).text()).toContain("hello from web-");
-    expect(await bramble("status")).toMatch(new RegExp(`deployment/web +1/1 +Running +${address}`));
+    expect(await bramble("status")).toMatch(new RegExp(`app/web +1/1 +Running +${address}`));
     await page.goto(`${url}#/boards/b2`);
     await page
       .getByRole("region", { name: "Hardware" })
@@ -222,7 +222,7 @@ describe("trouble", () => {
     await page.goto(`${url}#/storage`);
     await page.getByText("2.9 MiB, full").waitFor();
     expect(await bramble("status")).toMatch(
-      /cronjob\/backup +- +Down: its last run failed[\s\S]*warning: The Service default\/typo has no pods/,
+      /app\/backup +- +Down: its last run failed[\s\S]*warning: The Service default\/typo has no pods/,
     );
     const others = () => problems().filter((each) => !incidents.some(([, , id]) => each.startsWith(id)));
     await expect.poll(() => [said("fleet").problems, others()], { timeout: timeoutMs }).toEqual([incidents.length, []]);

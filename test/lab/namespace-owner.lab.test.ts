@@ -85,7 +85,7 @@ afterAll(async () => {
 });
 
 it("sees, saves, restores and moves its claim", async () => {
-  expect(await asOwner("status")).toMatch(/team +statefulset\/app/);
+  expect(await asOwner("status")).toMatch(/team +app\/app/);
   expect(await asOwner("volume status")).toMatch(/team +data +b2/);
   await asOwner(`volume save data ${home}/data.tar`);
   expect(await runCommand(["tar", "-xOf", `${home}/data.tar`, "./note"])).toBe("first-owner\n");

@@ -170,7 +170,7 @@ describe("an application's name", () => {
     expect((await bramble("status wiki")).out).toMatch(
       /^NAMESPACE.*\nwiki .*db .*\nwiki .*web .*\n\nwarning: db crashes\n/,
     );
-    expect((await bramble("status notes")).out).toMatch(/^NAMESPACE.*\ndefault +deployment\/notes +1\/1 +Running *\n$/);
+    expect((await bramble("status notes")).out).toMatch(/^NAMESPACE.*\ndefault +app\/notes +1\/1 +Running *\n$/);
     expect((await bramble("status nothing")).err).toBe("bramble: there is no application nothing\n");
     for (const line of ["describe wiki", "describe app wiki"])
       expect((await bramble(line)).out.match(/(?<=^Name: +)\w+/gm)).toEqual(["db", "web"]);

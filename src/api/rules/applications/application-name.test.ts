@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { createSiblingTest, nameWorkload } from "./application-name.ts";
+import { createSiblingTest, createWordLookup, nameWorkload } from "./application-name.ts";
 
 const service = (namespace: string, project: string, name: string) =>
   ({ namespace, resource: "deployments", name, application: { type: "compose", name: project } }) as const;
@@ -19,5 +19,22 @@ it("calls a workload by its application, and tells the service only if there are
     "wiki (db)",
     "shop/wiki",
     "shop/till",
+  ]);
+});
+
+it("gives tables a word that commands take, and keeps the kind where a name is ambiguous", () => {
+  const all = [
+    service("wiki", "wiki", "web"),
+    service("wiki", "wiki", "db"),
+    service("shop", "kiosk", "screen"),
+    { namespace: "shop", resource: "daemonsets", name: "till" },
+    { namespace: "shop", resource: "cronjobs", name: "kiosk" },
+  ];
+  expect(all.map(createWordLookup(all))).toEqual([
+    "app/wiki (web)",
+    "app/wiki (db)",
+    "app/kiosk",
+    "app/till",
+    "cronjob/kiosk",
   ]);
 });

@@ -1,5 +1,5 @@
 /** The one name by which pages, problems and the history call an application. */
-import { type ApplicationGroup, applicationKey, applicationOfWorkload } from "./application-ref.ts";
+import { type ApplicationGroup, applicationKey, applicationOfWorkload, groupWorkloads } from "./application-ref.ts";
 
 interface Member {
   readonly namespace: string;
@@ -33,4 +33,19 @@ export function createSiblingTest(all: Iterable<Member>): (workload: Member) => 
   const grouped = Array.from(all).filter(({ application, owner }) => application !== undefined && owner === undefined);
   const groups = Map.groupBy(grouped, keyOf);
   return (workload) => (groups.get(keyOf(workload))?.length ?? 0) > 1;
+}
+
+/**
+ * Returns a function that names one of `all` in a command's table, beside its namespace: `app/notes`, or `app/wiki (db)`.
+ * A workload whose name another application has, too, keeps its kind.
+ */
+export function createWordLookup(all: readonly Member[]): (workload: Member) => string {
+  const hasSiblings = createSiblingTest(all);
+  const namesakes = Map.groupBy(groupWorkloads(all), nameApplication);
+  return (workload) => {
+    const { resource, name, application } = workload;
+    if (application !== undefined) return `app/${application.name}${hasSiblings(workload) ? ` (${name})` : ""}`;
+    const isAmbiguous = (namesakes.get(nameApplication(workload))?.length ?? 0) > 1;
+    return `${isAmbiguous ? resource.replace(/s$/, "") : "app"}/${name}`;
+  };
 }

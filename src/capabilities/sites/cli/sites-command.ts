@@ -1,4 +1,5 @@
 /** `bramble sites`: shows each site, its boards, and what it could do without its uplink. */
+import { createWordLookup } from "../../../api/rules/applications/application-name.ts";
 import type { AdministratorFiles, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
@@ -6,8 +7,8 @@ import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { successBody } from "../../../client/reply.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
-import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
-import type { SiteOverview } from "../../../protocol/telemetry/site-overview.ts";
+import { type Overview, overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
+import type { SiteApplication, SiteOverview } from "../../../protocol/telemetry/site-overview.ts";
 import { describeAlertDelay, describeSiteAlone, describeSiteBoard, describeSiteState } from "../contract/site-words.ts";
 
 interface SitesFlags extends AdministratorFiles {
@@ -27,12 +28,13 @@ export const sitesCommands: CommandSet = {
 };
 
 async function printSites({ api }: FleetConnection, { output }: SitesFlags, io: CliContext): Promise<void> {
-  const { sites } = overviewSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));
+  const answer = successBody(await api.request({ method: "GET", path: overviewPath }));
+  const { sites, applications } = overviewSchema.parse(answer);
   if (sites === undefined)
     throw new UsageError("the voter that answered has an earlier release without sites: see `bramble upgrade --help`");
   if (output === "json") return io.out(`${JSON.stringify(sites, null, 2)}\n`);
   io.out(formatSites(sites, io.nowMs()));
-  const rows = sites.flatMap(listApplicationRows);
+  const rows = listApplicationRows(sites, applications);
   if (rows.length === 0) return;
   io.out(`\n${textTable([["SITE", "NAMESPACE", "APPLICATION", "BOARDS", "IF A BOARD DIES WITHOUT VOTERS"], ...rows])}`);
 }
@@ -48,12 +50,19 @@ function formatSites(sites: readonly SiteOverview[], nowMs: number): string {
   return textTable([["SITE", "STATE", "ALERT", "ALONE IT", "BOARDS"], ...rows]);
 }
 
-function listApplicationRows(site: SiteOverview): string[][] {
-  return site.applications.map(({ namespace, resource, name, boards, failover }) => [
-    site.name,
-    namespace,
-    `${resource.replace(/s$/, "")}/${name}`,
-    boards.length > 3 ? `${boards.length} boards` : boards.join(","),
-    toOneLine(failover),
-  ]);
+function listApplicationRows(sites: readonly SiteOverview[], workloads: Overview["applications"]): string[][] {
+  const findWord = createWordLookup(workloads);
+  const keyOf = ({ namespace, resource, name }: Pick<SiteApplication, "namespace" | "resource" | "name">) =>
+    `${namespace}/${resource}/${name}`;
+  // Only the overview's own entry tells a workload's project or release.
+  const byKey = new Map(workloads.map((each) => [keyOf(each), each]));
+  return sites.flatMap((site) =>
+    site.applications.map((each) => [
+      site.name,
+      each.namespace,
+      findWord(byKey.get(keyOf(each)) ?? each),
+      each.boards.length > 3 ? `${each.boards.length} boards` : each.boards.join(","),
+      toOneLine(each.failover),
+    ]),
+  );
 }
