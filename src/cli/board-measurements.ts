@@ -3,6 +3,7 @@ import { z } from "zod";
 import { httpStatus, ignoreStatus } from "../api/send-request.ts";
 import { boardListPath, type ListedBoard, listedBoardSchema } from "../protocol/telemetry/board-list.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
+import type { ShownTable } from "./objects/table-text.ts";
 
 const answerSchema = z.object({ boards: z.array(listedBoardSchema) });
 
@@ -12,6 +13,19 @@ export async function readBoardList(session: ObjectSession): Promise<readonly Li
     .request({ method: "GET", path: boardListPath })
     .catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound));
   return answer === undefined ? undefined : answerSchema.parse(answer).boards;
+}
+
+/** Adds disk and temperature to a table of Nodes, after its own columns. Voters keep them in memory, not in the Node. */
+export async function addMeasurements(session: ObjectSession, table: ShownTable): Promise<ShownTable> {
+  const boards = await readBoardList(session);
+  if (boards === undefined) return table;
+  const byName = new Map(boards.map(({ node, metrics }) => [node, metrics]));
+  const added = ["Disk", "Temp"].map((name) => ({ name, priority: 1 }));
+  const rows = table.rows.map(({ cells, metadata }) => {
+    const metrics = byName.get(metadata.name ?? "");
+    return { metadata, cells: [...cells, formatUsedShare(metrics?.disk), formatTemperature(metrics)] };
+  });
+  return { ...table, columnDefinitions: [...table.columnDefinitions, ...added], rows };
 }
 
 export function formatUsedShare({ usedBytes = 0, totalBytes = 0 } = {}): string | undefined {

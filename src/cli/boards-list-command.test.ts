@@ -28,7 +28,9 @@ const nodeTable = {
   rows: [{ cells: ["till-9"], object: { metadata: { name: "till-9" } } }],
 };
 
-async function list(options: string, status = 200) {
+const list = (options: string, status = 200) => run(`boards list ${options}`.trim(), status);
+
+async function run(line: string, status = 200) {
   const test = await TestApi.open();
   for (const { node } of boards) await test.send("POST", "/api/v1/nodes", { metadata: { name: node } });
   const real = test.api.asTransport(administrator);
@@ -39,7 +41,7 @@ async function list(options: string, status = 200) {
       return request.path === boardListPath ? { status, body: { boards } } : real.request(request);
     },
   };
-  return brambleCommand(`boards list ${options}`.trim(), {
+  return brambleCommand(line, {
     actions: { connect: async () => connectionTo(api) },
     nowMs,
   });
@@ -77,4 +79,10 @@ it.each([403, 404])("lists the Nodes if the voter answers %i, but ignores no fil
   expect(err).toContain("Note: versions and measurements need the role view");
   expect(out).toBe("NAME\ntill-9\n");
   expect((await list("--hot", status)).err).toContain("leave out the filters");
+});
+
+it("adds disk and temperature to `get boards -o wide`, and leaves kubectl's table alone", async () => {
+  expect((await run("get boards -o wide")).out).toBe("NAME     DISK   TEMP\ntill-9   38%    82°C\n");
+  for (const plain of [run("get boards -o wide", 403), run("get nodes -o wide"), run("get boards")])
+    expect(await plain).toMatchObject({ out: "NAME\ntill-9\n", err: "" });
 });

@@ -33,7 +33,9 @@ export async function getObjects(session: ObjectSession, words: readonly string[
   if (targets.length === 0)
     throw new UsageError(`${named[0]?.kind.plural} cannot be listed: see \`bramble api-resources --verbs list\``);
   const { output } = flags;
-  if (output !== "json" && output !== "yaml") return printTables(session, targets, flags);
+  // `get nodes` stays as in kubectl. A watch would not see measurements change.
+  const hasMeasurements = output === "wide" && !flags.watch && /^boards?(\/|$)/i.test(words[0] ?? "");
+  if (output !== "json" && output !== "yaml") return printTables(session, targets, flags, hasMeasurements);
   if (flags.watch) {
     await Promise.all(targets.map((target) => watchDocuments(session, target, output, flags)));
     return;
@@ -44,7 +46,12 @@ export async function getObjects(session: ObjectSession, words: readonly string[
 }
 
 /** Prints a table for each kind. A target that is forbidden or missing fails the command after the others are shown. */
-async function printTables(session: ObjectSession, targets: readonly Target[], flags: GetFlags): Promise<void> {
+async function printTables(
+  session: ObjectSession,
+  targets: readonly Target[],
+  flags: GetFlags,
+  hasMeasurements: boolean,
+): Promise<void> {
   const refusals: ApiError[] = [];
   const keepRefusal = (error: unknown) => {
     if (!(error instanceof ApiError && [403, 404].includes(error.code))) throw error;
@@ -62,7 +69,11 @@ async function printTables(session: ObjectSession, targets: readonly Target[], f
   const shown = tables.filter(({ table }) => table.rows.length > 0);
   for (const [place, { kind, table }] of shown.entries()) {
     if (place > 0 && flags.output !== "name") session.io.out("\n");
-    session.io.out(rowsText(session, kind, table, flags, several));
+    const whole =
+      hasMeasurements && kind.kind === "Node"
+        ? await (await import("../board-measurements.ts")).addMeasurements(session, table)
+        : table;
+    session.io.out(rowsText(session, kind, whole, flags, several));
   }
   for (const { message } of refusals.slice(1)) session.io.err(`bramble: ${message}\n`);
   if (refusals.length > 0) throw refusals[0];
