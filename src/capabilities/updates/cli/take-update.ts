@@ -12,7 +12,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { retryOnConflict } from "../../../client/retry-on-conflict.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
-import { type ContainerUpdates, imageUpdateResource } from "../contract/image-update.ts";
+import { type ContainerUpdates, imageUpdateResource, type NewerImage } from "../contract/image-update.ts";
 import { canBeTaken, describeNewerImage, isSwitchedOff } from "../contract/newer-image.ts";
 import { buildUpdateRequest, needsLeader } from "../contract/update-request.ts";
 import { updatesAnnotation } from "../contract/update-settings.ts";
@@ -30,10 +30,16 @@ export async function takeUpdate(session: ObjectSession, words: readonly string[
   if (workloads === undefined) return updateWorkload(session, parseTarget(session.kinds, words), flags);
   const offered = workloads.length === 1 ? workloads : await listOffered(session, workloads, flags);
   if (flags.to !== undefined) requireOneEach(offered, "choose a container with -c");
-  for (const target of offered) await updateWorkload(session.inNamespace(target.namespace), target, flags);
+  for (const [index, target] of offered.entries())
+    await updateWorkload(session.inNamespace(target.namespace), target, flags).catch((error: unknown) => {
+      const rest = offered.slice(index + 1).map(({ name }) => name);
+      const note = rest.length === 0 ? "" : `, and has not tried ${rest.join(", ")}`;
+      if (workloads.length > 1) session.io.err(`The command has stopped at ${target.name}${note}.\n`);
+      throw error;
+    });
 }
 
-/** Returns the workloads that have an update which the flags allow. Throws `UsageError` if none has. */
+/** Returns the workloads that have an update which the flags allow, and tells of other offers. Throws `UsageError` if none has. */
 async function listOffered(session: ObjectSession, workloads: readonly WorkloadTarget[], flags: TakeFlags) {
   const client = new ApiClient(session.api);
   const offered: WorkloadTarget[] = [];
@@ -41,10 +47,14 @@ async function listOffered(session: ObjectSession, workloads: readonly WorkloadT
     const { namespace, kind, name } = target;
     const state = await client.find(imageUpdateResource, { namespace, name: rolloutStateName(kind.kind, name) });
     if (state === undefined || isSwitchedOff(state)) continue;
-    if (pickUpdates(listOffers(state.status.containers ?? [], flags), flags).length > 0) offered.push(target);
+    const offers = listOffers(state.status.containers ?? [], flags);
+    const [first] = offers.flat();
+    if (pickUpdates(offers, flags).length > 0) offered.push(target);
+    else if (first !== undefined)
+      session.io.err(`${name} is left out: ${explainUntaken(first, name, `-c ${first.container} `)}\n`);
   }
   if (offered.length > 0) return offered;
-  throw new UsageError("no service has such an update, and a major version needs --to: see `bramble image updates`");
+  throw new UsageError(`no service has such an update: see \`bramble image updates -n ${workloads[0]?.namespace}\``);
 }
 
 async function updateWorkload(session: ObjectSession, { kind, name }: NamedTarget, flags: TakeFlags): Promise<void> {
@@ -103,9 +113,12 @@ function chooseUpdates(containers: readonly ContainerUpdates[], flags: TakeFlags
   const [first] = offers.flat();
   if (first === undefined)
     throw new UsageError(`no such update is known for ${shown}: see \`bramble image updates --check\``);
-  throw new UsageError(
-    canBeTaken(first)
-      ? `${first.tag} is a major version, which may migrate its data for good. To take it, add --to ${first.tag}`
-      : `${shown} cannot get ${describeNewerImage(first)}: ${first.message}`,
-  );
+  throw new UsageError(explainUntaken(first, shown));
+}
+
+/** `choice` has the flags that choose the container, and ends with a space. */
+function explainUntaken(offer: NewerImage, shown: string, choice = ""): string {
+  return canBeTaken(offer)
+    ? `${offer.tag} is a major version, which may migrate its data for good. To take it, add ${choice}--to ${offer.tag}`
+    : `${shown} cannot get ${describeNewerImage(offer)}: ${offer.message}`;
 }
