@@ -140,6 +140,7 @@ it("upgrades ticked boards with the release that the fleet holds, and has a comm
   await page.keyboard.press("Escape");
   await begin("Upgrade", "pi-2", "pi-4", "pi-6");
   await dialog().getByText("The fleet holds Bramble 1.1.0, and installs it on pi-4.").waitFor();
+  await dialog().getByText("Voters come last, and one at a time.").waitFor();
   await dialog().getByText("Already in the upgrade to 1.1.0: pi-2.").waitFor();
   await dialog().getByText("bramble upgrade --board pi-6", { exact: true }).waitFor();
   await confirm("Upgrade");

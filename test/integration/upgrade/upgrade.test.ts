@@ -75,6 +75,23 @@ describe("a good release", () => {
     expect(releaseImages(fleet.upgrades[0], () => true)).toEqual([]);
   });
 
+  it("takes in a whole fleet by quarters, and its voters last and one at a time", async () => {
+    const fleet = new SimulatedFleet(3, 8);
+    fleet.setPolicy({ stages: [{ name: "canary", count: 1 }, { name: "rest" }] });
+    fleet.upgrade({ skip: fleet.boards.map(({ name }) => name).filter((name) => name !== "p1") });
+    await fleet.untilPhase("Complete");
+    fleet.upgrades = fleet.upgrades.map((upgrade) => ({ ...upgrade, spec: { ...upgrade.spec, skip: [] } }));
+    const restarting: string[][] = [];
+    await fleet.until(() => {
+      restarting.push(fleet.boards.filter(({ isRestarting }) => isRestarting).map(({ name }) => name));
+      return fleet.status.message === "11 of 11 boards run 1.1.0";
+    });
+    expect(Math.max(...restarting.map(({ length }) => length))).toBe(2);
+    expect(restarting.filter((names) => names.length > 1 && names.join().includes("v"))).toEqual([]);
+    expect(order(fleet)).toMatch(/^(p\d ){8}v2 v3 v1$/);
+    expect(fleet.restarts.filter(({ wasLeader }) => wasLeader)).toEqual([]);
+  });
+
   it("restarts no voter while another one is down, also one without a Node", async () => {
     const fleet = new SimulatedFleet(2, 1);
     fleet.voterOnly.set("nas", true);

@@ -77,8 +77,9 @@ function UpgradeForm({ boards, onClose }: GroupFormProps) {
 
 function JoinForm({ boards, onClose, held }: GroupFormProps & { readonly held: HeldRelease }) {
   const { upgrade, joining } = held;
-  const { version, paused } = upgrade.spec;
-  const isHalted = paused || upgrade.status.phase === "Stopped" || upgrade.status.phase === "Refused";
+  const { version, paused, policy } = upgrade.spec;
+  const { phase, approval } = upgrade.status;
+  const isHalted = paused || phase === "Stopped" || phase === "Refused";
   return (
     <GroupForm
       boards={joining}
@@ -92,6 +93,17 @@ function JoinForm({ boards, onClose, held }: GroupFormProps & { readonly held: H
         The fleet holds Bramble {version}, and installs it on {formatBoardNames(joining)}. Pods keep running. If it
         fails on a board, that board returns to its present version, and the upgrade stops.
       </p>
+      <p>
+        Up to a quarter of the boards restart together. Voters come last, and one at a time.
+        {policy !== undefined &&
+          ` The hours of the policy ${policy} apply. Its stages that have passed do not wait again, and need no new approval.`}
+      </p>
+      {approval !== undefined && (
+        <p class="notice tone-warning">
+          The stage {approval} <a href={upgradePage}>waits for approval</a>. Its boards, those of later stages and the
+          voters wait, too.
+        </p>
+      )}
       {isHalted && (
         <p class="notice tone-warning">
           The upgrade is paused or stopped, so these boards wait until you <a href={upgradePage}>resume it</a>.
