@@ -53,7 +53,11 @@ async function findAccessAdvice(error: unknown, loadSets: () => Promise<readonly
   const [, verb = "", resource] =
     /User ".*" cannot (\w+) resource "(.*?)".* at the cluster scope/.exec(messageOf(error)) ?? [];
   if (resource === undefined) return "";
-  const sets = ["get", "list", "watch"].includes(verb) ? await loadSets() : [];
+  const isRead = ["get", "list", "watch"].includes(verb);
+  // Commands for devices and data also begin by listing the boards.
+  if (isRead && resource === "nodes")
+    return "; this needs a ClusterRoleBinding to view, or for more than looking at boards to cluster-admin";
+  const sets = isRead ? await loadSets() : [];
   const [role] = sets.flatMap(({ readerRoles }) => ownValue(readerRoles, resource) ?? []);
   return `; this needs a ClusterRoleBinding to ${role ?? "a role with that right, such as cluster-admin"}`;
 }

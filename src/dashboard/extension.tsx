@@ -5,7 +5,7 @@ import { useContext } from "preact/hooks";
 import type { PlainObject } from "../api/rules/manifests/manifest-object.ts";
 import type { Fault } from "./link/apply-manifest.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
-import type { Action, KubeApi } from "./link/kube-api.ts";
+import type { Action, KubeApi, PathAction } from "./link/kube-api.ts";
 import type { Manifest } from "./link/read-manifests.ts";
 import type { ConfigPlace, ObjectPlace, Route } from "./routes.ts";
 import type { ApplicationState } from "./state/applications.ts";
@@ -46,7 +46,7 @@ export interface MenuFacts {
   /** A file of `docs/guides` without `.md`, perhaps with a heading: `monitoring#alerts`. */
   readonly guide: string;
   /** The page is hidden from users who have this right in no namespace. */
-  readonly needs?: Action;
+  readonly needs?: Action | PathAction;
   /** The menu leaves the page out until this resource has an object, or this function of the page's state holds. */
   readonly usedBy?: string | (() => boolean);
   /** Whether the menu always leaves the page out, because buttons lead to it. */

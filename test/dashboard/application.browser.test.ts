@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { logRunsPath } from "../../src/protocol/log-runs.ts";
 import { administrator } from "../support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
 import { samplePod, sampleWorkload } from "../support/dashboard/sample-messages.ts";
@@ -156,6 +157,30 @@ it("shows the end of a crashed container's log", async () => {
   await page.locator(".notice", { hasText: message }).getByText("no sensor at /dev/i2c-1").waitFor();
 });
 
+it("lists earlier logs without waiting for a silent board, and adds that board's when it answers", async () => {
+  const run = { node: "pi-1", pod: "thermometer-a", run: "a", container: "main", startMs: 1_000 };
+  const answered = Promise.withResolvers<void>();
+  const isLogRequest = ({ pathname, searchParams }: URL) =>
+    pathname === logRunsPath("default") && !searchParams.has("workloads");
+  await page.route(isLogRequest, async (route) => {
+    const query = new URL(route.request().url()).searchParams;
+    if (query.has("run")) return route.fulfill({ body: "last words\n" });
+    if (query.has("answerMs"))
+      return route.fulfill({ json: { runs: [run], missing: ["pi-2"], slow: ["pi-2"], isCut: false } });
+    await answered.promise;
+    return route.fulfill({ json: { runs: [{ ...run, node: "pi-2", run: "b" }, run], missing: [], isCut: false } });
+  });
+  await go(thermometer);
+  const card = page.getByRole("region", { name: "Log", exact: true });
+  await card.getByLabel("Log of", { exact: true }).selectOption("Earlier logs");
+  await card.getByText("Still waiting for the logs on pi-2").waitFor();
+  await card.getByText("last words").waitFor();
+  answered.resolve();
+  await card.getByText("Still waiting").waitFor({ state: "detached" });
+  expect(await card.getByLabel("Run").getByRole("option").count()).toBe(2);
+  await page.unroute(isLogRequest);
+});
+
 it("lists the system's own ConfigMaps on request, and sets a value for all boards", async () => {
   await fixture.create(`${core}/configmaps`, { metadata: { name: "kube-root-ca.crt" } });
   await go("#/configmaps");
@@ -185,4 +210,21 @@ it("offers no change to a user who may only look, and says which values that use
   await page.getByText("Your roles do not allow you to read logs.").waitFor();
   await page.waitForLoadState("networkidle");
   expect(await page.getByRole("button", { name: /^(Change|Remove|Add a)/ }).count()).toBe(0);
+});
+
+it("offers no page about boards to a user whose role has Nodes, but is bound in one namespace", async () => {
+  const rules = [{ apiGroups: [""], resources: ["nodes", "pods", "configmaps"], verbs: ["get", "list", "watch"] }];
+  const { page: own } = await browser.page();
+  await signIn(own, fixture.url, await fixture.token("tenant", rules, ["default"]));
+  await own.evaluate("location.hash = '#/settings'");
+  await own.getByRole("main").getByRole("link", { name: "ConfigMaps" }).waitFor();
+  expect(await own.getByRole("link", { name: "Mesh" }).count()).toBe(0);
+});
+
+it("offers the page of sites to a user who may look at the whole fleet", async () => {
+  const { rules } = await read("/apis/rbac.authorization.k8s.io/v1/clusterroles/bramble:fleet-viewer");
+  const { page: own } = await browser.page();
+  await signIn(own, fixture.url, await fixture.token("fleet-viewer", rules));
+  await own.evaluate("location.hash = '#/settings'");
+  for (const name of ["Sites", "Mesh"]) await own.getByRole("main").getByRole("link", { name }).waitFor();
 });

@@ -182,6 +182,10 @@ describe("the commands", () => {
     ]);
   });
 
+  it.each(["get boards", "sites"])("%s asks for no more than the right to look", async (line) => {
+    expect((await bramble(line)).err).toContain("this needs a ClusterRoleBinding to view");
+  });
+
   it("backup restore claim --to names the role that it needs, and leaves the claim as it is", async () => {
     await create("/api/v1/nodes", { metadata: { name: "spare" } });
     const status = { conditions: [{ type: "Ready", status: "True" }] };
@@ -192,6 +196,23 @@ describe("the commands", () => {
     expect([code, err]).toEqual([1, expect.stringMatching(/cannot patch .*persistentvolumes.* cluster-admin\n$/)]);
     expect(await readClaim()).toEqual(before);
     await fleet.send("DELETE", "/api/v1/nodes/spare");
+  });
+});
+
+describe("the role for looking at the whole fleet", () => {
+  it("gives nothing in a namespace, by any path", async () => {
+    await bind("looker", "bramble:fleet-viewer");
+    await create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
+      metadata: { name: "owner" },
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "bramble:fleet-viewer" },
+      subjects: [{ kind: "User", name: "owner" }],
+    });
+    const statusOf = async (user: string, path: string) => (await askAs(user, { method: "GET", path })).status;
+    for (const path of ["/api/v1/nodes", "/api/v1/nodes/b1", "/bramble/v1/overview"])
+      expect([await statusOf("looker", path), await statusOf("owner", path)], path).toEqual([403, 200]);
+    for (const path of ["/api/v1/namespaces/team/nodes", "/api/v1/namespaces/team/nodes/b1"])
+      expect(await statusOf("looker", path), path).toBe(404);
+    expect(await statusOf("looker", "/bramble/v1/overview/boards")).toBe(403);
   });
 });
 

@@ -6,6 +6,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { parseSharePath } from "../../protocol/namespace-share.ts";
+import { overviewPath } from "../../protocol/telemetry/overview.ts";
 import { authenticate, bearerToken, clientIdentity } from "../authentication/authenticate.ts";
 import { readImpersonatedUser, requireImpersonation } from "../authentication/impersonate.ts";
 import { anonymous } from "../authentication/well-known-groups.ts";
@@ -186,12 +187,13 @@ async function admitOperations(request: IncomingMessage, access: Access): Promis
   const decision = await access.authorizer.authorize(identity, attributes);
   trail?.recordDecision(decision, false);
   const isAdministrator = decision.type === "allowed";
-  if (board === undefined && !isAdministrator)
-    throw forbiddenError(
-      identity,
-      attributes,
-      "only the administrator may ask for this, with the ClusterRole cluster-admin",
-    );
+  if (board === undefined && !isAdministrator) {
+    const isOverview = attributes.type === "path" && attributes.path.startsWith(overviewPath);
+    const remedy = isOverview
+      ? "this needs a ClusterRoleBinding to view"
+      : "only the administrator may ask for this, with the ClusterRole cluster-admin";
+    throw forbiddenError(identity, attributes, remedy);
+  }
   const certificate = request.socket instanceof TLSSocket ? request.socket.getPeerCertificate()?.raw : undefined;
   return { isAdministrator, certificate, ...(board !== undefined && { board }) };
 }

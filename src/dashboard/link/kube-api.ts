@@ -33,6 +33,12 @@ export interface Action {
   readonly name?: string;
 }
 
+/** A request for a path that is no resource. No role in a namespace allows one. */
+export interface PathAction {
+  readonly verb: string;
+  readonly path: string;
+}
+
 const requestMsMax = 15_000;
 
 export class KubeApi {
@@ -50,11 +56,11 @@ export class KubeApi {
     return reviewSchema.parse(await this.#reviewSelf({})).status.userInfo.username;
   }
 
-  async isAllowed(action: Action): Promise<boolean> {
+  async isAllowed(action: Action | PathAction): Promise<boolean> {
     const body = {
       apiVersion: "authorization.k8s.io/v1",
       kind: "SelfSubjectAccessReview",
-      spec: { resourceAttributes: action },
+      spec: "path" in action ? { nonResourceAttributes: action } : { resourceAttributes: action },
     };
     const answer = await this.send({ method: "POST", path: apiPath({ resource: "selfsubjectaccessreviews" }), body });
     return accessSchema.parse(answer).status.allowed;

@@ -74,7 +74,6 @@ const builtInEntries: readonly MenuEntry[] = [
     section: "Network",
     purpose: "Which boards reach each other.",
     guide: "offline-sites",
-    needs: mayList("nodes"),
     isUnlisted: true,
   },
   { to: { view: "attention" }, words: "Attention", section: "Attention", guide: "monitoring" },
@@ -114,7 +113,7 @@ export function useMenu(route: Route): Menu {
   const permitted = useAnswer((api) => listPermitted(api, all, namespaces ?? []), `${namespaces}`).value;
   const allowed = all
     .filter((entry) => entry.needs === undefined || permitted?.includes(entry))
-    .filter(({ section }) => (section !== "Fleet" && section !== "Boards") || !hidden.value.has("nodes"));
+    .filter((entry) => !isAboutBoards(entry) || !hidden.value.has("nodes"));
   // A first object is usually made on its own page, or together with a workload.
   const occasion = [allowed.length, namespaces, workloads.value.size, typeof current?.usedBy === "string" && segment];
   const filled = useAnswer((api) => listFilled(api, allowed, namespaces), occasion.join(), usageEveryMs).value;
@@ -124,6 +123,11 @@ export function useMenu(route: Route): Menu {
     entry === current ? !entry.isUnlisted || entry.purpose !== undefined : !entry.isUnlisted && isUsed(entry),
   );
   return { allowed, shown, current };
+}
+
+/** `needs` cannot ask for this right: the role `view` seems to list Nodes in each namespace that it is bound in. */
+function isAboutBoards({ section, to }: MenuEntry): boolean {
+  return section === "Fleet" || section === "Boards" || to.view === "mesh";
 }
 
 /** Lists the pages whose right the user has, in the whole fleet or in one of these namespaces. */

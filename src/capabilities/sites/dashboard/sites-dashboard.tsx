@@ -3,11 +3,12 @@ import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
 import { Page } from "../../../dashboard/parts/page.tsx";
 import { boards } from "../../../dashboard/store.ts";
+import { boardListPath } from "../../../protocol/telemetry/board-list.ts";
 
 const SiteCards = onDemand(() => import("./site-cards.tsx").then((code) => code.SiteCards));
 
-/** Only administrators may read the overview, which has the sites. */
-const needs = { verb: "*", group: "*", resource: "*" };
+/** The overview has the sites. The list of boards has the same readers, and its module is on the first page anyway. */
+const needs = { verb: "get", path: boardListPath };
 
 export const sitesDashboard: DashboardExtension = {
   pages: [
