@@ -36,7 +36,7 @@ describe("bramble exec", () => {
       "b4 | no paper",
       "b2 failed: board b2 is not connected to the fleet",
       "b4 failed: exit code 3",
-      expect.stringContaining("failed on 2 of 4; to try those again, use --board b2,b4"),
+      expect.stringContaining("failed on 2 of 4; to try those again, replace your choice of boards with --board b2,b4"),
       "",
     ]);
     expect((await fleet.start("exec kiosk --board b1 -- date", { exec }).ended).err).toContain(

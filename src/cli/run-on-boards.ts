@@ -57,7 +57,7 @@ export async function runOnBoards(
   for (const board of failed) io.err(`${column.format(board)}failed: ${failures.get(board)}\n`);
   throw new ExitCode(
     1,
-    `failed on ${failed.length} of ${boards.length}; to try those again, use --board ${failed.join(",")}`,
+    `failed on ${failed.length} of ${boards.length}; to try those again, replace your choice of boards with --board ${failed.join(",")}`,
   );
 }
 
