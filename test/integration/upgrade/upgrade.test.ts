@@ -133,6 +133,16 @@ describe("a good release", () => {
     expect(fleet.status.message).toContain("skipped: p4");
   });
 
+  it("takes its canary from the boards that were chosen", async () => {
+    const fleet = new SimulatedFleet(1, 6);
+    fleet.setPolicy({ stages: [{ name: "canary", count: "25%", waitSeconds: 500 }, { name: "rest" }] });
+    fleet.upgrade({ skip: ["p1", "p2", "p3", "v1"] });
+    await fleet.run(450);
+    expect(order(fleet)).toBe("p4");
+    await fleet.untilPhase("Complete");
+    expect(order(fleet)).toBe("p4 p5 p6");
+  });
+
   it("keeps to the hours, and waits while the clock may be wrong", async () => {
     const fleet = new SimulatedFleet(1, 1);
     fleet.setPolicy({ hours: { fetch: ["00:05-00:10"], switch: ["00:15-01:00"] } });

@@ -12,19 +12,31 @@ export interface StageAssignment {
 
 const withoutPods = { pod: undefined, old: undefined, isMissing: false, isLeft: false };
 
-export function assignStages(policyStages: readonly RolloutStage[], fleet: FleetState): StageAssignment {
+/** Boards in `skip` get a stage, because they may join later. But they neither count for its size nor take a tester's place. */
+export function assignStages(
+  policyStages: readonly RolloutStage[],
+  fleet: FleetState,
+  skip: readonly string[] = [],
+): StageAssignment {
   const names = [...fleet.nodes.keys()]
     .sort()
     .sort((one, other) => restartRank(one, fleet) - restartRank(other, fleet));
   const plain = names.filter((name) => restartRank(name, fleet) === 0);
-  let free = plain.map((name): Member => {
+  const skipped = new Set(skip);
+  const taking = plain.filter((name) => !skipped.has(name));
+  let free = [...taking, ...plain.filter((name) => skipped.has(name))].map((name): Member => {
     const node = fleet.nodes.get(name);
-    return { name, node, isAway: nodeReadiness(node) !== "ready", ...withoutPods };
+    return { name, node, isAway: skipped.has(name) || nodeReadiness(node) !== "ready", ...withoutPods };
   });
   const stages: UpgradeStage[] = [];
   const boards: UpgradeBoard[] = [];
   for (const stage of policyStages) {
-    const own = chooseStageMembers(stage, { free, total: plain.length, chosen: new Set(), hasPassed: false });
+    const own = chooseStageMembers(stage, {
+      free,
+      total: taking.length || plain.length,
+      chosen: new Set(),
+      hasPassed: false,
+    });
     if (own.length === 0) continue;
     free = free.filter((member) => !own.includes(member));
     stages.push({ name: stage.name });

@@ -44,7 +44,7 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
   }
   const { stages = [], boards: before = [] } =
     status.boards === undefined
-      ? assignStages(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet)
+      ? assignStages(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet, spec.skip)
       : status;
   const observed = before.flatMap((board) => {
     const node = fleet.nodes.get(board.name);
