@@ -168,6 +168,26 @@ it("five DaemonSets roll together, and no board is taken for lost", async () => 
   await expect.poll(countPods, { timeout: recoveryMs, interval: 2_000 }).toBe(size);
 });
 
+it("a tenth of the boards go silent, and the logs of the others begin without them", async () => {
+  // In a shell, so that lines and warnings keep their order.
+  const inShell = (line: string) =>
+    runLongCommand(["sh", "-c", `"$0" --kubeconfig "$1" ${line} 2>&1`, brambleProgram, lab.kubeconfig]);
+  await inShell("exec daemonset/hello --all-boards -- sh -c 'echo marked >/proc/1/fd/1'");
+  const silent = plainBoards.slice(0, Math.ceil(size / 10));
+  await Promise.all(silent.map((board) => lab.unplug(board)));
+  try {
+    const lines = (await inShell("logs daemonset/hello")).trim().split("\n");
+    const marked = lines.filter((line) => line.endsWith(" marked"));
+    const heard = marked.map((line) => line.split(" ")[0]);
+    expect(heard.toSorted()).toEqual(boards.filter((board) => !silent.includes(board)).toSorted());
+    expect(lines[0]).toBe(marked[0]);
+    const warnings = lines.filter((line) => !marked.includes(line)).join("\n");
+    for (const board of silent) expect(warnings).toMatch(new RegExp(`\\b${board}\\b`));
+  } finally {
+    for (const board of silent) await lab.plug(board);
+  }
+});
+
 it("a site flaps and changes its address: no container restarts, and no other board is taken for lost", async () => {
   const atSite = lab.record.boards.filter(({ site }) => site === "s1").map((board) => board.name);
   const containers = await listContainers(boards);
