@@ -78,3 +78,15 @@ it("leaves out most of a flood and says so, tells of a lost board, and frees its
   await ended;
   await eventually("no stream is open", () => boards.openCount === 0);
 });
+
+it("keeps some pages for other namespaces, and frees a page that is closed", async () => {
+  await using fleet = await KioskFleet.open(1);
+  const pages = Array.from({ length: 12 }, () => read(fleet, { follow: "true" }));
+  await eventually("all are open", () => pages.every(({ seen }) => seen.length > 0));
+  const ask = async (namespace: string) =>
+    (await fleet.https.ask(`${logRunsPath(namespace)}?workloads=daemonsets/screen&tailLines=1`)).status;
+  expect([await ask("default"), await ask("kube-system")]).toEqual([429, 200]);
+  for (const { stop } of pages) stop();
+  await Promise.all(pages.map(({ ended }) => ended));
+  await eventually("a page is free", async () => (await ask("default")) === 200);
+});

@@ -26,12 +26,14 @@ import type { LogClient, LogSources } from "./serve-log.ts";
 const liveStreamsMax = 48;
 const readsMax = 16;
 const pagesMax = 16;
+/** So that the users of one namespace cannot shut out all others. */
+const namespacePagesMax = 12;
 const batchLengthMax = 512 * 1024;
 const lineLengthMax = 16 * 1024;
 
 interface Budget {
   readonly liveStreams: Semaphore;
-  readonly pages: Semaphore;
+  readonly pages: Set<{ readonly namespace: string }>;
 }
 
 const budgets = new WeakMap<BoardStreams, Budget>();
@@ -45,7 +47,8 @@ export function openMergedLogs(
   signal: AbortSignal,
 ): (client: LogClient) => Promise<void> {
   const { liveStreams, pages } = findBudget(sources.boards);
-  if (pages.isFull) throw ApiError.tooManyRequests(`${pagesMax} pages show logs already: close some of them`, 5);
+  if (!hasRoom(pages, namespace))
+    throw ApiError.tooManyRequests(`${pages.size} pages show logs already: close some of them`, 5);
   const { follow, tailLines, search } = query;
   const options = { follow, tailLines, search, maySkip: true, lineLengthMax, liveStreams, readsMax, batchLengthMax };
   const port: LogPort = {
@@ -54,18 +57,30 @@ export function openMergedLogs(
     list: async () => ({ sources: await listSources(sources, namespace, query, signal), isOver: false }),
     read: (...given) => readFromBoard(sources.boards, ...given),
   };
-  return (client) =>
-    pages
-      .run(() => mergeLogs(port, options, createOutput(client), signal))
-      .then(
-        () => client.end(),
-        // The page asks again, and is told the cause if it lasts.
-        () => client.fail("\n"),
-      );
+  return async (client) => {
+    // Requests that come together have all passed the check above.
+    if (!hasRoom(pages, namespace)) return client.fail("\n");
+    const page = { namespace };
+    pages.add(page);
+    try {
+      await mergeLogs(port, options, createOutput(client), signal);
+      client.end();
+    } catch {
+      // The page asks again, and is told the cause if it lasts.
+      client.fail("\n");
+    } finally {
+      pages.delete(page);
+    }
+  };
+}
+
+function hasRoom(pages: Budget["pages"], namespace: string): boolean {
+  const own = Array.from(pages).filter((page) => page.namespace === namespace);
+  return pages.size < pagesMax && own.length < namespacePagesMax;
 }
 
 function findBudget(boards: BoardStreams): Budget {
-  const budget = budgets.get(boards) ?? { liveStreams: new Semaphore(liveStreamsMax), pages: new Semaphore(pagesMax) };
+  const budget = budgets.get(boards) ?? { liveStreams: new Semaphore(liveStreamsMax), pages: new Set() };
   budgets.set(boards, budget);
   return budget;
 }
