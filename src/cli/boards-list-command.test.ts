@@ -11,7 +11,7 @@ const boards: ListedBoard[] = [
     node: "till-10",
     status: sampleStatus({ state: "offline", ready: false, labels: { shop: "10" } }),
     metrics: sampleMetrics({ disk: { usedBytes: 95, totalBytes: 100 } }),
-    versions: [{ name: "kiosk:2", isBehind: true }],
+    versions: [{ name: "kiosk:2", isBehind: true, isFailing: true }],
     seenMs: nowMs - 5 * 3_600_000,
   },
   {
@@ -51,7 +51,7 @@ it("shows each board's site, measurements, labels and versions", async () => {
   expect((await list("")).out.split("\n")).toEqual([
     "NAME      STATUS             SITE    SEEN   TEMP   DISK   LABELS    VERSIONS",
     "till-9    Ready              leeds   3s     82°C   38%    shop=1    kiosk:1 (pinned for 20d)",
-    "till-10   NotReady,Offline   -       5h     51°C   95%    shop=10   last known: kiosk:2 (behind)",
+    "till-10   NotReady,Offline   -       5h     51°C   95%    shop=10   last known: kiosk:2 (failing, behind)",
     "",
   ]);
 });

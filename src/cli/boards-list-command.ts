@@ -111,9 +111,13 @@ function describeStatus({ status }: ListedBoard): string {
 }
 
 function describeVersions({ status, versions }: ListedBoard, nowMs: number): string {
-  const texts = sortNotableFirst(versions).map(({ name, isBehind, pinnedSince }) => {
-    if (pinnedSince !== undefined) return `${name} (pinned for ${formatAge(pinnedSince, nowMs)})`;
-    return isBehind ? `${name} (behind)` : name;
+  const texts = sortNotableFirst(versions).map(({ name, isFailing, isBehind, pinnedSince }) => {
+    const notes = [
+      ...(isFailing ? ["failing"] : []),
+      ...(isBehind ? ["behind"] : []),
+      ...(pinnedSince === undefined ? [] : [`pinned for ${formatAge(pinnedSince, nowMs)}`]),
+    ];
+    return notes.length === 0 ? name : `${name} (${notes.join(", ")})`;
   });
   return `${status?.state === "offline" && texts.length > 0 ? "last known: " : ""}${texts.join(", ")}`;
 }

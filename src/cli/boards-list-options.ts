@@ -14,7 +14,7 @@ const markHelp: Readonly<Record<BoardMark, string>> = {
   offline: "only boards that are offline",
   hot: "only boards that are too hot",
   full: "only boards whose disk is nearly full",
-  troubled: "only boards that are not ready, or have a fault",
+  troubled: "only boards that are not ready, or have a fault or a failing application",
 };
 
 export function addBoardsListCommand(boards: Command, actions: CliActions, io: CliContext): void {

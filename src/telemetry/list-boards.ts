@@ -1,4 +1,5 @@
 /** The answer to `bramble boards list`: the same boards and versions as in the topics, computed on request. */
+import { podStatusText } from "../api/kinds/pod.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import { findSeenMs, type ListedBoard } from "../protocol/telemetry/board-list.ts";
 import { createReleaseCheck, listBoardVersions } from "../protocol/telemetry/board-versions.ts";
@@ -17,6 +18,8 @@ export function listBoards(topics: FleetTopics, board: string | undefined): List
       node: pod.spec.nodeName,
       owner: podOwner(pod),
       version: findPodVersion(pod),
+      phase: pod.status.phase ?? "Unknown",
+      status: podStatusText(pod),
     })),
   );
   const withRelease = createReleaseCheck(view.nodes.map(({ status }) => status.nodeInfo.kubeletVersion));

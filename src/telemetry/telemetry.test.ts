@@ -26,6 +26,7 @@ import { ApiClient } from "../client/api-client.ts";
 import { SharedInformers } from "../client/shared-informers.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
+import { listMarks } from "../protocol/telemetry/board-list.ts";
 import { Telemetry } from "./telemetry.ts";
 
 const placeOf = (name: string) => ({ name, namespace: "default" });
@@ -139,6 +140,29 @@ it("counts the versions that the boards run, not the one that the workload asks 
   expect(telemetry.overview(undefined).applications).toMatchObject([{ versions, offlineBoards: [] }]);
   expect(telemetry.listBoards(undefined)).toMatchObject([{ node: "b1", versions: [{ isBehind: true }] }]);
   expect(telemetry.listBoards("b2")).toEqual([]);
+});
+
+it.each(["CrashLoopBackOff", "ErrImagePull"])("finds the board on which a DaemonSet's pod has %s", async (reason) => {
+  const { client, telemetry, soon, soonAt } = await startTelemetry();
+  await createDaemonSet(client, {});
+  await soon("daemonsets/web").toMatchObject({ versions: [{ boards: 1 }] });
+  expect(telemetry.listBoards(undefined).flatMap((board) => board.versions)).not.toMatchObject([{ isFailing: true }]);
+  const pod = await client.get(podResource, placeOf("web-1"));
+  const containerStatuses = pod.spec.containers.map(({ name, image = "" }) => ({
+    name,
+    image,
+    imageID: "",
+    ready: false,
+    restartCount: 5,
+    state: { waiting: { reason } },
+    lastState: {},
+  }));
+  await client.updateStatus(podResource, { ...pod, status: { phase: "Running", containerStatuses } });
+  await soonAt("namespaces/default/pods/web-1").toMatchObject({ status: reason });
+  const boards = telemetry.listBoards(undefined);
+  expect(boards).toMatchObject([{ node: "b1", versions: [{ isFailing: true }] }]);
+  expect(boards.flatMap((board) => listMarks({ ...board, status: undefined }))).toContain("troubled");
+  await expect.poll(() => JSON.stringify(telemetry.overview(undefined))).toContain("default/web-1 on b1 ");
 });
 
 it("publishes the long topic of a large fleet's DaemonSet less often, and ends with its last state", async () => {

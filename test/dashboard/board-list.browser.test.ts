@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { skippedOnRequest } from "../../src/capabilities/upgrades/contract/steering.ts";
 import { releaseImages } from "../../src/capabilities/upgrades/leader/release-images.ts";
 import { sampleStatus } from "../support/dashboard/sample-messages.ts";
+import { samplePod } from "../support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { sampleFleet } from "./sample-fleet.ts";
@@ -46,7 +47,7 @@ async function begin(action: string, ...boards: string[]): Promise<void> {
 }
 
 it("counts the versions on the first page, and finds boards by filters that live in the address", async () => {
-  await page.getByText("kiosk:2 on 22, kiosk:3 on 11 (2 pinned for 12d, 2 last known)").waitFor();
+  await page.getByText("kiosk:2 on 22, kiosk:3 on 11 · 2 pinned for 12d, 2 last known").waitFor();
   await page.getByRole("link", { name: "Behind 20" }).click();
   await page.getByRole("button", { name: "Offline 2" }).click();
   await page.getByLabel("Filter boards").fill("shop=1");
@@ -148,4 +149,17 @@ it("upgrades ticked boards with the release that the fleet holds, and has a comm
   const boards = [done, { name: "pi-4", state: "Checking" }, skipped[1]];
   await fixture.setStatus(path, await read(path), { phase: "Running", boards });
   await page.getByText("The upgrade of 1 board to 1.1.0 is requested.").waitFor();
+});
+
+it("finds the board on which an application crashes, and names it on the application's page", async () => {
+  const owner = { resource: "daemonsets", name: "kiosk" };
+  const version = { hash: "h3", images: ["shop/kiosk:3"], builds: [""] };
+  const crash = { status: "CrashLoopBackOff", ready: 0, message: "it crashed" };
+  const pod = samplePod({ uid: "kiosk-pi-7", node: "pi-7", owner, version, ...crash });
+  fixture.say({ about: "pod", namespace: "default", name: "kiosk-pi-7" }, pod);
+  await page.goto(`${fixture.url}#/boards?is=troubled`);
+  await page.reload();
+  await page.getByRole("row", { name: "pi-7" }).getByText("failing").waitFor();
+  await page.goto(`${fixture.url}#/workloads/default/daemonsets/kiosk`);
+  await page.getByText("Pod kiosk-pi-7 on pi-7: it crashed").waitFor();
 });

@@ -1,4 +1,5 @@
 /** Judges the status of pods. */
+import { isFailureStatus } from "../../protocol/telemetry/failure-status.ts";
 import type { PodState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
 
@@ -6,7 +7,7 @@ export function podTone(pod: PodState): Tone {
   const { phase, status, ready, containers } = pod;
   // Each rollout ends pods, and their programs may answer that with any exit code.
   if (status === "Terminating" && pod.message === undefined) return "busy";
-  if (phase === "Failed" || /error|backoff|invalid|evicted|oom/i.test(status)) return "bad";
+  if (phase === "Failed" || isFailureStatus(status)) return "bad";
   if (phase === "Succeeded") return "quiet";
   if (phase === "Running") return ready < containers.length || status === "Terminating" ? "warning" : "good";
   return phase === "Unknown" || fitsNoBoard(pod) ? "warning" : "busy";

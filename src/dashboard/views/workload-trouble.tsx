@@ -31,7 +31,7 @@ export function WorkloadTrouble({ workload }: { readonly workload: WorkloadState
 
 /** For a crash, adds the end of the container's log if the user may read it. */
 function PodTrouble({ pod }: { readonly pod: PodState }) {
-  const { namespace, name, message, status, containers, restarts } = pod;
+  const { namespace, name, node, message, status, containers, restarts } = pod;
   const container = containers.find((each) => message?.startsWith(`the container ${each.name} `))?.name;
   const { value: lines = [] } = useAnswer(
     async (api) => (container === undefined ? [] : readLastLines(api, { namespace, pod: name, container })),
@@ -40,8 +40,8 @@ function PodTrouble({ pod }: { readonly pod: PodState }) {
   return (
     <>
       <p>
-        Pod <a href={hrefOf({ view: "pod", namespace, name, tab: container ? "log" : "events" })}>{name}</a>:{" "}
-        {message ?? status}
+        Pod <a href={hrefOf({ view: "pod", namespace, name, tab: container ? "log" : "events" })}>{name}</a>
+        {node !== undefined && ` on ${node}`}: {message ?? status}
       </p>
       {lines.length > 0 && <pre class="last-lines">{lines.join("\n")}</pre>}
     </>

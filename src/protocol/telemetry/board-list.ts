@@ -33,7 +33,7 @@ export function listMarks({ status, metrics, versions }: ListedBoard): readonly 
     offline: status?.state === "offline",
     hot: faults.includes("Hot"),
     full: faults.includes("DiskNearlyFull"),
-    troubled: status?.ready === false || faults.length > 0,
+    troubled: status?.ready === false || faults.length > 0 || versions.some(({ isFailing }) => isFailing),
   };
   return boardMarks.filter((mark) => holds[mark]);
 }

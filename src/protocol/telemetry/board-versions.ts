@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { compareVersions, versionOfKubelet } from "../../api/release-version.ts";
 import { isOfVersion, nameImages } from "./describe-versions.ts";
+import { isFailureStatus } from "./failure-status.ts";
 import type { PodTelemetry, WorkloadTelemetry } from "./workload-telemetry.ts";
 
 export const boardVersionSchema = z.object({
@@ -12,6 +13,8 @@ export const boardVersionSchema = z.object({
   /** The board should run a newer version. A pinned board never should. */
   isBehind: z.boolean(),
   pinnedSince: z.string().optional(),
+  /** A pod of the workload crashes on this board, or cannot start there. */
+  isFailing: z.boolean().optional(),
 });
 export type BoardVersion = z.infer<typeof boardVersionSchema>;
 
@@ -22,7 +25,7 @@ interface Named {
 }
 
 type Workload = Named & Pick<WorkloadTelemetry, "versions" | "boards">;
-type Pod = Pick<Named, "namespace"> & Pick<PodTelemetry, "node" | "owner" | "version">;
+type Pod = Pick<Named, "namespace"> & Pick<PodTelemetry, "node" | "owner" | "version" | "phase" | "status">;
 
 /** Returns each board's versions by its name. */
 export function listBoardVersions(
@@ -46,10 +49,15 @@ function* listOfWorkload(workload: Workload, pods: readonly Pod[]): Iterable<[st
   const { namespace, resource, name, versions, boards = [] } = workload;
   if (versions === undefined) return;
   const pinTimes = new Map(boards.map(({ node, pinnedSince }) => [node, pinnedSince]));
+  // A pod that has failed for good was replaced, and may stay listed for long.
+  const failing = new Set(
+    pods.flatMap(({ node, phase, status }) => (node && phase !== "Failed" && isFailureStatus(status) ? node : [])),
+  );
   const describe = (board: string, text: string, isCurrent: boolean): [string, BoardVersion] => {
     const pinnedSince = pinTimes.get(board);
     const isBehind = !isCurrent && pinnedSince === undefined;
-    return [board, { workload: { namespace, resource, name }, name: text, isBehind, pinnedSince }];
+    const failure = failing.has(board) && { isFailing: true };
+    return [board, { workload: { namespace, resource, name }, name: text, isBehind, pinnedSince, ...failure }];
   };
   const running = Map.groupBy(
     pods.filter(({ version }) => version !== undefined),
@@ -64,7 +72,8 @@ function* listOfWorkload(workload: Workload, pods: readonly Pod[]): Iterable<[st
     }
     for (const [text, isCurrent] of named) yield describe(board, text, isCurrent);
   }
-  for (const { node: board } of boards) if (!running.has(board)) yield describe(board, `${name} (not running)`, false);
+  for (const board of new Set([...pinTimes.keys(), ...failing]))
+    if (!running.has(board)) yield describe(board, `${name} (not running)`, false);
 }
 
 /** Returns a function that adds Bramble's release to a board's versions if another board has a newer one. */
@@ -77,8 +86,9 @@ export function createReleaseCheck(kubeletVersions: readonly string[]) {
   };
 }
 
-/** Puts the versions that are behind or pinned first, because a narrow column cuts off the last ones. */
+/** Puts the versions that fail, are behind or are pinned first, because a narrow column cuts off the last ones. */
 export function sortNotableFirst(versions: readonly BoardVersion[]): readonly BoardVersion[] {
-  const rank = ({ isBehind, pinnedSince }: BoardVersion) => (isBehind ? 0 : pinnedSince === undefined ? 2 : 1);
+  const rank = ({ isFailing, isBehind, pinnedSince }: BoardVersion) =>
+    [isFailing, isBehind, pinnedSince !== undefined, true].indexOf(true);
   return versions.toSorted((one, other) => rank(one) - rank(other) || (one.name < other.name ? -1 : 1));
 }

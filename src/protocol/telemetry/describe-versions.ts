@@ -18,12 +18,15 @@ export function describeVersions(workloads: readonly VersionedWorkload[], nowMs?
   return [...new Set(sorted.map((each) => describeWorkload(each, nowMs)))].filter((text) => text !== "").join("; ");
 }
 
-/** Like `describeVersions`, for a narrow column: the notes of all versions are added up, and follow the counts. */
+/**
+ * Like `describeVersions`, for a narrow column: the notes of all versions are added up, and follow the counts.
+ * They have no parentheses, which would tie them to the last version.
+ */
 export function summarizeVersions(workloads: readonly VersionedWorkload[], nowMs: number): string {
   const all = workloads.flatMap(({ versions = [] }) => versions);
   const sum = (count: "boards" | "offline" | "pinned") => all.reduce((total, each) => total + (each[count] ?? 0), 0);
   const [pinnedSince] = all.flatMap((each) => each.pinnedSince ?? []).sort();
-  const notes = describeNotes(
+  const notes = joinNotes(
     { boards: sum("boards"), offline: sum("offline"), pinned: sum("pinned"), pinnedSince },
     nowMs,
   );
@@ -31,7 +34,7 @@ export function summarizeVersions(workloads: readonly VersionedWorkload[], nowMs
     images,
     versions: versions?.map((each) => ({ ...each, offline: 0, pinned: undefined })),
   }));
-  return `${describeVersions(counts)}${notes}`;
+  return `${describeVersions(counts)}${notes && ` · ${notes}`}`;
 }
 
 function describeWorkload(workload: VersionedWorkload, nowMs: number | undefined): string {
@@ -45,18 +48,18 @@ function describeWorkload(workload: VersionedWorkload, nowMs: number | undefined
 
 /** Returns a text such as `kiosk:2 on 40 (3 last known)`. */
 export function describeCount(version: RunningVersion, nowMs: number | undefined): string {
-  return `${version.name} on ${version.boards}${describeNotes(version, nowMs)}`;
+  const notes = joinNotes(version, nowMs);
+  return `${version.name} on ${version.boards}${notes && ` (${notes})`}`;
 }
 
-/** Returns a text such as ` (3 last known)`, or an empty one. */
-function describeNotes(
+/** Returns a text such as `3 last known`, or an empty one. */
+function joinNotes(
   { boards, offline, pinned = 0, pinnedSince }: Pick<RunningVersion, "boards" | "offline" | "pinned" | "pinnedSince">,
   nowMs: number | undefined,
 ): string {
   const note = (count: number, words: string) => (count === 0 ? [] : [count < boards ? `${count} ${words}` : words]);
   const age = nowMs === undefined ? `since ${pinnedSince?.slice(0, 10)}` : `for ${formatAge(pinnedSince, nowMs)}`;
-  const notes = [...note(pinned, `pinned ${age}`), ...note(offline, "last known")];
-  return notes.length === 0 ? "" : ` (${notes.join(", ")})`;
+  return [...note(pinned, `pinned ${age}`), ...note(offline, "last known")].join(", ");
 }
 
 /** Whether all pods that run have the current version, on boards that are online and not pinned. */

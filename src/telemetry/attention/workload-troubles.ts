@@ -30,7 +30,10 @@ export function podTrouble(pod: Pod, { reason }: ContainerFailure): Trouble | un
   const { name, namespace = "" } = pod.metadata;
   const isCrashing = reason === "CrashLoopBackOff";
   if (isCrashing && restartCount(pod) - boardRestartsOf(pod) < restartsMin) return undefined;
-  const shown = `${namespace}/${name}`;
+  const workload = podOwner(pod);
+  // The pods of a DaemonSet differ only in their boards.
+  const place = workload?.resource === "daemonsets" && pod.spec.nodeName ? ` on ${pod.spec.nodeName}` : "";
+  const shown = `${namespace}/${name}${place}`;
   const command = isCrashing
     ? `bramble logs -n ${namespace} ${name} --previous`
     : `bramble describe -n ${namespace} pod ${name}`;
@@ -47,7 +50,7 @@ export function podTrouble(pod: Pod, { reason }: ContainerFailure): Trouble | un
     namespace,
     kind: "Pod",
     name,
-    workload: podOwner(pod),
+    workload,
     since: findCondition(pod.status.conditions, "Ready")?.lastTransitionTime,
   };
 }

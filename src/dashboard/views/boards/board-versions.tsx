@@ -32,8 +32,10 @@ export function BoardVersions({ node }: { readonly node: string }) {
   );
 }
 
-/** A pin is the owner's wish, so it has no warning's colour. */
-export function VersionNote({ version: { isBehind, pinnedSince } }: { readonly version: BoardVersion }) {
+/** A row has room for one note. A pin is the owner's wish, so it has no warning's colour. */
+export function VersionNote({ version }: { readonly version: BoardVersion }) {
+  const { isFailing, isBehind, pinnedSince } = version;
+  if (isFailing) return <span class="version-note tone-bad">failing</span>;
   if (pinnedSince === undefined) return isBehind ? <span class="version-note tone-busy">behind</span> : null;
   const sinceMs = Date.parse(pinnedSince);
   return (
