@@ -41,6 +41,11 @@ describe("a rollout", () => {
       1 / 2,
     ],
     ["0 of 3 updated, 1 failed", { complete: false, updated: 0, boards: [{ node: "pi-1", state: "failed" }] }, 0],
+    [
+      "1 of 2 updated, 1 pinned",
+      { complete: false, updated: 2, available: 3, boards: [{ node: "pi-1", state: "updated", step: "pinned" }] },
+      1 / 2,
+    ],
     ["0 of 0 available", { complete: false, desired: 0, updated: 0 }, 0],
   ])("has come so far: %s", (words, rest, share) => {
     expect(workloadProgress(workload(rest))).toMatchObject({ words, share });

@@ -35,16 +35,19 @@ function jobProgress({ desired, available, complete }: WorkloadState): Omit<Prog
 }
 
 function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
-  const { desired, updated, available, complete, boards, suspended } = workload;
-  // `desired` counts only the boards that are online.
+  const { updated, available, complete, boards, suspended } = workload;
+  // The workload counts only the boards that are online, and a board that runs its pinned version as updated.
+  const pinned = boards?.filter(({ step, state }) => step === "pinned" && state !== "offline") ?? [];
+  const desired = Math.max(0, workload.desired - pinned.length);
   const offline = boards?.filter(({ state }) => state === "offline").length ?? 0;
   const failed = boards?.filter(({ state }) => state === "failed").length ?? 0;
-  const done = Math.min(updated, available);
+  const done = Math.max(0, Math.min(updated, available) - pinned.filter(({ state }) => state === "updated").length);
   const share = complete ? 1 : desired === 0 ? 0 : Math.min(done / desired, 1);
   const words = [
     complete
       ? "complete"
       : `${done} of ${desired} ${updated >= desired && boards === undefined ? "available" : "updated"}`,
+    ...(pinned.length > 0 ? [`${pinned.length} pinned`] : []),
     ...(offline > 0 ? [`${offline} offline, updated when back`] : []),
     ...(failed > 0 ? [`${failed} failed`] : []),
     ...(suspended === true ? ["paused"] : []),
