@@ -44,6 +44,21 @@ describe("bramble exec", () => {
     );
   });
 
+  it("says after Ctrl-C where the command may still run, and where it has not begun", async () => {
+    await using fleet = await KioskFleet.open(3);
+    const pressed = new AbortController();
+    const endless: CliActions["exec"] = async (_, { pod }) => {
+      if (pod !== "kiosk-b2") return 0;
+      pressed.abort();
+      return new Promise(() => {});
+    };
+    const line = "exec app/kiosk --all-boards --parallel 1 -- date";
+    const { code, err } = await fleet.start(line, { exec: endless }, { interruption: pressed.signal }).ended;
+    expect(code).toBe(1);
+    expect(err).toContain("b2 failed: interrupted: check whether the command still runs\nb3 failed: not run, because");
+    expect(err).toContain("--board b2,b3");
+  });
+
   it.each([
     ["", 8],
     ["--parallel 3", 3],

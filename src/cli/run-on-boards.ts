@@ -14,7 +14,7 @@ export interface GroupFlags extends BoardChoice {
 }
 
 /** Resolves with the command's exit code. Throws if the command could not be run, or its end is unknown. */
-export type RunOnBoard = (board: string, output: CommandOutput) => Promise<number>;
+export type RunOnBoard = (board: string, output: CommandOutput, interruption: AbortSignal) => Promise<number>;
 
 const defaultParallel = 8;
 /** A voter has 128 streams for all clients. */
@@ -29,7 +29,10 @@ export function addGroupOptions(command: Command): Command {
   });
 }
 
-/** Lists the boards, runs the command on all of them, and then throws `ExitCode` with those on which it has failed. */
+/**
+ * Lists the boards, runs the command on all of them, and then throws `ExitCode` with those on which it has failed.
+ * After Ctrl-C it begins on no further board, and says how far it has come.
+ */
 export async function runOnBoards(
   boards: readonly string[],
   run: RunOnBoard,
@@ -39,19 +42,25 @@ export async function runOnBoards(
   const column = new BoardColumn(true).add(boards);
   const failures = new Map<string, string>();
   io.err(`Running on ${formatChosenBoards(boards)}\n`);
-  await inParallel(boards, parallel, async (board) => {
+  const runOn = async (board: string, interruption: AbortSignal) => {
+    if (interruption.aborted) {
+      failures.set(board, "not run, because you have interrupted the command");
+      return;
+    }
     const prefix = `${column.format(board)}| `;
     const out = createLinePrinter(prefix, io.out);
     const err = createLinePrinter(prefix, io.err);
     try {
-      const code = await run(board, { out: out.add, err: err.add });
+      const code = await run(board, { out: out.add, err: err.add }, interruption);
       if (code !== 0) failures.set(board, `exit code ${code}`);
     } catch (thrown) {
-      failures.set(board, toOneLine(messageOf(thrown), 500));
+      const reason = interruption.aborted ? "interrupted: check whether the command still runs" : messageOf(thrown);
+      failures.set(board, toOneLine(reason, 500));
     }
     out.end();
     err.end();
-  });
+  };
+  await io.interruptible((interruption) => inParallel(boards, parallel, (board) => runOn(board, interruption)));
   if (failures.size === 0) return;
   const failed = boards.filter((board) => failures.has(board));
   for (const board of failed) io.err(`${column.format(board)}failed: ${failures.get(board)}\n`);

@@ -6,10 +6,11 @@ import { ApiClient } from "../../client/api-client.ts";
 import { isMissing } from "../../client/refusal.ts";
 import { formatBoardNames } from "../../lib/board-names.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { untilAborted } from "../../lib/until-aborted.ts";
 import { chooseBoards, hasBoardChoice } from "../board-choice.ts";
 import type { CliActions, ExecRequest } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";
-import { type GroupFlags, runOnBoards } from "../run-on-boards.ts";
+import { type GroupFlags, type RunOnBoard, runOnBoards } from "../run-on-boards.ts";
 import { chooseService } from "./application-pods.ts";
 import { chooseBestPod, findTargetPods } from "./logs-command.ts";
 import { findApplicationWord, findNamedApplication, formatWorkload } from "./named-application.ts";
@@ -53,7 +54,10 @@ export async function execInPods(session: ObjectSession, target: ExecTarget, act
     if (boards.length === 1) return exec(podOn(boards[0]));
     throw new UsageError(`-i and -t need a single board, but ${boards.length} are chosen: name one with --board`);
   }
-  await runOnBoards(boards, async (board, output) => exec(podOn(board), { output }), flags, session.io);
+  // A signal of its own, because more boards may run at once than one signal should have listeners.
+  const run: RunOnBoard = async (board, output, interruption) =>
+    untilAborted(exec(podOn(board), { output }), AbortSignal.any([interruption]));
+  await runOnBoards(boards, run, flags, session.io);
   return 0;
 }
 

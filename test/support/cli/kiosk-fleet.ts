@@ -98,12 +98,12 @@ export class KioskFleet implements AsyncDisposable {
   }
 
   /** `said` grows while the command runs. Long pauses are short. */
-  start(line: string, actions: Trial["actions"] & Partial<CliActions> = {}) {
+  start(line: string, actions: Trial["actions"] & Partial<CliActions> = {}, more: Pick<Trial, "interruption"> = {}) {
     const said = { out: "", err: "" };
     const api = this.https.fleet.api.asTransport(administrator);
     const connect = async () => connectionTo(api, { text: (...given) => this.transport.stream(...given) });
     const meanwhile = (delayMs: number) => pause(Math.min(delayMs, 200));
-    return { said, ended: brambleCommand(line, { actions: { connect, ...actions }, meanwhile, said }) };
+    return { said, ended: brambleCommand(line, { actions: { connect, ...actions }, meanwhile, said, ...more }) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -66,20 +66,17 @@ async function runOnGroup(
     throw new UsageError("put all options first and the command last, as in `bramble ssh --all-boards pi@ uptime`");
   const boards = await chooseBoards(new ApiClient((await actions.connect(flags)).api), flags);
   const names = boards.map(({ name }) => name);
-  await io.interruptible((interruption) => {
-    const run: RunOnBoard = async (board, output) => {
-      if (interruption.aborted) throw new UsageError("not run, because you have interrupted the command");
-      const request = { board, options: [...options, ...groupOptions], destination: `${user}${board}`, rest: command };
-      const { code, hasProxyFailed } = await actions.runSsh(flags, { ...request, output, interruption });
-      if (interruption.aborted && code !== 0) throw new UsageError("interrupted: check whether the command still runs");
-      if (hasProxyFailed) throw new UsageError("its sshd was not reached: see its lines above");
-      if (code !== sshFailureStatus) return code;
-      throw new UsageError(
-        "ssh has failed: check the user and the key; an unknown host key needs -o StrictHostKeyChecking=accept-new",
-      );
-    };
-    return runOnBoards(names, run, flags, io);
-  });
+  const run: RunOnBoard = async (board, output, interruption) => {
+    const request = { board, options: [...options, ...groupOptions], destination: `${user}${board}`, rest: command };
+    const { code, hasProxyFailed } = await actions.runSsh(flags, { ...request, output, interruption });
+    if (code !== 0) interruption.throwIfAborted();
+    if (hasProxyFailed) throw new UsageError("its sshd was not reached: see its lines above");
+    if (code !== sshFailureStatus) return code;
+    throw new UsageError(
+      "ssh has failed: check the user and the key; an unknown host key needs -o StrictHostKeyChecking=accept-new",
+    );
+  };
+  await runOnBoards(names, run, flags, io);
 }
 
 /** Returns a list that parsing fills with ssh's options, in their order. */
