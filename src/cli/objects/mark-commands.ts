@@ -1,5 +1,7 @@
 /** `bramble label` and `annotate`: `key=value` sets a value, `key-` removes it. */
+import { ApiError } from "../../api/api-error.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { ExitCode } from "./exit-code.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parsePlainObject } from "./plain-object.ts";
 import { type NamedTarget, type SelectionFlags, selectObjects, splitObjectsAndChanges } from "./select-objects.ts";
@@ -10,6 +12,8 @@ export interface MarkFlags extends SelectionFlags {
 }
 
 export type Mark = "labels" | "annotations";
+
+class ValueExistsError extends UsageError {}
 
 const said = {
   labels: { set: "labeled", removed: "unlabeled", none: "not labeled" },
@@ -24,8 +28,25 @@ export async function labelOrAnnotate(
 ): Promise<void> {
   const { objects, changes } = splitObjectsAndChanges(words);
   if (changes.size === 0) throw new UsageError("name a change: `place=kitchen` sets a value, `place-` removes it");
-  for (const target of await selectObjects(session, objects, flags))
-    await patchMetadata(session, mark, target, changes, flags);
+  const targets = await selectObjects(session, objects, flags);
+  // As in kubectl, this is no error.
+  if (targets.length === 0) session.io.err("No objects match, so nothing was changed.\n");
+  let failed = 0;
+  for (const target of targets) {
+    try {
+      await patchMetadata(session, mark, target, changes, flags);
+    } catch (thrown) {
+      if (targets.length === 1 || !isAboutObject(thrown)) throw thrown;
+      failed += 1;
+      session.io.err(`${formatObjectName(target.kind, target.name)} failed: ${thrown.message}\n`);
+    }
+  }
+  if (failed > 0) throw new ExitCode(1, `failed on ${failed} of ${targets.length}`);
+}
+
+/** Whether the next object may fare better. If the fleet does not answer, each would wait in vain. */
+function isAboutObject(thrown: unknown): thrown is Error {
+  return thrown instanceof ValueExistsError || (thrown instanceof ApiError && thrown.code > 401 && thrown.code < 429);
 }
 
 async function patchMetadata(
@@ -41,7 +62,7 @@ async function patchMetadata(
   for (const [key, value] of changes) {
     const has = Object.hasOwn(current, key) ? current[key] : undefined;
     if (value !== null && has !== undefined && has !== value && !flags.overwrite)
-      throw new UsageError(`'${key}' already has a value (${has}): replace it with --overwrite`);
+      throw new ValueExistsError(`'${key}' already has a value (${has}): replace it with --overwrite`);
   }
   const isChange = Array.from(changes).some(([key, value]) => (current[key] ?? null) !== value);
   if (isChange) {
