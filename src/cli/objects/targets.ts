@@ -32,7 +32,7 @@ export function kindWords(words: readonly string[]): readonly string[] {
 export function parseTarget(kinds: ServedKinds, words: readonly string[]): Target & { readonly name: string } {
   const [word = ""] = words;
   if (words.length === 1 && !word.includes("/") && kinds.find(word) === undefined)
-    throw new UsageError(`add the kind of ${word}, as in \`daemonset/${word}\``);
+    throw new UsageError(`add the kind of ${word}, as in \`app/${word}\` or \`daemonset/${word}\``);
   const [target, ...more] = parseTargets(kinds, words);
   if (target?.name === undefined || more.length > 0) throw new UsageError("name one object, as in `daemonset/web`");
   return { ...target, name: target.name };

@@ -14,6 +14,7 @@ import { findValuesOwner } from "./read-variables.ts";
 export interface ChangeFlags extends PlaceFlags, VariableFlags {
   readonly board?: string;
   readonly group?: string;
+  readonly boards?: string;
 }
 
 const standardInput = 0;
@@ -24,7 +25,7 @@ export async function changeValues(
   changes: ValueChanges,
   flags: ChangeFlags,
 ): Promise<void> {
-  const { board, group } = flags;
+  const { board, group = flags.boards } = flags;
   const owner = await findValuesOwner(session, word, flags);
   if (board !== undefined && dnsSubdomain(board) !== undefined)
     throw new UsageError(`no board can have the name ${JSON.stringify(board)}: \`bramble get boards\` lists them`);

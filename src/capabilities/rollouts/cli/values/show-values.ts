@@ -11,12 +11,15 @@ import {
   valuesOnBoard,
   valuesStoredIn,
 } from "../../contract/values/family.ts";
+import { boardSelector } from "../../contract/values/value-change.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
+import { describePinnedValues } from "../../contract/variables/describe-pinned-values.ts";
 import {
   type Application,
   listVariableRows,
   listVariableRowsOnBoard,
 } from "../../contract/variables/list-variables.ts";
+import { allBoards } from "../../contract/variables/plan-value.ts";
 import { formatKindAndName, readAllWithVariants, readBoard, readBoards } from "./read-families.ts";
 import { findValuesOwner, type NamedWorkloads, readVariableSources } from "./read-variables.ts";
 
@@ -69,6 +72,9 @@ async function showVariables({ session, workloads }: NamedWorkloads, flags: Show
   const { io } = session;
   const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
   const families = await readVariableSources(session);
+  const selector = board === undefined ? allBoards : boardSelector(board.name);
+  for (const warning of new Set(workloads.flatMap((each) => describePinnedValues(each, selector) ?? [])))
+    io.err(`Warning: ${warning}\n`);
   const rows = workloads
     .map((object): Application => ({ object, families }))
     .flatMap((each) => (board === undefined ? listVariableRows(each) : listVariableRowsOnBoard(each, board)))

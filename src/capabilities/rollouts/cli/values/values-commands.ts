@@ -53,6 +53,7 @@ function addChangeOptions(command: Command): Command {
     .argument("<object>", objectText)
     .addOption(new Option("--board <board>", "for this board").argParser(parseOnlyBoard).conflicts("group"))
     .option("--group <labels>", "for the boards with these labels, as in room=kitchen")
+    .addOption(new Option("--boards <labels>", "the same as --group").conflicts(["board", "group"]))
     .option("-c, --container <name>", "of an application: only this container; by default all that have the variable");
 }
 

@@ -1,5 +1,6 @@
 /** Says whether and where the change of a variable restarts pods. Pure. */
 
+import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
 import { describeDelay, describeRollout, isUpdatedOnDelete } from "../../../../dashboard/link/change-workload.ts";
 import { readBooleanAnnotation, wantsSafeRollouts } from "../../contract/annotations.ts";
@@ -8,12 +9,25 @@ import { variantPriority } from "../../contract/values/resolve.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import { type Board, nodesAnnotation, restartAnnotation, selectsBoard } from "../../contract/values/variant.ts";
 import { formatNameList } from "../../contract/values/variant-faults.ts";
+import { describePinnedValues } from "../../contract/variables/describe-pinned-values.ts";
 import type { Application } from "../../contract/variables/list-variables.ts";
 import { allBoards } from "../../contract/variables/plan-value.ts";
 import { needsRestartAnnotation, type VariableDecision } from "../../contract/variables/plan-variable.ts";
 
 /** `boards` are those on which the application has pods; undefined if the user may not see pods or boards. */
 export function describeRestarts(
+  application: Application,
+  decision: VariableDecision,
+  selector: string,
+  boards: readonly Board[] | undefined,
+): string {
+  const pins = readBoardPins(application.object);
+  const unpinned = boards?.filter(({ name }) => !pins.has(name));
+  const restarts = describeRestartsOn(application, decision, selector, unpinned);
+  return [restarts, describePinnedValues(application.object, selector, boards)].filter(Boolean).join(" ");
+}
+
+function describeRestartsOn(
   application: Application,
   decision: VariableDecision,
   selector: string,

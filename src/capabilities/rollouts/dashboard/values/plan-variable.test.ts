@@ -113,6 +113,14 @@ it("restarts all pods once if they have no record of their values, and afterward
   expect(declined.words).toMatch(/^No pod restarts/);
 });
 
+it("promises no restart on a pinned board, and says that it keeps its value", () => {
+  const pins = JSON.stringify([{ boards: ["b2"], version: "a", since: "2026-01-01T00:00:00Z" }]);
+  const annotations = { ...restarts, "bramble.io/pinned-boards": pins };
+  const application = buildApplication({ envFrom }, annotations, buildFamily("shared", { A: "old" }));
+  expect(change(application, { selector: b2 }).words).toMatch(/^No pod restarts.* until you unpin them: b2\.$/);
+  expect(change(application, { selector: boardSelector("b1") }).words).toBe("The pods on b1 restart.");
+});
+
 it("still restarts the pods if an earlier attempt has stored only the value", () => {
   const halfway = buildApplication({ envFrom }, {}, buildFamily("shared", { A: "old" }, { b2: { A: "new" } }));
   expect(Object.keys(change(halfway, { selector: b2 }).objects)).toEqual(["web"]);
