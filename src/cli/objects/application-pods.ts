@@ -31,7 +31,7 @@ export async function findApplicationLogs(
   const words = workloads.map(formatWorkload);
   const print = await (flags.history
     ? findLogHistory(session, words, flags)
-    : findGroupLogs(session, { words, isApplication: true }, flags));
+    : findGroupLogs(session, { words, application: name }, flags));
   if (print !== undefined) return print;
   const runs = flags.history
     ? []

@@ -40,7 +40,7 @@ describe("bramble logs", () => {
     await using fleet = await KioskFleet.open(2);
     await fleet.removePod("kiosk-b2");
     expect((await fleet.start("logs kiosk --board b2").ended).err).toContain(
-      "no pod on the chosen boards: its pods are on b1",
+      "kiosk has no pod on the chosen boards: its pods are on b1",
     );
     fleet.boards.unplug("b1");
     expect(await fleet.start("logs kiosk --all-boards").ended).toMatchObject({ code: 1, out: "" });

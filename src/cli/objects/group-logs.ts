@@ -21,8 +21,8 @@ import type { ObjectSession } from "./object-session.ts";
 export interface PodGroup {
   /** Pods and workloads, as commands take them. Empty with a selector. */
   readonly words: readonly string[];
-  /** An application's lines name their container as soon as it has several. */
-  readonly isApplication?: boolean;
+  /** Its name, if the words are an application's. Its lines name their container as soon as it has several. */
+  readonly application?: string;
 }
 
 /** Returns a function that prints the logs; undefined if the group has no such pod on the chosen boards. */
@@ -36,11 +36,12 @@ export async function findGroupLogs(
   if (all.length > 0 && !all.some((pod) => isOnChosenBoard(pod, flags))) {
     const boards = [...new Set(all.flatMap(({ spec }) => spec.nodeName || []))].sort();
     const where = boards.length === 0 ? "see `bramble get pods`" : `its pods are on ${formatBoardNames(boards)}`;
-    throw new UsageError(`${group.words.join(", ") || "this selector"} has no pod on the chosen boards: ${where}`);
+    const name = group.application ?? (group.words.join(", ") || "this selector");
+    throw new UsageError(`${name} has no pod on the chosen boards: ${where}`);
   }
   const [first, second] = pods;
   // The voter's refusal of a wrong container says more than an empty list.
-  if (first === undefined) return group.isApplication || all.length === 0 ? undefined : printPlainly(all.slice(0, 1));
+  if (first === undefined) return group.application || all.length === 0 ? undefined : printPlainly(all.slice(0, 1));
   const sources = listSources(pods, flags);
   const isOnePod = group.words.every((word) => /^((po|pods?)\/)?[^/]+$/.test(word)) && flags.selector === undefined;
   const staysWithPod = !flags.follow || isOnePod || flags.previous || flags.limitBytes !== undefined;
@@ -51,7 +52,7 @@ export async function findGroupLogs(
 
   function printPlainly(shown: readonly Pod[]): () => Promise<void> {
     const logs = listContainerLogs(session, shown, flags);
-    const prefix = flags.prefix ?? (group.isApplication === true && logs.length > 1);
+    const prefix = flags.prefix ?? (group.application !== undefined && logs.length > 1);
     return () => printLogs(logs, { ...flags, prefix }, session.io);
   }
 }
@@ -61,7 +62,7 @@ async function printGroup(session: ObjectSession, group: PodGroup, flags: LogsFl
   const isBySelector = flags.selector !== undefined;
   // A selector is kubectl's form, whose lines scripts read as the program wrote them.
   const mayPrefix = flags.prefix ?? (!isBySelector || flags.onBoards !== undefined);
-  const namesPod = flags.prefix === true || (group.isApplication === true && isMany);
+  const namesPod = flags.prefix === true || (group.application !== undefined && isMany);
   const column = new BoardColumn(flags.onBoards !== undefined);
   let unused: LogListing | undefined = first;
   const list = async () => {

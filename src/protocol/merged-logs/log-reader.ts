@@ -35,7 +35,7 @@ const overlapLines = 1_000;
 /** With `maySkip`, the most that a stream may bring in a second. Each line counts for its text and its timestamp. */
 const floodLength = 64 * 1024;
 const floodNote =
-  "[Bramble has left out some lines above, because this log grows too fast. `bramble logs` shows them all.]";
+  "[Bramble has left out some lines above, because this log grows too fast. `bramble logs` shows all that the board still has.]";
 
 /** Whether a read was refused, as opposed to a board or voter that does not answer. */
 export function isAnswerOfBoard(thrown: unknown): boolean {

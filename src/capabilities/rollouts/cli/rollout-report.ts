@@ -13,9 +13,15 @@ const causeLengthMax = 500;
 /** A pod that is not ready after this time has a problem, even if nothing has failed. */
 const startMsMax = 120_000;
 
+const owedWords = "it is offline, and is updated when it returns";
+
 /** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
 export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
-  const cells = ({ node, step, why = "" }: NodeStep) => [node, step, toOneLine(why, causeLengthMax)];
+  const cells = ({ node, step, why = step === "owed" ? owedWords : "" }: NodeStep) => [
+    node,
+    step,
+    toOneLine(why, causeLengthMax),
+  ];
   if (before === undefined)
     return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
   const known = new Set(before.map((step) => `${cells(step)}`));

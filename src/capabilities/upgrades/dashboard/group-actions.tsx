@@ -48,7 +48,7 @@ function RebootForm({ boards, onClose }: GroupFormProps) {
             </p>
           ),
       )}
-      {away.length > 0 && <p class="notice tone-warning">Not connected now: {formatBoardNames(away)}.</p>}
+      {away.length > 0 && <p class="notice tone-warning">Skipped while offline: {formatBoardNames(away)}.</p>}
     </GroupForm>
   );
 }

@@ -25,7 +25,7 @@ export function TickedBar({ all, shown, ticked }: TickedBarProps) {
           disabled={inSight.size === 0}
           onChange={() => (ticked.value = hasAll ? ticked.value.difference(inSight) : ticked.value.union(inSight))}
         />
-        Tick {shown.length === all.length ? "all" : `these ${shown.length}`}
+        Tick {shown.length === all.length ? "all" : shown.length === 1 ? "this one" : `these ${shown.length}`}
       </label>
       <p role="status">
         {boards.length > 0 && `${boards.length} ticked`}
