@@ -3,8 +3,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { skippedOnRequest } from "../../src/capabilities/upgrades/contract/steering.ts";
 import { releaseImages } from "../../src/capabilities/upgrades/leader/release-images.ts";
-import { sampleStatus } from "../support/dashboard/sample-messages.ts";
-import { samplePod } from "../support/dashboard/sample-messages.ts";
+import { samplePod, sampleStatus, sampleWorkload } from "../support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { sampleFleet } from "./sample-fleet.ts";
@@ -162,4 +161,15 @@ it("finds the board on which an application crashes, and names it on the applica
   await page.getByRole("row", { name: "pi-7" }).getByText("failing").waitFor();
   await page.goto(`${fixture.url}#/workloads/default/daemonsets/kiosk`);
   await page.getByText("Pod kiosk-pi-7 on pi-7: it crashed").waitFor();
+});
+
+it("confirms a pin with the name of the application, not that of its service", async () => {
+  const boards = [{ node: "pi-4", state: "updated" as const }];
+  const workload = sampleWorkload({ application: { type: "compose", name: "shop" }, boards });
+  fixture.say({ about: "workload", namespace: "default", resource: "daemonsets", name: "kiosk" }, workload);
+  await begin("Pin", "pi-4");
+  await dialog().getByLabel("Application").selectOption("shop");
+  await dialog().getByLabel("Version").selectOption("kiosk:3 (revision 3)");
+  await confirm("Pin");
+  await page.getByText("shop is pinned on 1 board.").waitFor();
 });

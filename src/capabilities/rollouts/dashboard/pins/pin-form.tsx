@@ -7,6 +7,7 @@ import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.
 import { buildPatchAction, readWorkload } from "../../../../dashboard/link/change-workload.ts";
 import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
 import { notAllowed, useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
+import { nameOnPage } from "../../../../dashboard/parts/application-link.tsx";
 import { SelectField } from "../../../../dashboard/parts/form/fields.tsx";
 import { GroupForm } from "../../../../dashboard/parts/form/group-form.tsx";
 import type { GroupFormProps } from "../../../../dashboard/parts/group-action.tsx";
@@ -73,7 +74,7 @@ function PinFields({ workload, boards, onClose }: FieldsProps) {
       verb="Pin"
       isReady={isAllowed === true && pinned.length > 0}
       run={(api) => changePins(api, workload, versions)}
-      done={`${workload.name} is pinned on ${formatCount(pinned.length, "board")}.`}
+      done={`${nameOnPage(workload)} is pinned on ${formatCount(pinned.length, "board")}.`}
     >
       <SelectField
         label="Version"
@@ -143,7 +144,7 @@ function UnpinFields({ workload, boards, onClose }: FieldsProps) {
       verb="Unpin"
       isReady={isAllowed === true}
       run={(api) => changePins(api, workload, new Map(pinned.map((board) => [board, undefined])))}
-      done={`${workload.name} is unpinned on ${formatCount(pinned.length, "board")}.`}
+      done={`${nameOnPage(workload)} is unpinned on ${formatCount(pinned.length, "board")}.`}
     >
       <p>
         {formatBoardNames(pinned)} will get {nameImages(workload.images)}, following the application's rules for
