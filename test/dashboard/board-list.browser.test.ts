@@ -167,9 +167,9 @@ it("confirms a pin with the name of the application, not that of its service", a
   const boards = [{ node: "pi-4", state: "updated" as const }];
   const workload = sampleWorkload({ application: { type: "compose", name: "shop" }, boards });
   fixture.say({ about: "workload", namespace: "default", resource: "daemonsets", name: "kiosk" }, workload);
-  await begin("Pin", "pi-4");
+  await begin("Pin", "pi-2", "pi-4");
   await dialog().getByLabel("Application").selectOption("shop");
   await dialog().getByLabel("Version").selectOption("kiosk:3 (revision 3)");
   await confirm("Pin");
-  await page.getByText("shop is pinned on 1 board.").waitFor();
+  await page.getByText("shop is pinned on 2 boards.").waitFor();
 });

@@ -460,7 +460,7 @@ describe("bramble drain", () => {
 
 describe("bramble rollout", () => {
   it("wants the kind of what it is about", async () => {
-    expect((await bramble("rollout", "status", "hello")).err).toContain("as in `daemonset/hello`");
+    expect((await bramble("rollout", "status", "hello")).err).toContain("`app/hello` or `daemonset/hello`");
   });
 
   const apps = "/apis/apps/v1/namespaces/default";
