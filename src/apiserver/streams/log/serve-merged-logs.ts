@@ -47,7 +47,7 @@ export function openMergedLogs(
   signal: AbortSignal,
 ): (client: LogClient) => Promise<void> {
   const { liveStreams, pages } = findBudget(sources.boards);
-  if (!hasRoom(pages, namespace))
+  if (!hasCapacity(pages, namespace))
     throw ApiError.tooManyRequests(`${pages.size} pages show logs already: close some of them`, 5);
   const { follow, tailLines, search } = query;
   const options = { follow, tailLines, search, maySkip: true, lineLengthMax, liveStreams, readsMax, batchLengthMax };
@@ -59,7 +59,7 @@ export function openMergedLogs(
   };
   return async (client) => {
     // Requests that come together have all passed the check above.
-    if (!hasRoom(pages, namespace)) return client.fail("\n");
+    if (!hasCapacity(pages, namespace)) return client.fail("\n");
     const page = { namespace };
     pages.add(page);
     try {
@@ -74,7 +74,7 @@ export function openMergedLogs(
   };
 }
 
-function hasRoom(pages: Budget["pages"], namespace: string): boolean {
+function hasCapacity(pages: Budget["pages"], namespace: string): boolean {
   const own = Array.from(pages).filter((page) => page.namespace === namespace);
   return pages.size < pagesMax && own.length < namespacePagesMax;
 }
