@@ -90,12 +90,15 @@ export function describeApplicationTasks(getOwner: () => Owner): void {
         await page.getByLabel("New image").fill("bramble/gauge:2");
         await save(page);
         await expectImage("bramble/gauge:2");
-        await page.getByText("Revisions", { exact: true }).click();
-        await page.getByRole("region", { name: "History" }).getByText("bramble/hello:1 → bramble/gauge:2").waitFor();
         await click(page, "Undo the change of the image");
         await save(page);
       });
       await expectImage("bramble/hello:1");
+      await getOwner().doTask(async (page) => {
+        await openApplication(page);
+        await page.getByText("Revisions", { exact: true }).click();
+        await page.getByRole("region", { name: "History" }).getByText("bramble/gauge:2 → bramble/hello:1").waitFor();
+      });
     });
   });
 }

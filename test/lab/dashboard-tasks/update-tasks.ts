@@ -104,7 +104,7 @@ export function describeUpdateTasks(getOwner: () => Owner): void {
     it("lists the board's image with its application", async () => {
       await getOwner().doTask(async (page) => {
         await openView(page, "Images");
-        await page.getByRole("row", { name: /farm\/meter:1\.0\.0.* b\d.*updates\/meter/ }).waitFor();
+        await page.getByRole("row", { name: /farm\/meter:1\.0\.0.* b\d.*updates on 1 board/ }).waitFor();
       });
     });
   });
