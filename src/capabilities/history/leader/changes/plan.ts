@@ -111,10 +111,11 @@ function describeApplication(application: string, changes: readonly ObjectChange
   // One service of a project may come or go while the others stay.
   const isWhole = name === application || changes.length > workloads.length;
   const titleVerb = !isWhole ? "changed" : verb === "created" ? "deployed" : verb;
+  const steering = describeSteering(application, changes);
   return {
     type: "change",
-    title: `${describeSteering(application, changes) ?? titleVerb} ${nameApplication({ namespace, name: application })}`,
-    detail: describeDetail(application, [...workloads, ...others], changes),
+    title: `${steering ?? titleVerb} ${nameApplication({ namespace, name: application })}`,
+    detail: steering === undefined ? describeDetail([...workloads, ...others], changes) : "",
     namespace,
     application,
     workload,
@@ -134,8 +135,7 @@ function describeSteering(application: string, changes: readonly ObjectChange[])
 }
 
 /** `told` are those of the changes that are worth a sentence. */
-function describeDetail(application: string, told: readonly ObjectChange[], changes: readonly ObjectChange[]): string {
-  if (describeSteering(application, changes) !== undefined) return "";
+function describeDetail(told: readonly ObjectChange[], changes: readonly ObjectChange[]): string {
   const file = changes.find(({ isProjectFile }) => isProjectFile);
   return told.length === 0 && file !== undefined ? `the Compose file ${file.verb}` : listSentences(told, false);
 }
