@@ -83,9 +83,9 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   const counted = able.filter((board) => !wasBroken(board));
   const arriving = new Set(Array.from(outdated, ({ target }) => target.hash));
   const unsettledMs = listUnsettledMs(counted, arriving, nowMs);
+  const hasUnpinnedInQueue = queue.some(({ target }) => !target.isPinned);
   // A board that an update has taken down holds its turn, also against the returns from an abandoned version.
-  const holdsTurn = (board: BoardView) =>
-    board.target.isCurrent && rules.isChanging(board) && queue.some(({ target }) => !target.isPinned);
+  const holdsTurn = (board: BoardView) => board.target.isCurrent && rules.isChanging(board) && hasUnpinnedInQueue;
   // Boards may be on their way to different versions, as when some return from an abandoned one.
   const isStarting = (board: BoardView) =>
     rules.isChanging(board) && board.live.some((pod) => isUnreported(pod) || brokenInMs(pod, nowMs) !== 0);
