@@ -176,7 +176,8 @@ describe.concurrent("a fleet at two places", { timeout: 600_000 }, () => {
       const download = ["curl", "-sS", "--max-time", "3", `http://100.64.0.1:${port}`] as const;
       await eventually(async () => expect(await laptop.run(download)).toHaveLength(100_000));
     }
-    expect(await remote.machine.run(["ip", "route", "show", "dev", "bramble-wg"])).toContain("mtu 1200");
+    const routes = ["ip", "route", "show", "dev", "bramble-wg"] as const;
+    await eventually(async () => expect(await remote.machine.run(routes)).toContain("mtu 1200"));
     const rules = await voter.machine.run(["ip", "-4", "rule", "show"]);
     expect(rules.match(/^(5066|31065):/gm)).toHaveLength(3);
   });

@@ -50,7 +50,9 @@ export function describeDeployTasks(getOwner: () => Owner): void {
         await page.getByRole("button", { name: "Deploy" }).click();
         await podsOn(owner.lab, `app.kubernetes.io/name=${name}`, ["b1", "b2"]);
         const opened = page.context().waitForEvent("page");
-        await page.getByRole("link", { name: `Open ${name}` }).click();
+        // The link leads to a node port until a board has taken the Service's own.
+        const link = page.getByRole("link", { name: `Open ${name}` });
+        await link.and(page.locator('[href$=":8080"]')).click();
         await using application = await opened;
         await application.getByText(`hello from ${name}-`).waitFor();
         expect(new URL(application.url()).port).toBe("8080");

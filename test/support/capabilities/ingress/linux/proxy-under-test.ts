@@ -1,6 +1,7 @@
 /** A real proxy on a loopback address, with small HTTP servers as pods. */
 
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import {
   createServer,
@@ -26,6 +27,10 @@ import {
   type ProxyState,
   removeIngressProxy,
 } from "../../../../../src/capabilities/ingress/linux/ingress-proxy.ts";
+import { proxyPaths } from "../../../../../src/capabilities/ingress/linux/proxy-process.ts";
+import { queryWorkerPid } from "../../../../../src/capabilities/ingress/linux/proxy-socket.ts";
+import { delay } from "../../../../../src/lib/clock.ts";
+import { runCommand } from "../../../../../src/platform/host/run-command.ts";
 import { systemClock } from "../../../../../src/platform/host/system-clock.ts";
 import { partContext } from "../../../lib/part-context.ts";
 import { anEndpoint, aService } from "../../names/board/services.ts";
@@ -72,6 +77,12 @@ export interface ServeOptions {
   readonly classes?: readonly IngressClass[];
   /** Changes the plan to one that no Ingress can ask for. */
   readonly alter?: (plan: ProxyPlan) => ProxyPlan;
+}
+
+/** After a reload, the former worker accepts connections for another moment, and serves them by its old rules. */
+async function untilNotListening(worker: string): Promise<void> {
+  const isListening = async () => (await runCommand(["ss", "-Hltnp"])).includes(`pid=${worker},`);
+  while (existsSync(`/proc/${worker}`) && (await isListening())) await delay(systemClock, 10);
 }
 
 export class ProxyUnderTest implements AsyncDisposable {
@@ -138,12 +149,18 @@ export class ProxyUnderTest implements AsyncDisposable {
       services.set(`default/${name}`, aService({ name, ports: [{ ...port, nodePort: undefined }], endpoints }));
       for (const address of addresses) await this.#startPod(address, name);
     }
+    const worker = await this.#queryWorker();
     const before = this.states.length;
     const planWithout = (leftOut: ReadonlySet<string>) =>
       alter(this.#onLoopback(planProxy(ingresses, { services, classes, secrets: certificates }, leftOut)));
     const wanted = { ingresses: ingresses.map(ingressKey), planWithout, certificates, forwarded: new Map() };
     this.proxy.setWanted(ingresses.length === 0 ? undefined : wanted);
-    while (this.states.length === before) await new Promise((resolve) => setTimeout(resolve, 10));
+    while (this.states.length === before) await delay(systemClock, 10);
+    if (worker !== undefined && worker !== (await this.#queryWorker())) await untilNotListening(worker);
+  }
+
+  #queryWorker(): Promise<string | undefined> {
+    return queryWorkerPid(join(this.directory, proxyPaths.socket));
   }
 
   ask(
