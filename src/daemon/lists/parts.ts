@@ -25,6 +25,7 @@ import { volumesPart } from "../../capabilities/volumes/linux/volumes-part.ts";
 import type { BoardPart } from "../../platform/board/board-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
 import { boardClockPart } from "../board/parts/clock.ts";
+import { connectionTablePart } from "../board/parts/connection-table.ts";
 import { firewallPart } from "../board/parts/firewall.ts";
 import { formerVotersPart } from "../board/parts/former-voters.ts";
 import { hardwarePart } from "../board/parts/hardware.ts";
@@ -82,5 +83,6 @@ export const laterParts: readonly BoardPart[] = [
   programsPart,
   firewallPart,
   rangesPart,
+  connectionTablePart,
   upgradePart,
 ];
