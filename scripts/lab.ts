@@ -46,6 +46,8 @@ interface UplinkFlags {
   readonly rate?: number;
   readonly delay?: number;
   readonly mtu?: number;
+  readonly silentMtu?: true;
+  readonly politeMtu?: true;
   readonly forgetUdp?: number;
   readonly forgetTcp?: number;
   readonly cut?: true;
@@ -166,6 +168,8 @@ verb("uplink <sites>", "change the uplinks and routers of sites: lab uplink s1,s
   .option("--rate <kbit/s>", "each way; 0 is no limit", number)
   .option("--delay <ms>", "each way", number)
   .option("--mtu <bytes>", "the largest packet, 576 to 1500", number)
+  .addOption(new Option("--silent-mtu", "larger packets vanish, and nobody is told").conflicts("politeMtu"))
+  .option("--polite-mtu", "tell senders which packets fit")
   .option("--forget-udp <seconds>", "how long the router remembers an idle UDP mapping", number)
   .option("--forget-tcp <seconds>", "the same for a TCP connection", number)
   .addOption(new Option("--cut", "packets vanish, and nobody is told").conflicts("restore"))
@@ -180,6 +184,7 @@ verb("uplink <sites>", "change the uplinks and routers of sites: lab uplink s1,s
         rateKbit: flags.rate,
         delayMs: flags.delay,
         mtu: flags.mtu,
+        isMtuSilent: flags.politeMtu ? false : flags.silentMtu,
         udpSeconds: flags.forgetUdp,
         tcpSeconds: flags.forgetTcp,
         isCut: flags.restore ? false : flags.cut,

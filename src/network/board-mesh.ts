@@ -32,6 +32,7 @@ import { type Mesh, type MeshNode, type MeshPeer, type MeshVoter, meshFingerprin
 import { isDoorbell, renderKeepalives, renderPeerResets } from "./render/peer-changes.ts";
 import { readPathReport, writePathReport } from "./render/relays.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./render/rule-table.ts";
+import { attachedNetworks } from "./render/segment-sizes.ts";
 
 export interface BoardMeshPorts extends PartContext {
   readonly tunnel: Tunnel;
@@ -387,8 +388,9 @@ export class BoardMesh {
     const flatCidrs = [this.#options.podCidrFleet, this.#options.serviceCidr];
     this.#refusal = undefined;
     const isBesideVpn = await reconcileRoutingRules(this.#ports.links, flatCidrs);
+    const attachedCidrs = attachedNetworks(await this.#ports.links.addresses().catch(() => this.#addresses));
     await this.#ports.ruleTable
-      .ensure(renderRuleTable({ podCidr, flatCidrs, isBesideVpn, ...this.#routes }))
+      .ensure(renderRuleTable({ podCidr, flatCidrs, attachedCidrs, isBesideVpn, ...this.#routes }))
       .catch((error: unknown) => {
         if (error instanceof RulesRefused) this.#refusal = error;
         throw error;

@@ -60,6 +60,8 @@ const siteSchema = z.object({
   /** One way. */
   delayMs: z.number().nonnegative(),
   mtu: z.int().min(576).max(1500),
+  /** Larger packets vanish without an ICMP message, and the router lowers no segment size. */
+  isMtuSilent: z.boolean().default(false),
   /** Packets vanish in both directions, and nobody is told. */
   isCut: z.boolean(),
   /** The router lets nothing out but TCP to port 443. */

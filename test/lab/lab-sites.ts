@@ -2,6 +2,7 @@
  * The sites of a lab. Each is a namespace with a switch and a NAT router, whose uplink ends in the main LAN's namespace. That one
  * stands for the internet: it routes between the sites' public addresses and the main LAN, and drops everything else.
  */
+import { parseAddress } from "../../src/lib/ipv4.ts";
 import { batchIn, runIn } from "./in-namespace.ts";
 import {
   boardAddress,
@@ -43,6 +44,7 @@ const plainUplink = {
   rateKbit: 0,
   delayMs: 0,
   mtu: 1500,
+  isMtuSilent: false,
   isCut: false,
   isOnly443: false,
   udpSeconds: 30,
@@ -145,7 +147,7 @@ async function apply(lab: LabRecord, site: string, after: SiteRecord, before: Si
   const uplink = uplinkOf(lab, site);
   await runIn(router)(["nft", "-f", "-"], renderRouterRules(after));
   await runIn(router)(["sysctl", "-qw", "net.ipv4.ip_forward=1", ...renderTimeouts(after)]);
-  await runIn(uplink.namespace)(["nft", "-f", "-"], renderCut(site, after));
+  await runIn(uplink.namespace)(["nft", "-f", "-"], renderCut(site, after) + renderProviderSilence(site, after));
   await batchIn(router, [`link set wan mtu ${after.mtu}`]);
   await batchIn(uplink.namespace, [
     `route replace ${publicAddress(after.publicNumber)} dev ${internet} mtu ${after.mtu}`,
@@ -179,7 +181,7 @@ function renderTimeouts({ udpSeconds, tcpSeconds }: SiteRecord): string[] {
 }
 
 /** As home routers do, it keeps a connection's port if that is free, and tells TCP which packets fit. */
-function renderRouterRules({ isOnly443 }: SiteRecord): string {
+function renderRouterRules({ isOnly443, isMtuSilent }: SiteRecord): string {
   const only443 = `meta l4proto != tcp ct state != related drop
       iifname "${bridge}" tcp dport != 443 drop
       iifname "wan" tcp sport != 443 drop`;
@@ -192,7 +194,7 @@ function renderRouterRules({ isOnly443 }: SiteRecord): string {
     chain through {
       type filter hook forward priority filter; policy drop
       ${isOnly443 ? only443 : ""}
-      tcp flags syn / syn,rst tcp option maxseg size set rt mtu
+      ${isMtuSilent ? "" : "tcp flags syn / syn,rst tcp option maxseg size set rt mtu"}
       ct state established,related accept
       iifname "${bridge}" ct state new accept
     }
@@ -200,7 +202,21 @@ function renderRouterRules({ isOnly443 }: SiteRecord): string {
       type filter hook input priority filter
       iifname "wan" drop
     }
+    ${isMtuSilent ? renderSilence("") : ""}
   }\n`;
+}
+
+/** A chain that drops the messages "fragmentation needed" that match `condition`. */
+const renderSilence = (condition: string) => `chain silence {
+  type filter hook output priority filter
+  icmp type destination-unreachable icmp code frag-needed ${condition} drop
+}`;
+
+function renderProviderSilence(site: string, { isMtuSilent, publicNumber }: SiteRecord): string {
+  const table = `table ip silence_${site}`;
+  // The message quotes the header of the packet that was too large, with its destination at this offset.
+  const isForSite = `@th,192,32 ${parseAddress(publicAddress(publicNumber))}`;
+  return `add ${table}\ndelete ${table}\n${isMtuSilent ? `${table} {\n${renderSilence(isForSite)}\n}\n` : ""}`;
 }
 
 /** Before the counters. ARP passes, or the router would tell its boards that the uplink is gone. */

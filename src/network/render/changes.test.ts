@@ -7,6 +7,7 @@ import { pathMtu } from "./path-mtu.ts";
 import { renderPeerChanges } from "./peer-changes.ts";
 import { planPodLink, podLinkName } from "./pod-link.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./rule-table.ts";
+import { attachedNetworks } from "./segment-sizes.ts";
 
 const peer = (n: number, change: Partial<MeshPeer> = {}): MeshPeer => ({
   node: `b${n}`,
@@ -173,9 +174,13 @@ it("the board's own way to services is made where it is missing or goes by anoth
   expect(render({ prefix: "10.43.0.0/16", source: "10.42.1.1" })).toEqual([]);
 });
 
-it("the rule table hides pods from the outside only", () => {
+it("the rule table hides pods from the outside only, and sizes their packets", () => {
   expect(
-    renderRuleTable({ podCidr: "10.42.1.0/24", flatCidrs: ["10.42.0.0/16", "10.43.0.0/16"] }),
+    renderRuleTable({
+      podCidr: "10.42.1.0/24",
+      flatCidrs: ["10.42.0.0/16", "10.43.0.0/16"],
+      attachedCidrs: ["192.168.1.0/24"],
+    }),
   ).toMatchInlineSnapshot(`
     "table ip bramble {
     }
@@ -198,36 +203,48 @@ it("the rule table hides pods from the outside only", () => {
     		type filter hook output priority -300; policy accept;
     		ip daddr 127.66.0.1 drop
     	}
+    	chain segments_from {
+    		ip saddr 10.42.0.0/16 return
+    		ip saddr 10.43.0.0/16 return
+    		ip saddr 192.168.1.0/24 return
+    		tcp option maxseg size set 1240
+    	}
+    	chain segments_to {
+    		tcp option maxseg size set rt mtu
+    		ip daddr 10.42.0.0/16 return
+    		ip daddr 10.43.0.0/16 return
+    		ip daddr 192.168.1.0/24 return
+    		tcp option maxseg size set 1240
+    	}
+    	chain segments_in {
+    		type filter hook prerouting priority mangle; policy accept;
+    		tcp flags & (syn | rst) == syn jump segments_from
+    	}
+    	chain segments_out {
+    		type filter hook postrouting priority mangle; policy accept;
+    		tcp flags & (syn | rst) == syn jump segments_to
+    	}
     }
     "
   `);
 });
 
+it("only networks without a router between count as attached, each once", () => {
+  const at = (link: string, address: string, bits: number) => ({ link, address, bits, mtu: 1500 });
+  const own = [at("bramble0", "10.42.1.1", 24), at("wwan0", "100.70.3.9", 32)];
+  const lans = [at("wlan0", "192.168.1.12", 24), at("eth0", "192.168.1.11", 24), at("lo", "127.0.0.1", 8)];
+  expect(attachedNetworks([...own, ...lans])).toEqual(["127.0.0.0/8", "192.168.1.0/24"]);
+});
+
+function routeChains(routes: Routes): string {
+  const table = renderRuleTable({ podCidr: "10.42.1.0/24", flatCidrs: ["10.42.0.0/16"], ...routes });
+  return table.slice(table.indexOf("\tchain prerouting"));
+}
+
 it("the rule table leads the API's address to one voter", () => {
   const api = { service: { address: "10.43.0.1", port: 443 }, voter: { address: "10.99.0.2", port: 6443 } };
-  expect(renderRuleTable({ podCidr: "10.42.1.0/24", flatCidrs: ["10.42.0.0/16"], api })).toMatchInlineSnapshot(`
-    "table ip bramble {
-    }
-    delete table ip bramble
-    table ip bramble {
-    	chain postrouting {
-    		type nat hook postrouting priority srcnat; policy accept;
-    		ip saddr 10.42.1.0/24 ip daddr != { 10.42.0.0/16 } oifname != "bramble0" masquerade
-    		ip saddr 10.42.1.0/24 ip daddr 10.42.0.0/24 oifname != "bramble-wg" masquerade
-    	}
-    	chain loopback {
-    		type filter hook prerouting priority raw; policy accept;
-    		iifname { "bramble0", "bramble-wg" } ip daddr 127.0.0.0/8 drop
-    	}
-    	chain redirects {
-    		type filter hook output priority raw; policy accept;
-    		oifname "bramble0" icmp type redirect drop
-    	}
-    	chain canary {
-    		type filter hook output priority -300; policy accept;
-    		ip daddr 127.66.0.1 drop
-    	}
-    	chain prerouting {
+  expect(routeChains({ api })).toMatchInlineSnapshot(`
+    "	chain prerouting {
     		type nat hook prerouting priority dstnat; policy accept;
     		ip daddr 10.43.0.1 tcp dport 443 dnat to 10.99.0.2:6443
     	}
@@ -242,29 +259,8 @@ it("the rule table leads the API's address to one voter", () => {
 
 it("the rule table leads the name server's address to what answers on the board", () => {
   const dns = { address: "10.43.0.10", listener: { address: "10.42.1.1", port: 5053 } };
-  expect(renderRuleTable({ podCidr: "10.42.1.0/24", flatCidrs: ["10.42.0.0/16"], dns })).toMatchInlineSnapshot(`
-    "table ip bramble {
-    }
-    delete table ip bramble
-    table ip bramble {
-    	chain postrouting {
-    		type nat hook postrouting priority srcnat; policy accept;
-    		ip saddr 10.42.1.0/24 ip daddr != { 10.42.0.0/16 } oifname != "bramble0" masquerade
-    		ip saddr 10.42.1.0/24 ip daddr 10.42.0.0/24 oifname != "bramble-wg" masquerade
-    	}
-    	chain loopback {
-    		type filter hook prerouting priority raw; policy accept;
-    		iifname { "bramble0", "bramble-wg" } ip daddr 127.0.0.0/8 drop
-    	}
-    	chain redirects {
-    		type filter hook output priority raw; policy accept;
-    		oifname "bramble0" icmp type redirect drop
-    	}
-    	chain canary {
-    		type filter hook output priority -300; policy accept;
-    		ip daddr 127.66.0.1 drop
-    	}
-    	chain prerouting {
+  expect(routeChains({ dns })).toMatchInlineSnapshot(`
+    "	chain prerouting {
     		type nat hook prerouting priority dstnat; policy accept;
     		ip daddr 10.43.0.10 meta l4proto { tcp, udp } th dport 53 dnat to 10.42.1.1:5053
     	}

@@ -8,7 +8,7 @@ import { type InterfaceAddress, mtuBytes } from "../ports.ts";
 /** WireGuard's maximum overhead per packet. */
 const tunnelBytes = 80;
 /** The MTU for paths through a router. With WireGuard's overhead, it still fits mobile networks. */
-const routedMtuBytes = 1280;
+export const routedMtuBytes = 1280;
 /** The MTU of Tailscale, and the smallest that IPv6 allows. */
 const vpnMtuBytesMin = 1280;
 

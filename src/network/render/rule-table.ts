@@ -2,11 +2,14 @@ import { hotspotCidr, mayHaveHotspot } from "../../lib/hotspot-range.ts";
 import { bridgeName, tableName, tunnelName } from "../ports.ts";
 import { serviceMark } from "../services/connection-mark.ts";
 import { canaryChain } from "./canary.ts";
+import { renderSegmentChains } from "./segment-sizes.ts";
 
 export interface RuleTableRequest {
   readonly podCidr: string;
   /** The destination ranges for which pod packets are not masqueraded. */
   readonly flatCidrs: readonly string[];
+  /** The other networks that the board reaches without a router. */
+  readonly attachedCidrs?: readonly string[];
   /** The route from the API's address to a voter; undefined if no voter is known. */
   readonly api?: ApiRoute | undefined;
   /** The board's name server; undefined if there is none. */
@@ -46,8 +49,9 @@ export interface Endpoint {
  * there is none.
  */
 export function renderRuleTable(request: RuleTableRequest, name = tableName): string {
-  const { podCidr, flatCidrs, api, dns, isBesideVpn = false } = request;
+  const { podCidr, flatCidrs, attachedCidrs = [], api, dns, isBesideVpn = false } = request;
   const canary = canaryChain("mesh");
+  const routes = [...(api === undefined ? [] : [apiRule(api)]), ...(dns === undefined ? [] : [dnsRule(dns)])];
   const toHotspot = flatCidrs.some((range) => mayHaveHotspot(range, podCidr))
     ? `\t\tip saddr ${podCidr} ip daddr ${hotspotCidr} oifname != "${tunnelName}" masquerade\n`
     : "";
@@ -71,7 +75,7 @@ ${toHotspot}	}
 		${canary.hook}; policy accept;
 		${canary.rules.join("; ")}
 	}
-${isBesideVpn ? unmarkChain : ""}${renderRoutes([...(api === undefined ? [] : [apiRule(api)]), ...(dns === undefined ? [] : [dnsRule(dns)])])}}
+${renderSegmentChains([...flatCidrs, ...attachedCidrs])}${isBesideVpn ? unmarkChain : ""}${renderRoutes(routes)}}
 `;
 }
 
