@@ -56,7 +56,7 @@ export const layers = [
   ["monitoring", "remote-access"],
   ["devices", "images"],
   ["rollouts", "volumes"],
-  ["backups", "compose", "sites", "upgrades"],
+  ["backups", "board-jobs", "compose", "sites", "upgrades"],
   ["demo", "deploy", "history", "install", "names", "sources", "theft", "updates"],
   ["bridges", "ingress"],
   ["applications"],

@@ -247,6 +247,13 @@ const bounded = {
     succeededMax: 3,
     failedMax: 1,
   },
+  boardJobRuns: {
+    what: "[runs of a BoardJob](design/board-jobs.md) on each board",
+    how: "The last {countMax}, and the last one that did not succeed. Each has the last {logBytes} of its log; the oldest logs go beyond {allLogsBytes}.",
+    countMax: 10,
+    logBytes: 2_000,
+    allLogsBytes: 8_000,
+  },
   finishedPods: { what: "finished pods", how: "{countMax} in the whole fleet.", countMax: 500 },
   signingRequests: {
     what: "CertificateSigningRequests",

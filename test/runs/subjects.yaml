@@ -7,6 +7,8 @@ applications:
 backups:
   - test/lab/{backup,dead-card,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
   - test/dashboard/backups.*
+board-jobs:
+  - test/{integration,lab,simulation}/**/board-job*
 bridges:
   - test/{disk,integration,lab}/*bridge*
   - test/simulation/bridges/**

@@ -34,6 +34,7 @@ const backend = { service: { name: "notes", port: { number: 80 } } };
 
 /** The least that a new object of each kind needs. */
 const newObjects: Readonly<Record<string, object>> = {
+  BoardJob: job,
   ConfigMap: {},
   CronJob: { spec: { schedule: "0 3 * * *", jobTemplate: job } },
   DaemonSet: workload,

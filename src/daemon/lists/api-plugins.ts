@@ -3,6 +3,7 @@
 import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
 import { applicationsApiPlugin } from "../../capabilities/applications/leader/keep-deleted.ts";
 import { backupsApiPlugin } from "../../capabilities/backups/leader/api-plugin.ts";
+import { boardJobsApiPlugin } from "../../capabilities/board-jobs/leader/api-plugin.ts";
 import { bridgesApiPlugin } from "../../capabilities/bridges/leader/api-plugin.ts";
 import { composeApiPlugin } from "../../capabilities/compose/leader/api-plugin.ts";
 import { devicesApiPlugin } from "../../capabilities/devices/leader/api-plugin.ts";
@@ -38,6 +39,7 @@ export const apiPlugins: readonly ApiPlugin[] = [
   composeApiPlugin,
   standbysApiPlugin,
   bridgesApiPlugin,
+  boardJobsApiPlugin,
   chartSettingsApiPlugin,
   applicationsApiPlugin,
 ];

@@ -3,6 +3,7 @@
 import type { KindTable } from "../../api/kind-table.ts";
 import { kubernetesKindsWith } from "../../api/resources.ts";
 import { backupScheduleResource } from "../../capabilities/backups/contract/backup-schedule.ts";
+import { boardJobResource } from "../../capabilities/board-jobs/contract/board-job.ts";
 import { mqttBridgeResource } from "../../capabilities/bridges/contract/mqtt-bridge.ts";
 import { deviceResource } from "../../capabilities/devices/contract/device.ts";
 import { imagePinResource } from "../../capabilities/images/contract/image-pin.ts";
@@ -21,6 +22,7 @@ import { upgradeResource } from "../../capabilities/upgrades/contract/upgrade.ts
 export const builtInKinds: KindTable = kubernetesKindsWith([
   alertReceiverResource,
   backupScheduleResource,
+  boardJobResource,
   deviceResource,
   imagePinResource,
   imageUpdateResource,

@@ -1,0 +1,19 @@
+/** The additions of this capability to the API server. */
+
+import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import { boardJobResource } from "../contract/board-job.ts";
+import { runsSubresource } from "../contract/run-table.ts";
+
+export const boardJobsApiPlugin: ApiPlugin = {
+  features: [{ name: "BoardJobs", needs: "BoardJobs", kinds: [boardJobResource], onOlderBoards: "they run none" }],
+  clusterRoles: [
+    // As for a Job, whose pods' logs `view` may read. No role may write the status, which has the admitted pod.
+    clusterRole(
+      "bramble:board-job-reader",
+      [rule(readVerbs, "bramble.io", "boardjobs"), rule(["get"], "bramble.io", `boardjobs/${runsSubresource}`)],
+      ["view"],
+    ),
+    clusterRole("bramble:board-job-writer", [rule(writeVerbs, "bramble.io", "boardjobs")], ["edit"]),
+  ],
+};
