@@ -120,7 +120,8 @@ it.each([
     sizeBytes: 2_000,
     freeBytes: 2_000 - 600 * trash.entries.length,
   }));
-  const job = { type: "restoreClaim" as const, repository, ...place, snapshot: "0".repeat(64), bytes: 1_700, aside: 8 };
+  // With a whole ID, restic would try for 90 s to read the missing file.
+  const job = { type: "restoreClaim" as const, repository, ...place, snapshot: "0".repeat(8), bytes: 1_700, aside: 8 };
   await expect(restoreClaim(restic, job, { node: "b1", volumes }, signal)).rejects.toThrow(words || BackupError);
   expect(trash.entries).toMatchObject([{ note: { origin } }]);
   for (const { id } of trash.entries) await trash.remove(id, "emptied");
