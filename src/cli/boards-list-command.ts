@@ -4,6 +4,7 @@ import { formatAge } from "../api/printing.ts";
 import { versionOfKubelet } from "../api/release-version.ts";
 import { listObjects } from "../api/requests/plain-objects.ts";
 import { matchesRequirements } from "../api/selectors/label-selector.ts";
+import { hasStatus, httpStatus } from "../api/send-request.ts";
 import { formatBoardNames } from "../lib/board-names.ts";
 import { UsageError } from "../lib/errors.ts";
 import {
@@ -33,19 +34,20 @@ export interface BoardsListFlags extends PlaceFlags, BoardChoice, Partial<Record
 const unanswered =
   "versions and measurements need the role view for the whole fleet, and voters of release 0.9.0 or later";
 
+const tableFlags = { showLabels: false, headers: true, watch: false, ignoreNotFound: false };
+
 export async function showBoards(session: ObjectSession, flags: BoardsListFlags): Promise<void> {
   const { io } = session;
   const { output } = flags;
   const isTable = output === undefined || output === "wide";
   const hasFilter = [...boardMarks, "search", "board", "boards"].some((name) => name in flags);
-  const showNodes = () =>
-    getObjects(session, ["nodes"], { showLabels: false, headers: true, watch: false, ignoreNotFound: false, ...flags });
+  const showNodes = () => getObjects(session, ["nodes"], { ...tableFlags, ...flags }).catch(explainRefusal);
   if (!isTable && !hasFilter) return showNodes();
   const answer = await readBoardList(session);
   if (answer === undefined) {
     if (hasFilter) throw new UsageError(`${unanswered}: leave out the filters, apart from -l`);
-    io.err(`Note: ${unanswered}\n`);
-    return showNodes();
+    await showNodes();
+    return io.err(`Note: ${unanswered}\n`);
   }
   const boards = filterBoards(answer, flags);
   if (boards.length === 0) io.err("No board matches.\n");
@@ -54,6 +56,14 @@ export async function showBoards(session: ObjectSession, flags: BoardsListFlags)
   const nodes = await listObjects(session.request, { resource: "nodes" });
   const chosen = nodes.filter(({ metadata }) => boards.some(({ node }) => node === metadata.name));
   io.verbatim.out(formatObjects(chosen, output, false));
+}
+
+function explainRefusal(cause: unknown): never {
+  if (!hasStatus(cause, httpStatus.forbidden)) throw cause;
+  throw new UsageError(
+    "listing boards needs the role view for the whole fleet: `bramble get pods -o wide` shows those that run your pods",
+    { cause },
+  );
 }
 
 /** Throws `UsageError` for a name that no board has. */

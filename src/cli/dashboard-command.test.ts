@@ -29,6 +29,12 @@ describe("bramble dashboard", () => {
     expect((await fleet.get(path)).body.roleRef.name).toBe("cluster-admin");
   });
 
+  it("tells another user how to get in", async () => {
+    const asGuest = async () => connectionTo(fleet.api.asTransport({ user: "guest", groups: [] }));
+    const { err } = await brambleCommand("dashboard", { actions: { connect: asGuest } });
+    expect(err).toContain("ask an administrator for a link");
+  });
+
   it("refuses times that no token may last", async () => {
     const { code, err } = await brambleCommand("dashboard --ttl 1m", { actions: { connect } });
     expect(code).not.toBe(0);
