@@ -31,8 +31,8 @@ it("gives tables a word that commands take, and keeps the kind where a name is a
     { namespace: "shop", resource: "cronjobs", name: "kiosk" },
   ];
   expect(all.map(createWordLookup(all))).toEqual([
-    "app/wiki (web)",
-    "app/wiki (db)",
+    "app/wiki(web)",
+    "app/wiki(db)",
     "app/kiosk",
     "app/till",
     "cronjob/kiosk",

@@ -36,15 +36,15 @@ export function createSiblingTest(all: Iterable<Member>): (workload: Member) => 
 }
 
 /**
- * Returns a function that names one of `all` in a command's table, beside its namespace: `app/notes`, or `app/wiki (db)`.
- * A workload whose name another application has, too, keeps its kind.
+ * Returns a function that names one of `all` in a command's table, beside its namespace: `app/notes`, or `app/wiki(db)`.
+ * It has no space, at which scripts split columns. A workload whose name another application has, too, keeps its kind.
  */
 export function createWordLookup(all: readonly Member[]): (workload: Member) => string {
   const hasSiblings = createSiblingTest(all);
   const namesakes = Map.groupBy(groupWorkloads(all), nameApplication);
   return (workload) => {
     const { resource, name, application } = workload;
-    if (application !== undefined) return `app/${application.name}${hasSiblings(workload) ? ` (${name})` : ""}`;
+    if (application !== undefined) return `app/${application.name}${hasSiblings(workload) ? `(${name})` : ""}`;
     const isAmbiguous = (namesakes.get(nameApplication(workload))?.length ?? 0) > 1;
     return `${isAmbiguous ? resource.replace(/s$/, "") : "app"}/${name}`;
   };
