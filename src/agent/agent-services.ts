@@ -32,6 +32,9 @@ export const uplinkUseService = defineService<() => UplinkUse>("use of the uplin
 export const diskWritesService = defineService<() => DiskWrites | undefined>("writes to the disk");
 export const bridgeFiguresService = defineService<() => BridgeTelemetry[]>("figures of bridges");
 
+/** Changes whenever the board has news about its BoardJobs. Undefined while it has none. */
+export const jobsMarkFeed = defineLatest<string | undefined>("mark of BoardJobs", undefined);
+
 /** Further metrics of the board. Each function is called for each scrape. */
 export const metricSourcesList = defineServiceList<() => readonly MetricFamily[]>("sources of metrics");
 

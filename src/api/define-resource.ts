@@ -47,6 +47,7 @@ interface Common<T extends ApiObject> {
   warnings?(object: T): readonly string[];
   /** Warnings sent to clients that read the object by its name. */
   readWarnings?(object: T): readonly string[];
+  readonly reservedPods?: NonNullable<Resource<T>["reservedPods"]>;
   /** Refuses changes of immutable fields. */
   validateUpdate?(next: T, current: T): readonly Cause[];
   /** Keeps server-assigned values when an update omits them. */
@@ -129,6 +130,7 @@ export function defineResource<T extends ApiObject>(definition: ResourceDefiniti
     ...(definition.answersWithDeleted && { answersWithDeleted: true }),
     ...(definition.warnings !== undefined && { warnings: definition.warnings }),
     ...(definition.readWarnings !== undefined && { readWarnings: definition.readWarnings }),
+    ...(definition.reservedPods !== undefined && { reservedPods: definition.reservedPods }),
     validateUpdate: (next, current) => [
       ...validateObjectMetaUpdate(next.metadata, current.metadata),
       ...(definition.validateUpdate?.(next, current) ?? []),

@@ -35,8 +35,8 @@ export function defineVersion<T extends ApiObject, Stored extends ApiObject>(
   const { group = stored.group, version, schema, toStored, fromStored, fields = {}, deprecated } = definition;
   const { kind = stored.kind, plural = stored.plural, isHidden } = definition;
   const labelOf = (field: string) => (Object.hasOwn(fields, field) ? (fields[field] ?? field) : field);
-  // The warning functions are not inherited, because they expect objects of the storage version.
-  const { scale, warnings: _, readWarnings: __, ...shared } = stored;
+  // These functions are not inherited, because they expect objects of the storage version.
+  const { scale, warnings: _, readWarnings: __, reservedPods: ___, ...shared } = stored;
   return {
     ...shared,
     group,

@@ -35,6 +35,11 @@ export interface ScaleAccess<T extends ApiObject = ApiObject> {
   withDesired(object: T, replicas: number): T;
 }
 
+export interface ReservedPods {
+  readonly pod: ApiObject;
+  readonly count: number;
+}
+
 /** A kind of object that the API serves. Every function is pure and changes none of its arguments. */
 export interface Resource<T extends ApiObject = ApiObject> {
   /** The API group; empty for the core group. */
@@ -63,6 +68,8 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly rules?: StructuralSchema;
   /** Warnings about valid fields of a submitted object that have no effect. */
   warnings?(object: T): readonly string[];
+  /** For a kind whose pods are not in the API: the pods that quotas count in their place. It reads the status. */
+  reservedPods?(object: T): ReservedPods | undefined;
   /** Warnings sent to clients that read the object by its name. */
   readWarnings?(object: T): readonly string[];
   /** Warning sent to clients of a deprecated version. */

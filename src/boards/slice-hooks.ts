@@ -34,6 +34,8 @@ export interface SliceHooks {
    * object of its namespace whose kind is registered by `shareKinds`.
    */
   usesEndpointsOf?(service: Service): boolean;
+  /** Reports pods that are not in the API, which NetworkPolicies can name as peers. Undefined removes the pod with that key. */
+  followUnlistedPods?(setPod: (key: string, pod: Pod | undefined) => void): void;
   /** Whether the board runs a proxy, which NetworkPolicies can name as a peer. */
   hasProxy?(node: Node): boolean;
   /** The annotations that boards set on their own Nodes. All others are dropped from their reports. */

@@ -90,6 +90,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("trashSpace") }),
   /** The live messages of the MqttBridge with this uid, as lines of JSON on channel 1; see `watched-message.ts`. */
   z.object({ type: z.literal("bridgeMessages"), uid: z.string(), topic: z.string() }),
+  /** What has changed in the runs of BoardJobs since the mark `known`, as JSON on channel 1; see `handed-reports.ts`. */
+  z.object({ type: z.literal("boardJobRuns"), known: z.string().optional() }),
   /** Uploads an image: requests on channel 0, answers on channel 1; see `image-upload.ts`. */
   z.object({ type: z.literal("imageUpload") }),
   /** Runs a backup job; see `backup-jobs.ts`. */

@@ -8,6 +8,7 @@ import { type Lab, upLab } from "./lab.ts";
 import { removeLab } from "./remove-lab.ts";
 import { applicationsStory } from "./stories/applications.ts";
 import { backupsStory } from "./stories/backups.ts";
+import { boardJobsStory } from "./stories/board-jobs.ts";
 import { bridgesStory } from "./stories/bridges.ts";
 import { composeStory } from "./stories/compose.ts";
 import { demoStory } from "./stories/demo.ts";
@@ -41,6 +42,7 @@ const sideBySide: Stories = {
   devices: devicesStory,
   "sites, preparation": prepareSitesStory,
   bridges: bridgesStory,
+  "board-jobs": boardJobsStory,
   applications: applicationsStory,
   compose: composeStory,
   deploy: deployStory,

@@ -4,6 +4,8 @@ import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange } from "../../src/api/services/service-range.ts";
 import { applicationsLeader } from "../../src/capabilities/applications/leader/reconcile.ts";
 import { readRestoreRequest } from "../../src/capabilities/backups/contract/restoring.ts";
+import type { HeldReports } from "../../src/capabilities/board-jobs/contract/run-table.ts";
+import { boardJobsLeader } from "../../src/capabilities/board-jobs/leader/reconcile.ts";
 import { bridgesLeader } from "../../src/capabilities/bridges/leader/reconcile.ts";
 import { composeLeader } from "../../src/capabilities/compose/leader/compose-leader.ts";
 import { composeNetworksLeader } from "../../src/capabilities/compose/leader/networks/networks-leader.ts";
@@ -29,7 +31,10 @@ import { schedulerController } from "../../src/scheduler/scheduler.ts";
 import type { SchedulerExtension } from "../../src/scheduler/scheduler-plugin.ts";
 import { SimulatedAuthority } from "./capabilities/ingress/leader/certificates/simulated-authority.ts";
 
-type Facts = Pick<LeaderContext, "caPem" | "apiServers" | "timeMs"> & Partial<Pick<LeaderContext, "presence">>;
+type Facts = Pick<LeaderContext, "caPem" | "apiServers" | "timeMs"> &
+  Partial<Pick<LeaderContext, "presence">> & { readonly jobReports?: HeldReports };
+
+const noReports: HeldReports = { reportOf: () => undefined, onChange: () => () => {} };
 
 /** Has the extensions of `src/daemon/lists/controllers.ts`, apart from those that need a voter's store. */
 export function offlineLeader(
@@ -61,6 +66,7 @@ export function offlineLeader(
     awayLeader(leader, "b1"),
     theftLeader(leader),
     applicationsLeader(leader),
+    boardJobsLeader(leader, facts.jobReports ?? noReports, new AbortController().signal),
     {
       controllers: [],
       hooks: { mayRestartSlowly: mayBeOnTrial },

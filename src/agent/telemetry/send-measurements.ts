@@ -23,6 +23,7 @@ export interface MeasurementSenderOptions extends Environment {
   readonly bridges?: (() => BridgeTelemetry[]) | undefined;
   readonly ports?: (() => Promise<PodPorts[]>) | undefined;
   readonly usage?: (() => Promise<PodUsage[]>) | undefined;
+  readonly jobsMark?: (() => string | undefined) | undefined;
   /** Number of pods that run on the board. */
   readonly podCount: () => number;
   readonly intervalMs: number;
@@ -104,6 +105,7 @@ export class MeasurementSender {
     const volumes = (await this.#options.volumes?.()) ?? [];
     const bridges = this.#options.bridges?.() ?? [];
     const diskWrites = this.#options.diskWrites?.();
+    const jobsMark = this.#options.jobsMark?.();
     return {
       metrics: { ...metrics, ...(diskWrites !== undefined && { diskWrites }) },
       ...(bridges.length > 0 && { bridges: { measured: metrics.measured, bridges } }),
@@ -112,6 +114,7 @@ export class MeasurementSender {
       ...(volumes.length > 0 && { volumes: [...volumes] }),
       ...(ports.length > 0 && { ports }),
       ...(usage.length > 0 && { usage }),
+      ...(jobsMark !== undefined && { jobsMark }),
     };
   }
 }

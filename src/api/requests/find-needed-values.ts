@@ -69,7 +69,11 @@ type List = (resource: string) => Promise<readonly PlainObject[]>;
 
 async function readNeedsOfWorkloads(list: List, going: readonly PlainObject[], applied: readonly PlainObject[]) {
   const isSame = (one: PlainObject) => (other: PlainObject) => one.metadata.uid === other.metadata.uid;
-  const workloads = (await Promise.all(workloadResources.map(list)))
+  // Voters of earlier releases, and roles that were written for other clusters, lack this kind.
+  const boardJobs = list("boardjobs")
+    .catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound))
+    .then((jobs = []) => jobs);
+  const workloads = (await Promise.all([...workloadResources.map(list), boardJobs]))
     .flat()
     .filter((workload) => workload.metadata.deletionTimestamp === undefined && !going.some(isSame(workload)))
     .map((workload) => applied.find(isSame(workload)) ?? workload);

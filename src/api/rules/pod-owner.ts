@@ -10,6 +10,7 @@ export interface PodOwner {
 }
 
 const plurals: ReadonlyMap<string, string> = new Map([
+  ["BoardJob", "boardjobs"],
   ["DaemonSet", "daemonsets"],
   // A Deployment directly owns an old pod until its replacement is available: see `controllers/values-restart`.
   ["Deployment", "deployments"],

@@ -5,7 +5,7 @@ import { isWithinNamespace } from "../../api/within-namespace.ts";
 import type { MutatingStep } from "./admission.ts";
 
 /** The groups of pods, claims and workloads. */
-const groups = ["", "apps", "batch", "extensions"];
+const groups = ["", "apps", "batch", "bramble.io", "extensions"];
 /** The fields that lead to templates. Controllers copy a template's annotations with all rights, so they are guarded here. */
 const towardsTemplates = [
   "spec",

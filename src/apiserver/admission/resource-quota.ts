@@ -27,17 +27,20 @@ import {
 export const chargeQuotas: ValidatingStep = async ({ fleet }, request) => {
   const { operation, subresource, namespace, name, object, oldObject } = request;
   const isWrite = operation === "CREATE" || operation === "UPDATE";
-  const isCounted = subresource === undefined || subresource === "resize";
+  const isCounted =
+    subresource === undefined || subresource === "resize" || request.resource.reservedPods !== undefined;
   if (!isWrite || !isCounted || object === undefined || namespace === undefined) return undefined;
   const resource = storedResource(request.resource);
   if (resource.backing !== "store") return undefined;
   const replacedName = request.dryRun && isPod(object) ? request.query[replacedPodParameter] : undefined;
-  const replaced = replacedName ? await fleet.get(objectKey(resource, { namespace, name: replacedName })) : undefined;
+  const stored = replacedName ? await fleet.get(objectKey(resource, { namespace, name: replacedName })) : undefined;
+  // A pod that names itself has its place reserved.
+  const replaced = replacedName === name ? object : stored?.object;
   const compares: Compare[] = [];
   const mutations: Mutation[] = [];
   for (const { key, modRevision, object: quota } of await readCollection(fleet, resourceQuotaResource, namespace)) {
     if (!isQuota(quota)) continue;
-    const charge = chargeQuota(quota, resource, object, oldObject, replaced?.object);
+    const charge = chargeQuota(quota, resource, object, oldObject, replaced);
     if (charge.type === "refused") throw ApiError.forbidden(request.resource, name, charge.why);
     if (charge.type === "unaffected") continue;
     const charged = { ...quota, status: { ...quota.status, used: charge.used } };

@@ -68,7 +68,7 @@ export function feedFromInformers(
       }),
     );
   }
-  const peers = informPolicyPeers(stream, informers, (node) => hooks.some((each) => each.hasProxy?.(node)), onChange);
+  const peers = informPolicyPeers(stream, informers, hooks, onChange);
   return async (revisions, signal) => {
     const all = [...followed, ...peers.followed];
     await Promise.all(all.map(([kind, informer]) => informer.whenCaughtUp(revisions[kind], signal)));

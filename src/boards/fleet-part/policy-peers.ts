@@ -1,4 +1,5 @@
 /** Adds the pods and proxies that NetworkPolicies name as peers to the fleet part, for the boards that have those policies. */
+
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { type NetworkPolicy, networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
@@ -21,6 +22,7 @@ import { contentVersion } from "../../lib/content-version.ts";
 import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 import type { FleetStream } from "./fleet-stream.ts";
 
 type PlacedPeer = PolicyPeer & { readonly node: string };
@@ -41,7 +43,7 @@ export function listPeerTopics(policies: readonly NetworkPolicy[]): ReadonlySet<
 export function informPolicyPeers(
   stream: FleetStream,
   informers: SharedInformers,
-  hasProxy: (node: Node) => boolean,
+  hooks: readonly SliceHooks[],
   onChange: () => void,
 ): InformedPeers {
   const pods = informers.for(podResource);
@@ -49,6 +51,8 @@ export function informPolicyPeers(
   const policies = informers.for(networkPolicyResource);
   const nodes = informers.for(nodeResource);
   const latest = new Map<string, number>();
+  const unlisted = new Map<string, Pod>();
+  const hasProxy = (node: Node) => hooks.some((each) => each.hasProxy?.(node));
   let named = collectAllPeers([]);
   /** Whether all pods must be compared with the policies again. */
   let isStale = false;
@@ -73,7 +77,7 @@ export function informPolicyPeers(
     if (!isStale) return;
     isStale = false;
     named = collectAllPeers(policies.cache.values());
-    for (const pod of pods.cache.values()) updatePodPeer(pod);
+    for (const pod of [...pods.cache.values(), ...unlisted.values()]) updatePodPeer(pod);
     for (const node of nodes.cache.values()) updateProxyPeer(node);
   };
   const follow = <T extends ApiObject>(
@@ -107,6 +111,17 @@ export function informPolicyPeers(
     if (isGone) publishPeer(proxyPeerName(node), undefined);
     else if (!isStale) updateProxyPeer(node);
   });
+  const setUnlistedPod = (key: string, pod: Pod | undefined) => {
+    const before = unlisted.get(key);
+    if (pod !== undefined) {
+      unlisted.set(key, pod);
+      updatePodPeer(pod);
+    } else if (before !== undefined) {
+      unlisted.delete(key);
+      publishPeer(before.metadata, undefined);
+    }
+  };
+  for (const each of hooks) each.followUnlistedPods?.(setUnlistedPod);
   return {
     followed: new Map<string, Pick<Informer<ApiObject>, "whenCaughtUp">>([
       [podResource.kind, pods],

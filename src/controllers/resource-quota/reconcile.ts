@@ -28,6 +28,7 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
   const { client, informers } = context;
   const quotas = informers.for(resourceQuotaResource);
   const quotasByNamespace = quotas.cache.indexBy(indexByNamespace);
+  const reserving = builtInKinds.stored.filter(({ reservedPods }) => reservedPods !== undefined);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     // Read the quota before counting: if admission raises its usage after this read, the write below fails with a
@@ -45,7 +46,7 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
     const status = computeQuotaStatus(quota, content);
     if (!sameJson(status, quota.status)) await client.updateStatus(resourceQuotaResource, { ...quota, status }, signal);
     const areFollowed = kinds.every((kind) =>
-      followed.some(({ plural, group }) => kind.plural === plural && kind.group === group),
+      [...followed, ...reserving].some(({ plural, group }) => kind.plural === plural && kind.group === group),
     );
     return areFollowed ? done : { kind: "after", delayMs: recountMs };
   }
@@ -67,6 +68,7 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
         (change) => change.type === "deleted" || (change.type === "updated" && hasJustEnded(change)),
       ),
       watchFreedUsage(serviceResource, ({ type }) => type !== "added"),
+      ...reserving.map((resource) => watchFreedUsage(resource, ({ type }) => type !== "added")),
       watchFreedUsage(persistentVolumeClaimResource, ({ type }) => type === "deleted"),
     ],
     reconcile,

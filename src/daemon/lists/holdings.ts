@@ -4,6 +4,7 @@ import { bridgeHoldings } from "../../capabilities/bridges/contract/bridge-holdi
 import { ingressHoldings } from "../../capabilities/ingress/contract/ingress-holdings.ts";
 import type { HoldingFinder } from "../../capabilities/theft/contract/holding.ts";
 import { backupHoldings } from "../../capabilities/theft/contract/holdings/backup-holdings.ts";
+import { boardJobHoldings } from "../../capabilities/theft/contract/holdings/board-job-holdings.ts";
 import { standbyHoldings } from "../../capabilities/theft/contract/holdings/standby-holdings.ts";
 import { stampedValueHoldings, variantHoldings } from "../../capabilities/theft/contract/holdings/variant-holdings.ts";
 import { volumeHoldings } from "../../capabilities/theft/contract/holdings/volume-holdings.ts";
@@ -11,6 +12,7 @@ import { volumeHoldings } from "../../capabilities/theft/contract/holdings/volum
 /** The order matters: each finder uses earlier results. Variants need the Secrets, and backups need the claims. */
 export const holdingFinders: readonly HoldingFinder[] = [
   standbyHoldings,
+  boardJobHoldings,
   ingressHoldings,
   bridgeHoldings,
   variantHoldings,

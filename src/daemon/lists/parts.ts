@@ -1,6 +1,7 @@
 /** The parts of a board. They start in this order and stop in reverse; `startParts` checks their dependencies. */
 
 import { backupsPart, savedPathsPart } from "../../capabilities/backups/linux/backups-part.ts";
+import { boardJobsPart } from "../../capabilities/board-jobs/linux/board-jobs-part.ts";
 import { bridgesPart } from "../../capabilities/bridges/linux/bridges-part.ts";
 import {
   composeNetworkPart,
@@ -64,6 +65,7 @@ export const podParts: readonly BoardPart[] = [
   devicesPart,
   rolloutsPart,
   sitesPart,
+  boardJobsPart,
   historyPart,
   writesPart,
   podsPart,

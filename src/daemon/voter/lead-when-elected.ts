@@ -123,6 +123,7 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
   const scheduler = schedulerController(leader, extensions);
   const controllers = [
     ...(await collectInSlices(leader.clock, makeControllers(leader, extensions, scheduler.createBound))),
+    ...api.boardJobs.leader(leader, signal).controllers,
     certificateSignerController(leader, clientSigner(store, caPem, leader.clock)),
     scheduler,
   ];

@@ -30,6 +30,7 @@ import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { apiPlugins } from "../lists/api-plugins.ts";
 import { type ChartsReader, chartsPlugin } from "../lists/charts.ts";
+import { openVoterBoardJobs, type VoterBoardJobs } from "../lists/voter-board-jobs.ts";
 import { openVoterHistory, type VoterHistory } from "../lists/voter-history.ts";
 import { rekeyPlugin } from "../rekey/rekey-plugin.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
@@ -48,6 +49,7 @@ export interface VoterApi {
   readonly boardStreams: VoterStreams;
   readonly silentSince: SilentSince;
   readonly history: VoterHistory;
+  readonly boardJobs: VoterBoardJobs;
 }
 
 /**
@@ -101,12 +103,14 @@ export function createVoterApi(
   const closing = new AbortController();
   opened.defer(() => closing.abort(new Error("the voter stops")));
   const history = openVoterHistory(store, { clock, log }, closing.signal);
+  const boardJobs = openVoterBoardJobs(boardStreams, log, closing.signal);
   const server = createApiServer({
     kinds,
     plugins: [
       ...apiPlugins,
       ...history.apiPlugins,
       chartsPlugin(charts),
+      boardJobs.apiPlugin,
       ...(confinement ? [confinement.apiPlugin] : []),
     ],
     hearsVoter: (voterId) => silentSince(voterId) === undefined,
@@ -126,7 +130,7 @@ export function createVoterApi(
   const client = new ApiClient(
     server.asTransport({ user: `system:voter:${identity.node}`, groups: ["system:masters"] }),
   );
-  return { server, client, boardStreams, silentSince, history };
+  return { server, client, boardStreams, silentSince, history, boardJobs };
 }
 
 interface HttpParts extends Pick<OperationsOptions, "overview" | "listBoards"> {

@@ -40,7 +40,8 @@ export interface VoterTelemetryOptions {
   readonly silentSince: SilentSince;
   readonly history: VoterHistory;
   readonly certificates: ClientCertificates;
-  readonly charts: TelemetryExtension;
+  /** The extensions that share their state with the voter's API. */
+  readonly extensions: readonly TelemetryExtension[];
   /** The informers of `client`, which must not have started yet. */
   readonly informers: SharedInformers;
 }
@@ -133,7 +134,7 @@ export function publishTelemetry(
     silentSince,
     certificates,
     history,
-    charts,
+    extensions,
   }: VoterTelemetryOptions,
   signal: AbortSignal,
 ): Telemetry {
@@ -163,7 +164,7 @@ export function publishTelemetry(
       extensions: [
         credentialsTelemetry({ caPem, hasSharedBroker, certificates }),
         ...telemetryExtensions,
-        charts,
+        ...extensions,
         ...history.extensions,
       ],
       facts,

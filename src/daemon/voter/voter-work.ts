@@ -73,7 +73,7 @@ export function startVoterWork(
     silentSince,
     history,
     certificates,
-    charts: charts.extension,
+    extensions: [charts.extension, ...api.boardJobs.extensions],
     ...(shared !== undefined && { shared }),
   };
   const published = publishTelemetry(board, telemetry, options, signal);
@@ -86,7 +86,7 @@ export function startVoterWork(
       links: boards,
       presence: channel,
       notes: voterNoteCarrier(id, transport, store),
-      extensions: board.confinement?.sliceExtensions ?? sliceExtensions,
+      extensions: [...(board.confinement?.sliceExtensions ?? sliceExtensions), api.boardJobs.slices],
       trustedNowMs: () => time.trustedNowMs,
       onTimeChange: (listener) => time.onChange(listener),
       voters: () =>

@@ -47,6 +47,8 @@ export const boardTelemetrySchema = z.object({
   ports: z.array(podPortsSchema).max(10_000).optional(),
   /** Sent with `metrics`, for the pods that run. */
   usage: z.array(podUsageSchema).max(10_000).optional(),
+  /** Sent with `metrics` by a board with BoardJobs. A voter that has another mark asks for its runs. */
+  jobsMark: z.string().max(64).optional(),
   /** The progress of image downloads, sent in a message of its own. An empty list means that all have ended. */
   downloads: z.array(podDownloadSchema).max(1_000).optional(),
   /** The ages of the volume copies that the board keeps, sent in a message of its own. */

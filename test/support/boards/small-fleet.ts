@@ -3,6 +3,7 @@
 import { FleetPresence } from "../../../src/boards/presence/fleet-presence.ts";
 import type { PresenceChannel } from "../../../src/boards/presence/presence-reporter.ts";
 import { startBoards } from "../../../src/boards/start-boards.ts";
+import { runPeers } from "../../../src/capabilities/board-jobs/leader/run-peers.ts";
 import { ApiClient } from "../../../src/client/api-client.ts";
 import type { Environment } from "../../../src/client/controller.ts";
 import { SharedInformers } from "../../../src/client/shared-informers.ts";
@@ -10,6 +11,7 @@ import { runControllers } from "../../../src/controllers/start-controllers.ts";
 import { silentLogger } from "../../../src/lib/logger.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { administrator, type ExtensionOptions, TestApi } from "../apiserver/test-api.ts";
+import { TestJobReports } from "../capabilities/board-jobs/test-job-reports.ts";
 import { offlineLeader } from "../offline-leader.ts";
 import { VoterSocket } from "./board-cable.ts";
 import { offlineSlices } from "./offline-slices.ts";
@@ -24,6 +26,7 @@ export class SmallFleet {
   readonly socket = new VoterSocket();
   readonly environment: Environment;
   readonly boards = new Map<string, SimulatedBoard>();
+  readonly jobReports = new TestJobReports();
   /** The time that schedules go by. */
   timeMs: () => number | undefined = () => this.test.clock.nowMs();
   readonly #abort = new AbortController();
@@ -63,7 +66,7 @@ export class SmallFleet {
         client,
         informers: new SharedInformers(client, environment),
         links: socket,
-        extensions: offlineSlices,
+        extensions: [...offlineSlices, runPeers(this.jobReports)],
         presence: this.#channel,
         voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
         onVotersChange: () => () => {},
@@ -80,7 +83,8 @@ export class SmallFleet {
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const apiServers = { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} };
     const caPem = "the CA of a fleet under test\n";
-    const { controllers, scheduler } = offlineLeader(context, { presence, caPem, apiServers, timeMs: this.timeMs });
+    const facts = { presence, caPem, apiServers, timeMs: this.timeMs, jobReports: this.jobReports };
+    const { controllers, scheduler } = offlineLeader(context, facts);
     this.#led = runControllers(context, [...controllers, scheduler], signal);
   }
 

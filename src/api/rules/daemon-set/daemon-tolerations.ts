@@ -1,6 +1,6 @@
 /** Tolerations added to every DaemonSet pod. */
 import type { Toleration } from "../../kinds/affinity.ts";
-import type { DaemonSet } from "../../kinds/apps/daemon-set.ts";
+import type { PodTemplateSpec } from "../../kinds/pod-template.ts";
 import {
   diskPressureTaint,
   memoryPressureTaint,
@@ -9,6 +9,11 @@ import {
   pidPressureTaint,
   unreachableTaint,
 } from "../scheduling/board-taints.ts";
+
+/** A DaemonSet, or another kind whose pods go to every board. */
+export interface WithTemplate {
+  readonly spec: { readonly template: PodTemplateSpec };
+}
 
 const exists = "Exists" as const;
 
@@ -28,7 +33,7 @@ const hostNetworkToleration: Toleration = {
 };
 
 /** The tolerations of a DaemonSet's pods: those of the template, and those of every DaemonSet. */
-export function daemonPodTolerations(set: DaemonSet): Toleration[] {
+export function daemonPodTolerations(set: WithTemplate): Toleration[] {
   const { tolerations = [], hostNetwork } = set.spec.template.spec;
   const standard = hostNetwork === true ? [...daemonTolerations, hostNetworkToleration] : daemonTolerations;
   const missing = standard.filter(

@@ -1,12 +1,11 @@
 /** Decides whether a node runs a DaemonSet's pod. */
 import { sameJson } from "../../../lib/same-json.ts";
-import type { DaemonSet } from "../../kinds/apps/daemon-set.ts";
 import type { Node } from "../../kinds/node.ts";
 import { isNodeReady } from "../../kinds/node.ts";
 import { notReadyTaint, unreachableTaint } from "../scheduling/board-taints.ts";
 import { matchesNodeSelectorAndAffinity } from "../scheduling/node-affinity.ts";
 import { toleratesTaints } from "../scheduling/taints.ts";
-import { daemonPodTolerations } from "./daemon-tolerations.ts";
+import { daemonPodTolerations, type WithTemplate } from "./daemon-tolerations.ts";
 
 export type Placement =
   | "run"
@@ -17,7 +16,7 @@ export type Placement =
 /** Taints that only mean that the node is unreachable or not ready. Rollouts handle such nodes themselves. */
 const awayTaints: ReadonlySet<string> = new Set([notReadyTaint, unreachableTaint]);
 
-export function decidePlacement(set: DaemonSet, node: Node): Placement {
+export function decidePlacement(set: WithTemplate, node: Node): Placement {
   const { spec } = set.spec.template;
   if (spec.nodeName !== undefined && spec.nodeName !== node.metadata.name) return "evict";
   if (!matchesNodeSelectorAndAffinity(spec, node)) return "evict";

@@ -26,7 +26,7 @@ export interface Need {
 }
 
 export interface WorkloadFacts {
-  /** The Deployments, DaemonSets, StatefulSets and CronJobs that stay. */
+  /** The Deployments, DaemonSets, StatefulSets, CronJobs and BoardJobs that stay. */
   readonly workloads: readonly PlainObject[];
   readonly replicasets: readonly PlainObject[];
   readonly controllerrevisions: readonly PlainObject[];

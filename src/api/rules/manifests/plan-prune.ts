@@ -25,7 +25,7 @@ const firstKinds = [
   ...["Namespace", "CustomResourceDefinition", "ServiceAccount"],
   ...["ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding"],
 ];
-const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "CronJob", "Job", "Pod"];
+const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "BoardJob", "CronJob", "Job", "Pod"];
 
 /** Returns the rank of an object's kind. Lower ranks are applied first, and pruned last. */
 export function applyOrderOf({ kind }: { readonly kind: string }): number {

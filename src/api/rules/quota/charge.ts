@@ -19,7 +19,7 @@ import {
   toResourceList,
 } from "./amounts.ts";
 import { isInScope } from "./scopes.ts";
-import { countsAgainstQuota, quotaUsageOf } from "./usage.ts";
+import { countsAgainstQuota, usageInQuota } from "./usage.ts";
 
 export type Charge =
   | { readonly type: "unaffected" }
@@ -40,14 +40,15 @@ export function chargeQuota(
 ): Charge {
   const hard = parseAmounts(quota.spec.hard);
   const bounded = new Set([...hard.keys()].filter((name) => countsAgainstQuota(resource, name)));
-  if (bounded.size === 0 || !isInScope(quota, next)) return { type: "unaffected" };
+  if (bounded.size === 0 || !isInScope(quota, resource.reservedPods?.(next)?.pod ?? next))
+    return { type: "unaffected" };
   const { name } = quota.metadata;
   if (before === undefined) {
     const missing = describeMissingResources(bounded, next);
     if (missing !== undefined) return { type: "refused", why: `failed quota: ${name}: must specify ${missing}` };
   }
   const usageOf = (object: ApiObject | undefined) =>
-    object !== undefined && isInScope(quota, object) ? pickAmounts(quotaUsageOf(resource, object), bounded) : noAmounts;
+    object === undefined ? noAmounts : pickAmounts(usageInQuota(quota, resource, object), bounded);
   const change = subtractAmounts(usageOf(next), usageOf(before));
   const growing = new Set([...change].filter(([, { nano }]) => nano > 0n).map(([growth]) => growth));
   // A write that does not increase usage is always allowed. The quota controller records decreases.

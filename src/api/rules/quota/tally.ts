@@ -11,8 +11,7 @@ import {
   pickAmounts,
   toResourceList,
 } from "./amounts.ts";
-import { isInScope } from "./scopes.ts";
-import { countsAgainstQuota, quotaUsageOf } from "./usage.ts";
+import { countsAgainstQuota, usageInQuota } from "./usage.ts";
 
 /** Returns the kinds whose objects can count against the quota. */
 export function countedKinds({ spec }: Pick<ResourceQuota, "spec">, kinds: readonly AnyResource[]): AnyResource[] {
@@ -32,9 +31,7 @@ export function computeQuotaStatus(quota: ResourceQuota, content: readonly KindC
   const hard = parseAmounts(quota.spec.hard);
   let used: Amounts = new Map([...hard].map(([name, { format }]) => [name, { ...countAsQuantity(0), format }]));
   for (const { resource, objects } of content) {
-    const counted = objects
-      .filter((object) => isInScope(quota, object))
-      .map((object) => quotaUsageOf(resource, object));
+    const counted = objects.map((object) => usageInQuota(quota, resource, object));
     used = addAmounts(used, counted.reduce(addAmounts, noAmounts));
   }
   return { hard: toResourceList(hard), used: toResourceList(pickAmounts(used, new Set(hard.keys()))) };

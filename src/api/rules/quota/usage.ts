@@ -1,14 +1,16 @@
 /** Computes how much one object counts against each entry of a ResourceQuota. */
 import { isClaim, isPod, isService } from "../../kinds/kind-guards.ts";
 import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../kinds/pod.ts";
+import { type Pod, podResource } from "../../kinds/pod.ts";
 import { isPodFinished } from "../../kinds/pod-state.ts";
+import type { ResourceQuota } from "../../kinds/resource-quota.ts";
 import type { Service } from "../../kinds/service.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { parseQuantity, type Quantity } from "../../meta/quantity.ts";
 import { type AnyResource, qualifiedPlural } from "../../resource.ts";
-import { type Amounts, countAsQuantity } from "./amounts.ts";
+import { type Amounts, addAmounts, countAsQuantity, noAmounts } from "./amounts.ts";
 import { podLimits, podRequests } from "./pod-amounts.ts";
+import { isInScope } from "./scopes.ts";
 
 /** Resources that quotas also count without the `count/` prefix. */
 const plainlyCounted: ReadonlySet<string> = new Set([
@@ -23,8 +25,17 @@ const plainlyCounted: ReadonlySet<string> = new Set([
 const classSuffix = ".storageclass.storage.k8s.io/";
 const computeNames: ReadonlySet<string> = new Set(["cpu", "memory", "ephemeral-storage"]);
 
-/** Returns the quota usage of one object, which must already be parsed by the schema of `resource`. */
-export function quotaUsageOf(resource: AnyResource, object: ApiObject): Amounts {
+/** Returns what one object uses of this quota. It must already be parsed by the schema of `resource`. */
+export function usageInQuota(quota: Pick<ResourceQuota, "spec">, resource: AnyResource, object: ApiObject): Amounts {
+  const own = isInScope(quota, object) ? quotaUsageOf(resource, object) : noAmounts;
+  const reserved = resource.reservedPods?.(object);
+  if (reserved === undefined) return own;
+  const count = BigInt(reserved.count);
+  const ofOne = Array.from(usageInQuota(quota, podResource, reserved.pod));
+  return addAmounts(own, new Map(ofOne.map(([name, amount]) => [name, { ...amount, nano: amount.nano * count }])));
+}
+
+function quotaUsageOf(resource: AnyResource, object: ApiObject): Amounts {
   const usage = new Map<string, Quantity>([[`count/${qualifiedPlural(resource)}`, countAsQuantity(1)]]);
   if (resource.group === "" && plainlyCounted.has(resource.plural)) usage.set(resource.plural, countAsQuantity(1));
   if (isPod(object)) return podUsage(usage, object);
@@ -66,6 +77,7 @@ function addClaimUsage(usage: Map<string, Quantity>, { spec }: PersistentVolumeC
 /** Whether objects of `resource` can ever count against the quota entry `name`. */
 export function countsAgainstQuota(resource: AnyResource, name: string): boolean {
   if (name === `count/${qualifiedPlural(resource)}`) return true;
+  if (resource.reservedPods !== undefined) return countsAgainstQuota(podResource, name);
   if (resource.group !== "") return false;
   if (name === resource.plural) return plainlyCounted.has(name);
   switch (resource.plural) {

@@ -11,7 +11,14 @@ import { dnsLabel } from "../../../api/validation/names.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
 import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
 import { boardJobSpecSchema, validateBoardJobSpec } from "./board-job-spec.ts";
-import { type BoardJobStatus, boardJobStatusSchema, boardStates, listBoardsIn } from "./board-job-status.ts";
+import {
+  type BoardJobStatus,
+  boardJobStatusSchema,
+  boardStates,
+  listBoardsIn,
+  listOrderedBoards,
+} from "./board-job-status.ts";
+import { modelPodOf } from "./slice-order.ts";
 
 /** A run's pod has the job's name and a number, and that is its host name. */
 const nameLengthMax = 52;
@@ -60,6 +67,11 @@ export const boardJobResource: Resource<BoardJob> = defineResource<BoardJob>({
       : []),
     ...validateBoardJobSpec(spec),
   ],
+  reservedPods(job) {
+    const pod = modelPodOf(job);
+    const ended = job.spec.schedule === undefined ? listBoardsIn(job.status, "Succeeded", "Failed", "Missed") : [];
+    return pod && { pod, count: listOrderedBoards(job.status).length - ended.length };
+  },
   validateUpdate: ({ spec }, current) =>
     (spec.schedule === undefined) === (current.spec.schedule === undefined)
       ? []

@@ -26,7 +26,7 @@ export type RunTable = z.infer<typeof runTableSchema>;
 export interface HeldReports {
   reportOf(board: string, jobUid: string): JobReport | undefined;
   /** Calls `listener` with the uid of each job about which a board has reported a change. Returns a function that ends this. */
-  onChange(listener: (jobUid: string) => void): () => void;
+  onChange(listener: (jobUid: string, board: string) => void): () => void;
 }
 
 export interface TableSources extends Pick<HeldReports, "reportOf"> {

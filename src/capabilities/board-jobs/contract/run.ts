@@ -22,7 +22,7 @@ export const runSchema = z.object({
   /** The version of the template. */
   version: z.string().max(64),
   outcome: z.enum(outcomes),
-  /** The scheduled time; for missed runs, the last one. Absent for a job without a schedule. */
+  /** The scheduled time; for missed runs, the last one. Without a schedule, when the version was ordered. */
   scheduledMs: dateMs.optional(),
   startedMs: dateMs.optional(),
   durationMs: count.optional(),
@@ -47,9 +47,11 @@ export const jobReportSchema = z.object({
   timeZone: z.string().max(100).optional(),
   nextMs: dateMs.optional(),
   isDateUnsure: z.boolean().optional(),
+  /** The address of the present run's pod. */
+  address: z.ipv4().optional(),
   /** All runs since the board first had the job, also those that have left `runs`. */
   totals: z.object({ succeeded: count, failed: count, missed: count }),
   /** The newest runs, and the newest one that did not succeed. The oldest comes first. */
-  runs: z.array(runSchema).max(lifetimes.boardJobRuns.countMax + 1),
+  runs: z.array(runSchema).max(lifetimes.boardJobRuns.countMax + 2),
 });
 export type JobReport = z.infer<typeof jobReportSchema>;

@@ -4,9 +4,11 @@ import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
 import { boardJobResource } from "../contract/board-job.ts";
 import { runsSubresource } from "../contract/run-table.ts";
+import { checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";
 
 export const boardJobsApiPlugin: ApiPlugin = {
   features: [{ name: "BoardJobs", needs: "BoardJobs", kinds: [boardJobResource], onOlderBoards: "they run none" }],
+  admission: { validate: [checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace] },
   clusterRoles: [
     // As for a Job, whose pods' logs `view` may read. No role may write the status, which has the admitted pod.
     clusterRole(

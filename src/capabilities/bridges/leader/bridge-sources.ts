@@ -1,4 +1,5 @@
 /** The cached objects that both the controller of bridges and their slices read. */
+
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { networkPolicyResource } from "../../../api/kinds/networking/network-policy.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
@@ -7,6 +8,7 @@ import { secretResource } from "../../../api/kinds/secret.ts";
 import { serviceResource } from "../../../api/kinds/service.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { SharedInformers } from "../../../client/shared-informers.ts";
+import { boardJobResource } from "../../board-jobs/contract/board-job.ts";
 import { standbyResource } from "../../sites/contract/standby.ts";
 import { mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 
@@ -19,6 +21,7 @@ export function openBridgeSources(informers: SharedInformers) {
   return {
     bridges,
     policies,
+    jobs: informers.for(boardJobResource),
     namespaces: informers.for(namespaceResource),
     nodes: informers.for(nodeResource),
     pods: informers.for(podResource),

@@ -11,6 +11,7 @@ import type { Change } from "../../../client/informer.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
 import { StatusWriter } from "../../../controllers/status-writer.ts";
+import { listOrderedBoards } from "../../board-jobs/contract/board-job-status.ts";
 import { formatBridgeId } from "../contract/bridge-order.ts";
 import { type MqttBridge, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import { byNamespace, openBridgeSources } from "./bridge-sources.ts";
@@ -26,8 +27,9 @@ const refusalRetryMs = 30_000;
 export function bridgesLeader(context: LeaderContext): ControllerExtension {
   const { client, informers, clock, podCidr } = context;
   const sources = openBridgeSources(informers);
-  const { bridges, namespaces, nodes, pods, policies, secrets, services, standbys } = sources;
+  const { bridges, jobs, namespaces, nodes, pods, policies, secrets, services, standbys } = sources;
   const podsIn = pods.cache.indexBy(byNamespace);
+  const jobsIn = jobs.cache.indexBy(byNamespace);
   const standbysIn = standbys.cache.indexBy(byNamespace);
   const statusWriter = new StatusWriter(context, mqttBridgeResource);
 
@@ -46,7 +48,9 @@ export function bridgesLeader(context: LeaderContext): ControllerExtension {
 
   function listBoards(namespace: string): readonly string[] {
     const ofPods = podsIn.get(namespace).flatMap((pod) => (isPodFinished(pod) ? [] : (pod.spec.nodeName ?? [])));
-    return Array.from(new Set([...ofPods, ...standbysIn.get(namespace).flatMap(({ spec }) => spec.standby ?? [])]));
+    const ofStandbys = standbysIn.get(namespace).flatMap(({ spec }) => spec.standby ?? []);
+    const ofJobs = jobsIn.get(namespace).flatMap(({ status }) => listOrderedBoards(status));
+    return Array.from(new Set([...ofPods, ...ofStandbys, ...ofJobs]));
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -92,6 +96,7 @@ export function bridgesLeader(context: LeaderContext): ControllerExtension {
       watch(nodes, allKeys, gatherMs),
       watch(pods, keysNear, gatherMs),
       watch(secrets, keysNear, gatherMs),
+      watch(jobs, keysNear, gatherMs),
       watch(standbys, keysNear, gatherMs),
     ],
     reconcile,

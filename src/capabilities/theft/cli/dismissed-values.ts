@@ -1,9 +1,11 @@
 /** Dismissing an item accepts the stolen values that are in use. The replaced ones must still not come back unnoticed. */
+
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
+import { boardJobResource } from "../../board-jobs/contract/board-job.ts";
 import { readOriginal } from "../../rollouts/contract/values/stamped-copies.ts";
 import { type Digests, digestValues, type ValuesPlace } from "../contract/holding.ts";
 import { digestPlainValues } from "../contract/plain-values.ts";
@@ -51,6 +53,7 @@ async function findTemplate(client: ApiClient, place: ValuesPlace): Promise<PodT
   const [resource, name = ""] = place.name.split("/");
   const ref = { namespace: place.namespace, name };
   if (resource === "deployments") return (await client.find(deploymentResource, ref))?.spec.template;
+  if (resource === "boardjobs") return (await client.find(boardJobResource, ref))?.spec.template;
   if (resource === "daemonsets") return (await client.find(daemonSetResource, ref))?.spec.template;
   return resource === "statefulsets" ? (await client.find(statefulSetResource, ref))?.spec.template : undefined;
 }

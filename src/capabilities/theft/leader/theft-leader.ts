@@ -1,4 +1,5 @@
 /** Records the values, claims and tokens of each board that is not Ready, in case it was stolen, until it is back. */
+
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
@@ -7,8 +8,10 @@ import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController } from "../../../client/define-controller.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
+import { boardJobResource } from "../../board-jobs/contract/board-job.ts";
 import { standbyResource } from "../../sites/contract/standby.ts";
 import { holdingsOfPods, uniqueHoldings } from "../contract/holding.ts";
+import { selectJobPods } from "../contract/holdings/board-job-holdings.ts";
 import { selectStandbyPods } from "../contract/holdings/standby-holdings.ts";
 import { lostBoardNote, lostBoardNoteName, readLostBoardNote } from "../contract/lost-board-note.ts";
 import { stolenValueReadersController } from "./stolen-value-readers.ts";
@@ -18,6 +21,7 @@ export function theftLeader(context: ControllerContext): ControllerExtension {
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const standbys = informers.for(standbyResource);
+  const jobs = informers.for(boardJobResource);
   const maps = informers.for(configMapResource);
 
   async function reconcile(board: string, signal: AbortSignal): Promise<Outcome> {
@@ -32,7 +36,8 @@ export function theftLeader(context: ControllerContext): ControllerExtension {
     const noted = note === undefined ? [] : readLostBoardNote(note);
     if (noted === undefined) return done;
     const own = pods.cache.list().filter(({ spec }) => spec.nodeName === board);
-    const held = holdingsOfPods([...own, ...selectStandbyPods(board, standbys.cache.values(), pods.cache.list())]);
+    const ofStandbys = selectStandbyPods(board, standbys.cache.values(), pods.cache.list());
+    const held = holdingsOfPods([...own, ...ofStandbys, ...selectJobPods(board, jobs.cache.list())]);
     const isNew = held.some(({ id, advice }) => advice !== undefined && !noted.some((each) => each.id === id));
     if (!isNew) return done;
     const next = lostBoardNote(board, uniqueHoldings([...noted, ...held]));

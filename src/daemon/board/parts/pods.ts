@@ -6,6 +6,7 @@ import {
   bridgeFiguresService,
   claimDriverService,
   diskWritesService,
+  jobsMarkFeed,
   metricSourcesList,
   nameResolutionFeed,
   podsService,
@@ -68,6 +69,7 @@ const needs = {
   nameResolution: nameResolutionFeed,
   awaitsNames: awaitsNamesFeed,
   traffic: trafficFeed,
+  jobsMark: jobsMarkFeed,
   claims: optional(claimDriverService),
   spareSpace: optional(spareSpaceService),
   streams: streamServersList,
@@ -232,6 +234,7 @@ function startMeasuring(
       uplink: services.uplinkUse,
       diskWrites: services.diskWrites,
       bridges: services.bridgeFigures,
+      jobsMark: () => services.jobsMark.value,
       podCount: () => countPods(context),
       ports: () => ports.read(),
       usage: () => usage.read(),
@@ -239,6 +242,7 @@ function startMeasuring(
     },
     signal,
   );
+  services.jobsMark.subscribe(() => measuring.onNews());
   ports.onNews = () => measuring.onNews();
   isConnected.subscribe((connected) => connected && measuring.onHomeFound());
 }

@@ -1,0 +1,125 @@
+/** Runs the BoardJobs of the board's slice, and keeps the reports about them. */
+import type { ExtensionHost } from "../../../agent/extension.ts";
+import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { sliceKey } from "../../../protocol/board-link.ts";
+import { sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
+import { type BoardTime, JobRunner, type RunnerContext } from "./job-runner.ts";
+import { ReportBook } from "./report-book.ts";
+import { readSavedJobs, type SavedJob, toSavedObject } from "./saved-job.ts";
+
+/** Records of jobs that have left the slice. They keep a board that is selected again from repeating a run. */
+const formerJobsMax = 20;
+/** Timers drift against the date, and a zone can change. */
+const sleepMsMax = 10 * 60_000;
+const sleepMsMin = 100;
+
+const failure: Fault = {
+  reason: "BoardJobsFailing",
+  message: "the board cannot run all of its BoardJobs",
+  remedy: "see bramble doctor and journalctl -u bramble on the board",
+  condition: "Degraded",
+};
+
+export interface BoardJobsOptions {
+  readonly time: BoardTime;
+  /** Called with the mark of the reports whenever they may have changed. */
+  readonly onMark: (mark: string | undefined) => void;
+}
+
+export async function openBoardJobs(host: ExtensionHost, options: BoardJobsOptions): Promise<BoardJobs> {
+  const saved = readSavedJobs(await host.board.sliceStore.loadSaved());
+  return new BoardJobs(host, options, saved);
+}
+
+export class BoardJobs {
+  readonly reports: ReportBook;
+  readonly #options: BoardJobsOptions;
+  readonly #context: RunnerContext;
+  readonly #loop: PartLoop;
+  /** By the uids of their jobs. */
+  readonly #runners = new Map<string, JobRunner>();
+  /** Jobs whose records are unreadable. They do not run, because nobody knows what has run already. */
+  readonly #unreadable = new Set<string>();
+  #hasEngine = false;
+
+  constructor(host: ExtensionHost, options: BoardJobsOptions, saved: ReadonlyMap<string, SavedJob | undefined>) {
+    const { clock, random } = host.board;
+    const process = random.below(2 ** 32).toString(16);
+    const wake = () => this.wake();
+    this.reports = new ReportBook(process);
+    this.#options = options;
+    this.#context = { host, time: options.time, process, processStartMs: clock.monotonicMs(), wake };
+    this.#loop = new PartLoop({ name: "board-jobs", failure, reconcile: () => this.#reconcile() }, host.board);
+    for (const [uid, job] of saved) {
+      if (job === undefined) this.#unreadable.add(uid);
+      else this.#runners.set(uid, new JobRunner(uid, job, this.#context));
+    }
+  }
+
+  get runners(): readonly JobRunner[] {
+    return Array.from(this.#runners.values());
+  }
+
+  findRunner(podUid: string | undefined): JobRunner | undefined {
+    return this.#runners.values().find(({ pod }) => pod !== undefined && pod.metadata.uid === podUid);
+  }
+
+  withRunPods(view: SliceView): SliceView {
+    const pods = this.runners.flatMap(({ pod }) => (pod === undefined ? [] : [[pod.metadata.uid ?? "", pod] as const]));
+    return pods.length === 0 ? view : { ...view, pods: new Map([...view.pods, ...pods]) };
+  }
+
+  engineReady(): void {
+    this.#hasEngine = true;
+    this.wake();
+  }
+
+  wake(): void {
+    if (this.#hasEngine) this.#loop.wake();
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    for (const runner of this.#runners.values()) runner.end();
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const listed = this.#context.host.board.desired.slice.value.view.list(sliceOrderSchema, sliceOrderKind);
+    const orders = new Map(listed.map((order) => [order.metadata.uid, order]));
+    const errors: string[] = [];
+    for (const [uid, { metadata }] of orders) {
+      if (this.#unreadable.has(uid)) errors.push(`the record of ${metadata.name} is unreadable; create the job anew`);
+      else if (!this.#runners.has(uid)) this.#runners.set(uid, new JobRunner(uid, undefined, this.#context));
+    }
+    let againMs = orders.size === 0 ? undefined : sleepMsMax;
+    for (const [uid, runner] of this.#runners) {
+      try {
+        const dueMs = await runner.reconcile(orders.get(uid));
+        if (againMs !== undefined) againMs = Math.min(againMs, Math.max(sleepMsMin, dueMs));
+      } catch (thrown) {
+        errors.push(messageOf(thrown));
+      }
+    }
+    const reports = Array.from(this.#runners).flatMap(([uid, { report }]) => (report ? [[uid, report] as const] : []));
+    this.reports.update(new Map(reports));
+    this.#options.onMark(this.reports.mark);
+    await this.#forgetFormerJobs(orders);
+    if (errors.length > 0) throw new Error(errors.join("; "));
+    return { againMs };
+  }
+
+  async #forgetFormerJobs(orders: ReadonlyMap<string, unknown>): Promise<void> {
+    const uids = Array.from(this.#runners)
+      .filter(([uid]) => !orders.has(uid))
+      .sort(([, one], [, other]) => other.lastSeenMs - one.lastSeenMs)
+      .slice(formerJobsMax)
+      .map(([uid]) => uid);
+    if (uids.length === 0) return;
+    const keys = uids.map((uid) => sliceKey(toSavedObject(uid)));
+    await this.#context.host.board.sliceStore.changeSaved([], keys);
+    for (const uid of uids) this.#runners.delete(uid);
+  }
+}

@@ -1,0 +1,241 @@
+/** Carries out the plans for one BoardJob: gives the agent a pod for each run, and notes how it has ended. */
+import { planAdmission } from "../../../agent/admission/plan.ts";
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import { EventRecorder } from "../../../agent/events/event-recorder.ts";
+import type { ExtensionHost } from "../../../agent/extension.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
+import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
+import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import type { PodStatus } from "../../../api/kinds/pod-status.ts";
+import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import { epochMs } from "../../../lib/dates.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import type { JobReport } from "../contract/run.ts";
+import { modelPodName, type SliceOrder } from "../contract/slice-order.ts";
+import { JobImages, type Lack } from "./job-images.ts";
+import { localTimes } from "./local-times.ts";
+import { needsSaving, type Plan, planJob } from "./plan.ts";
+import { readLogEnd } from "./read-log-end.ts";
+import { emptyRecord, endRun, findRunning, type JobRecord, type RunEnd, setAside, toMessage } from "./record.ts";
+import { describeWait, interruption, makeRunPod, readRunEnd } from "./run-pod.ts";
+import { type CurrentRun, type SavedJob, toSavedObject } from "./saved-job.ts";
+
+export interface BoardTime {
+  isSure(): boolean;
+  zoneName(): string;
+  readonly zones: TimeZones;
+}
+
+export interface RunnerContext {
+  readonly host: ExtensionHost;
+  readonly time: BoardTime;
+  /** Tells this process from earlier ones. */
+  readonly process: string;
+  readonly processStartMs: number;
+  readonly wake: () => void;
+}
+
+export class JobRunner {
+  /** The context of the runs' workers. No voter knows these pods, so it sends no reports. */
+  readonly podContext: AgentContext;
+  readonly #uid: string;
+  readonly #context: RunnerContext;
+  readonly #images: JobImages;
+  #record: JobRecord;
+  #current: CurrentRun | undefined;
+  /** What is on the disk. A run gets there only when its first container starts, so a power cut before leaves it due. */
+  #saved: SavedJob | undefined;
+  #isRunOnDisk: boolean;
+  #status: PodStatus | undefined;
+  /** In monotonic time. */
+  #begunMs = 0;
+  #model: Pod | undefined;
+  #report: Omit<JobReport, "runs" | "totals"> | undefined;
+
+  constructor(uid: string, saved: SavedJob | undefined, context: RunnerContext) {
+    const { context: agent } = context.host;
+    const report = () => {};
+    const quiet = { ...agent, report, events: new EventRecorder(agent.node, agent.clock, report) };
+    this.#uid = uid;
+    this.#context = context;
+    this.#images = new JobImages(quiet, context.wake);
+    this.podContext = { ...quiet, savedImage: this.#images.findFetched };
+    this.#saved = saved;
+    this.#record = saved?.record ?? emptyRecord;
+    this.#current = saved?.current;
+    this.#isRunOnDisk = this.#current !== undefined;
+    const ageMs = epochMs(agent.clock.now()) - (findRunning(this.#record)?.startedMs ?? 0);
+    this.#begunMs = agent.clock.monotonicMs() - Math.max(0, ageMs);
+  }
+
+  get pod(): Pod | undefined {
+    return this.#current?.pod;
+  }
+
+  /** Whether the run began before a restart of the board. None of its containers may start again. */
+  get isCutOff(): boolean {
+    const { bootId, wasStopped = false } = this.#current ?? {};
+    return wasStopped || (bootId !== undefined && bootId !== this.podContext.board().bootId);
+  }
+
+  get lastSeenMs(): number {
+    return this.#record.seen?.dateMs ?? 0;
+  }
+
+  get neededImages(): readonly string[] {
+    return this.#model === undefined ? [] : this.#images.listNeeded(this.#model);
+  }
+
+  /** Undefined while the slice has no order. */
+  get report(): JobReport | undefined {
+    const { runs, totals } = this.#record;
+    const address = this.pod?.spec.hostNetwork ? undefined : this.#status?.podIP;
+    const wait = this.#status && describeWait(this.#status);
+    const obstacle = this.#report?.obstacle ?? (wait && toMessage(wait));
+    return this.#report && { ...this.#report, obstacle, address, totals, runs };
+  }
+
+  podSeen(status: PodStatus): void {
+    if (status === this.#status) return;
+    this.#status = status;
+    this.#context.wake();
+  }
+
+  /** Called before each container of the run starts. Throws `StepError` if it must not. */
+  async prepareStart(): Promise<void> {
+    if (this.isCutOff) throw new StepError("Interrupted", "the run was cut off");
+    if (this.#isRunOnDisk) return;
+    await this.#save().catch((cause: unknown) => {
+      throw new StepError("RunNotRecorded", `cannot note the run on the disk: ${messageOf(cause)}`, { cause });
+    });
+  }
+
+  /** Called before the agent stops the run because the board or its engine stops. */
+  async noteStop(): Promise<void> {
+    if (this.#current === undefined || !this.#isRunOnDisk || this.#current.wasStopped) return;
+    if (this.#status !== undefined && isPodFinished({ status: this.#status })) return;
+    this.#current = { ...this.#current, wasStopped: true };
+    await this.#save();
+  }
+
+  /** Follows the order, or its absence. Returns when to call it again. */
+  async reconcile(order: SliceOrder | undefined): Promise<number> {
+    await this.#endRunIfOver(order);
+    if (order === undefined) return this.#setAside();
+    const plan = this.#plan(order);
+    this.#record = plan.record;
+    const isDeferred = this.#current !== undefined && !this.#isRunOnDisk;
+    if (!isDeferred && needsSaving(this.#saved?.record, this.#record, this.#context.time.isSure())) await this.#save();
+    if (plan.begun !== undefined && this.#model !== undefined) await this.#begin(order, this.#model, plan.begun);
+    return Math.min(plan.againMs ?? Number.POSITIVE_INFINITY, this.#leftMs);
+  }
+
+  end(): void {
+    this.#images.end();
+  }
+
+  get #leftMs(): number {
+    const passedMs = this.podContext.clock.monotonicMs() - this.#begunMs;
+    return (this.#current?.limitMs ?? Number.POSITIVE_INFINITY) - passedMs;
+  }
+
+  #plan({ metadata, spec: order }: SliceOrder): Plan {
+    const { time, process, processStartMs } = this.#context;
+    const { clock, slice } = this.podContext;
+    const last = this.#record.runs.at(-1);
+    const isDone = order.schedule === undefined && last?.scheduledMs === Date.parse(order.since) && !last.missed;
+    this.#model = isDone ? undefined : slice().find(podSchema, "Pod", metadata.namespace, modelPodName(metadata.name));
+    const schedule = order.schedule === undefined ? undefined : parseCronSchedule(order.schedule);
+    if (typeof schedule === "string") throw new Error(`cannot read the schedule of ${metadata.name}: ${schedule}`);
+    const timeZone = schedule && (order.timeZone ?? time.zoneName());
+    const lack = isDone ? undefined : this.#findLack(order.version);
+    const isDateSure = time.isSure();
+    const plan = planJob(this.#record, {
+      order,
+      next: schedule && localTimes(schedule, time.zones(timeZone ?? "UTC")),
+      clocks: { dateMs: epochMs(clock.now()), monotonicMs: clock.monotonicMs() - processStartMs, process },
+      isDateSure,
+      lack: lack?.message,
+    });
+    const obstacle = isDone ? undefined : (plan.obstacle ?? (lack?.isPassing ? undefined : lack?.message));
+    this.#report = {
+      revision: order.revision,
+      obstacle: obstacle && toMessage(obstacle),
+      timeZone,
+      nextMs: plan.nextMs,
+      isDateUnsure: isDateSure ? undefined : true,
+    };
+    return plan;
+  }
+
+  #findLack(version: string): Lack | undefined {
+    if (this.#model === undefined) return { message: "the board cannot read the job's pod; upgrade the board" };
+    return this.#images.fetch(this.#model, version);
+  }
+
+  async #begin({ metadata, spec }: SliceOrder, model: Pod, begun: JobRecord): Promise<void> {
+    const { host, process } = this.#context;
+    const { node, clock, random, slice } = this.podContext;
+    const run = findRunning(begun);
+    if (run === undefined) return;
+    const pod = makeRunPod(model, metadata.name, run, node, `${process}-${random.below(2 ** 32).toString(16)}`);
+    this.#record = begun;
+    this.#current = { pod, bootId: host.board.facts.bootId, limitMs: spec.activeDeadlineSeconds * 1_000 };
+    this.#isRunOnDisk = false;
+    this.#begunMs = clock.monotonicMs();
+    const own = slice().node(node);
+    const others = Array.from(slice().pods.values()).filter((other) => !isPodFinished(other));
+    const [refusal] =
+      own?.status.allocatable === undefined ? [] : planAdmission(own, others, [pod], host.board.facts).values();
+    if (refusal !== undefined) await this.#endRun({ outcome: "Failed", message: refusal.message });
+    else host.readSliceAgain();
+  }
+
+  async #endRunIfOver(order: SliceOrder | undefined): Promise<void> {
+    const current = this.#current;
+    const end = current && this.#findEnd(current, order);
+    if (current === undefined || end === undefined) return;
+    // The time without power is no part of the run.
+    const isMeasured = current.bootId === this.podContext.board().bootId;
+    const durationMs = isMeasured ? Math.round(this.podContext.clock.monotonicMs() - this.#begunMs) : undefined;
+    await this.#endRun({ ...end, durationMs, log: await readLogEnd(this.podContext, current.pod.metadata.uid ?? "") });
+  }
+
+  #findEnd({ pod, wasStopped, limitMs }: CurrentRun, order: SliceOrder | undefined): RunEnd | undefined {
+    const status = this.#status;
+    const end = wasStopped ? interruption : status && readRunEnd(pod, status, this.isCutOff);
+    if (end !== undefined) return end;
+    if (order === undefined) return { outcome: "Interrupted", message: "the job was taken from the board" };
+    // After a restart, the engine may show that the run has ended in time.
+    if (status === undefined && this.#isRunOnDisk) return undefined;
+    if (this.#leftMs > 0) return undefined;
+    const wait = status && describeWait(status);
+    return { outcome: "TimedOut", message: `it had not ended after ${limitMs / 1_000} s${wait ? `; ${wait}` : ""}` };
+  }
+
+  async #endRun(end: RunEnd): Promise<void> {
+    this.#record = endRun(this.#record, end);
+    this.#current = undefined;
+    this.#status = undefined;
+    // The pod goes only when its result is on the disk, or cannot get there.
+    await this.#save().finally(() => this.#context.host.readSliceAgain());
+  }
+
+  async #setAside(): Promise<number> {
+    this.#images.end();
+    this.#model = undefined;
+    this.#report = undefined;
+    const { handledMs, runs } = this.#record;
+    if (handledMs !== undefined || runs.some(({ log }) => log !== undefined)) this.#record = setAside(this.#record);
+    if (this.#saved !== undefined && this.#saved.record !== this.#record) await this.#save();
+    return Number.POSITIVE_INFINITY;
+  }
+
+  async #save(): Promise<void> {
+    const saved = { record: this.#record, current: this.#current };
+    await this.#context.host.board.sliceStore.changeSaved([toSavedObject(this.#uid, saved)], []);
+    this.#saved = saved;
+    this.#isRunOnDisk ||= saved.current !== undefined && saved.current.pod === this.pod;
+  }
+}

@@ -1,0 +1,64 @@
+/** Sends each BoardJob's order to its boards, with its pod and all that this refers to. */
+import { configMapResource } from "../../../api/kinds/config-map.ts";
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
+import { networkPolicyResource } from "../../../api/kinds/networking/network-policy.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { referencesOf } from "../../../api/pod-references.ts";
+import type { SliceExtension } from "../../../boards/slice-extension.ts";
+import { oldAndNewObjects } from "../../../client/define-controller.ts";
+import type { Change } from "../../../client/informer.ts";
+import { indexByNamespace } from "../../../controllers/indexes.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
+import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
+import { listOrderedBoards } from "../contract/board-job-status.ts";
+import { modelPodOf, type SliceOrder, sliceOrderKind } from "../contract/slice-order.ts";
+
+const byBoard = ({ metadata, status }: BoardJob): readonly string[] =>
+  metadata.deletionTimestamp === undefined ? listOrderedBoards(status) : [];
+
+export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
+  const jobs = informers.for(boardJobResource);
+  const jobsOn = jobs.cache.indexBy(byBoard);
+  const jobsIn = jobs.cache.indexBy(indexByNamespace);
+  const touchBoardsOf = (concerned: Iterable<BoardJob>) => touch(Array.from(concerned).flatMap(byBoard));
+  const touchUsers = (change: Change<ApiObject>) => {
+    const names = oldAndNewObjects(change).flatMap((object) => [object.metadata.name, variantBaseName(object)]);
+    const isUser = (job: BoardJob) => {
+      const pod = modelPodOf(job);
+      return pod !== undefined && referencesOf(pod).some(({ name }) => names.includes(name));
+    };
+    touchBoardsOf(jobsIn.get(change.object.metadata.namespace ?? "").filter(isUser));
+  };
+  jobs.onChange((change) => touchBoardsOf(oldAndNewObjects(change)));
+  informers.for(configMapResource).onChange(touchUsers);
+  informers.for(secretResource).onChange(touchUsers);
+  informers
+    .for(networkPolicyResource)
+    .onChange(({ object }) => touchBoardsOf(jobsIn.get(object.metadata.namespace ?? "")));
+  informers.for(namespaceResource).onChange(({ key }) => touchBoardsOf(jobsIn.get(key)));
+  informers.for(loadedImageResource).onChange(() => touchBoardsOf(jobs.cache.values()));
+  return {
+    // A slice without its job would end a run.
+    currentKinds: [boardJobResource],
+    podsHeldReady: (board) => jobsOn.get(board).flatMap((job) => modelPodOf(job) ?? []),
+    objectsFor: (board) => jobsOn.get(board).flatMap((job) => orderForBoard(job, board)),
+  };
+};
+
+const listReleasedBoards = memoize(
+  ({ status: { stages } }: BoardJob) => stages && new Set(stages.flatMap(({ boards }) => boards)),
+);
+
+function orderForBoard(job: BoardJob, board: string): readonly SliceObject[] {
+  if (job.status.order === undefined) return [];
+  const { name, namespace = "", uid = "" } = job.metadata;
+  const { template: _, ...order } = job.status.order;
+  const spec: SliceOrder["spec"] = { ...order, ...(listReleasedBoards(job)?.has(board) === false && { isHeld: true }) };
+  const metadata = { name, namespace, uid, resourceVersion: contentVersion([uid, spec]) };
+  return [{ apiVersion: job.apiVersion, kind: sliceOrderKind, metadata, spec }];
+}

@@ -1,0 +1,179 @@
+/** Computes the status of a BoardJob: its order, the boards that get it, and how they stand. Pure. */
+import { timeZoneAnnotation } from "../../../api/board-labels.ts";
+import { lacksFeature } from "../../../api/declared-features.ts";
+import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
+import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
+import type { ResourceQuota } from "../../../api/kinds/resource-quota.ts";
+import { parseTime } from "../../../api/meta/time.ts";
+import { isTimeZone, type TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import { chargeQuota } from "../../../api/rules/quota/charge.ts";
+import { formatBoardNames } from "../../../lib/board-names.ts";
+import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
+import { isWithinHours } from "../../rollouts/contract/hours.ts";
+import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
+import { readRolloutSettings } from "../../rollouts/contract/stages/terms.ts";
+import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
+import {
+  type BoardGroup,
+  type BoardJobOrder,
+  type BoardJobStatus,
+  boardStates,
+  listBoardsIn,
+  listOrderedBoards,
+} from "../contract/board-job-status.ts";
+import type { JobReport } from "../contract/run.ts";
+import { judgeBoard, type Standing, unable } from "./board-states.ts";
+import { planOrder, suspendOrder } from "./plan-order.ts";
+import { planStages, type StagesPlan } from "./plan-stages.ts";
+import { selectBoards } from "./select-boards.ts";
+
+/** Boards may each have a message of their own, and the status must stay small. */
+const messagesMax = 20;
+
+export interface JobView {
+  readonly job: BoardJob;
+  /** The job's pod after admission, or why it was refused. */
+  readonly admitted: PodTemplateSpec | string;
+  readonly nodes: readonly Node[];
+  readonly quotas: readonly ResourceQuota[];
+  readonly findPolicy: (name: string) => RolloutPolicy | undefined;
+  readonly reportOf: (board: string) => JobReport | undefined;
+  /** How long the board has been online since the leader first saw its success. */
+  readonly succeededMs: (board: string) => number;
+  readonly zones: TimeZones;
+  readonly nowMs: number;
+}
+
+export interface StatusPlan {
+  readonly status: BoardJobStatus;
+  readonly recheckMs?: number | undefined;
+}
+
+export function planStatus(view: JobView): StatusPlan {
+  const { job, admitted, nowMs } = view;
+  if (typeof admitted === "string") return planRefusal(view, admitted);
+  const order = planOrder(job, admitted, nowMs);
+  const selected = selectBoards(job, view.nodes);
+  const whole = planWith(view, order, selected, new Map());
+  const refusal = findQuotaRefusal(view, whole.status);
+  if (refusal === undefined) return whole;
+  if (order.version !== job.status.order?.version) return planRefusal(view, refusal);
+  // The boards that have the job keep it, and further ones get it while there is room.
+  const ordered = new Set(listOrderedBoards(job.status));
+  const further = listOrderedBoards(whole.status).filter((name) => !ordered.has(name));
+  const planFor = (count: number) => {
+    const standing: Standing = { state: "Refused", message: "the namespace's quota has no room for its run" };
+    return planWith(view, order, selected, new Map(further.slice(count).map((name) => [name, standing])));
+  };
+  const fits = ({ status }: StatusPlan) => findQuotaRefusal(view, status) === undefined;
+  let count = 0;
+  while (count < further.length && fits(planFor(count + 1))) count += 1;
+  const partial = planFor(count);
+  return fits(partial) ? partial : planRefusal(view, refusal);
+}
+
+/** Returns why a quota would refuse this status, which reserves a pod on each board. */
+export function findQuotaRefusal({ job, quotas }: Pick<JobView, "job" | "quotas">, status: BoardJobStatus) {
+  const charges = quotas.map((quota) => chargeQuota(quota, boardJobResource, { ...job, status } as BoardJob, job));
+  return charges.find((charge) => charge.type === "refused")?.why;
+}
+
+function planRefusal(view: JobView, why: string): StatusPlan {
+  const { metadata, status: before } = view.job;
+  const refused = { phase: "Refused", message: `no runs start, because its pod is refused: ${why}` } as const;
+  if (before.order === undefined) return { status: { observedGeneration: metadata.generation, ...refused } };
+  const ordered = new Set(listOrderedBoards(before));
+  const kept = selectBoards(view.job, view.nodes).filter((node) => ordered.has(node.metadata.name));
+  return { status: { ...planWith(view, suspendOrder(before.order), kept, new Map()).status, ...refused } };
+}
+
+/** `excluded` has the boards that must not get the order. */
+function planWith(
+  view: JobView,
+  order: BoardJobOrder,
+  selected: readonly Node[],
+  excluded: ReadonlyMap<string, Standing>,
+): StatusPlan {
+  const { job, nowMs } = view;
+  const { order: orderBefore, boards = [] } = job.status;
+  const before = new Map(boards.flatMap(({ names, ...standing }) => names.map((name) => [name, standing])));
+  const isOnce = order.schedule === undefined;
+  const leftMs = (parseTime(order.since) ?? 0) + order.startingDeadlineSeconds * 1_000 - nowMs;
+  const isExpired = isOnce && leftMs < 0;
+  // A board that joins after the deadline owes nothing.
+  const nodes = isExpired ? selected.filter(({ metadata }) => before.has(metadata.name)) : selected;
+  const judgeAll = (stages: BoardJobStatus["stages"]) => {
+    const released = stages && new Set(stages.flatMap((stage) => stage.boards));
+    const judge = (node: Node): Standing => {
+      const { name } = node.metadata;
+      if (lacksFeature(node, "BoardJobs")) return unable;
+      const facts = { report: view.reportOf(name), before: before.get(name), orderBefore, isExpired };
+      return excluded.get(name) ?? judgeBoard(order, { ...facts, isHeld: released?.has(name) === false });
+    };
+    return new Map(nodes.map((node) => [node, judge(node)]));
+  };
+  const begun = order.since === orderBefore?.since && order.version === orderBefore.version ? job.status.stages : [];
+  const hasStages = isOnce && rolloutPolicyName(job) !== undefined;
+  const staging = hasStages ? stageBoards(view, order, begun ?? [], judgeAll(begun ?? [])) : undefined;
+  const groups = groupBoards(judgeAll(staging?.stages));
+  const status = { observedGeneration: job.metadata.generation, order, stages: staging?.stages, boards: groups };
+  return {
+    status: { ...status, approval: staging?.approval, ...choosePhase(status, order, staging, isExpired) },
+    recheckMs: staging?.recheckMs ?? (isOnce && !isExpired ? Math.min(leftMs + 1_000, 3_600_000) : undefined),
+  };
+}
+
+function stageBoards(
+  { job, findPolicy, succeededMs, zones, nowMs }: JobView,
+  order: BoardJobOrder,
+  begun: NonNullable<BoardJobStatus["stages"]>,
+  standings: ReadonlyMap<Node, Standing>,
+): StagesPlan {
+  const settings = readRolloutSettings(job, findPolicy);
+  const { switch: windows, timeZone } = settings.hours ?? {};
+  const boards = Array.from(standings).flatMap(([node, { state }]) => {
+    if (state === "Unable" || state === "Refused") return [];
+    const { name, annotations } = node.metadata;
+    const zone = timeZone ?? annotations?.[timeZoneAnnotation] ?? "UTC";
+    const isOpen = windows === undefined || isWithinHours(windows, zones(isTimeZone(zone) ? zone : "UTC"), nowMs);
+    const isInHours = isOpen && !order.suspend;
+    return { name, node, state, isOnline: isNodeReady(node), isInHours, succeededMs: succeededMs(name) };
+  });
+  return planStages(settings, begun, boards, order.version);
+}
+
+function groupBoards(standings: ReadonlyMap<Node, Standing>): BoardGroup[] {
+  const groups = new Map<string, BoardGroup>();
+  for (const [{ metadata }, { state, message: own }] of standings) {
+    const message = groups.size < messagesMax || groups.has(`${state} ${own}`) ? own : undefined;
+    const group = groups.get(`${state} ${message}`) ?? { state, ...(message !== undefined && { message }), names: [] };
+    group.names.push(metadata.name);
+    groups.set(`${state} ${message}`, group);
+  }
+  return Array.from(groups.values()).sort(
+    (one, other) => boardStates.indexOf(one.state) - boardStates.indexOf(other.state),
+  );
+}
+
+function choosePhase(
+  status: BoardJobStatus,
+  { schedule, suspend }: BoardJobOrder,
+  staging: StagesPlan | undefined,
+  isExpired: boolean,
+): Pick<BoardJobStatus, "phase" | "message"> {
+  const unaware = listBoardsIn(status, "Unaware");
+  const names = formatBoardNames(unaware);
+  if (suspend)
+    return { phase: "Suspended", ...(unaware.length > 0 && { message: `not heard yet, so runs may go on: ${names}` }) };
+  const isEmpty = status.boards?.length === 0;
+  const open = isEmpty ? "no board is selected" : unaware.length > 0 ? `not confirmed yet by ${names}` : undefined;
+  if (schedule !== undefined) return { phase: "Scheduled", message: open };
+  const owing = listBoardsIn(status, "Held", "Ready", "Unaware", "Waiting");
+  const isOver =
+    owing.length === 0 && (isExpired || (!isEmpty && listBoardsIn(status, "Unable", "Refused").length === 0));
+  if (isOver) {
+    const hasSucceeded = !isEmpty && status.boards?.every(({ state }) => state === "Succeeded");
+    return { phase: hasSucceeded ? "Complete" : "Failed", message: open };
+  }
+  return { phase: staging?.isHalted ? "Halted" : "Running", message: staging?.message ?? open };
+}

@@ -1,0 +1,19 @@
+/** Decides which boards a BoardJob is for. Pure. */
+import type { Node } from "../../../api/kinds/node.ts";
+import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
+import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
+import type { BoardJob } from "../contract/board-job.ts";
+import { listOrderedBoards } from "../contract/board-job-status.ts";
+
+/** As for a DaemonSet: a taint with `NoSchedule` keeps the job only from boards that do not have it yet. */
+export function selectBoards(job: BoardJob, nodes: Iterable<Node>): Node[] {
+  const ordered = new Set(listOrderedBoards(job.status));
+  const isSelected = (node: Node) => {
+    if (!matchesLabelSelector(job.spec.nodeSelector ?? {}, node.metadata.labels)) return false;
+    const placement = decidePlacement(job, node);
+    return placement === "run" || (placement === "keep" && ordered.has(node.metadata.name));
+  };
+  return Array.from(nodes)
+    .filter(isSelected)
+    .sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1));
+}

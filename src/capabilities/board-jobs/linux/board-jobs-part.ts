@@ -1,0 +1,33 @@
+import { agentExtensionList, jobsMarkFeed, streamServersList } from "../../../agent/agent-services.ts";
+import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
+import { replyWithText } from "../../../agent/streams/stream-servers.ts";
+import { definePart } from "../../../platform/board/board-part.ts";
+import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
+import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
+import { type BoardJobsExtension, boardJobsExtension } from "../board/agent-extension.ts";
+
+export const boardJobsPart = definePart({
+  name: "board-jobs",
+  needs: { mark: jobsMarkFeed },
+  gives: { extension: agentExtensionList, streams: streamServersList },
+  start({ board, services: { mark } }) {
+    let jobs: BoardJobsExtension | undefined;
+    const time = { isSure: () => board.time.certainMs !== undefined, zoneName: ownTimeZone, zones: boardTimeZones() };
+    const onMark = (next: string | undefined) => {
+      if (next !== mark.value) mark.send(next);
+    };
+    return {
+      extension(host) {
+        jobs = boardJobsExtension(host, { time, onMark });
+        return jobs;
+      },
+      streams: {
+        async boardJobRuns(stream, { known }) {
+          if (jobs === undefined) throw new StreamRefusal("Unavailable", "the board is still starting");
+          await replyWithText(stream, jobs.handIn(known));
+        },
+      },
+      stop: board.time.onChange(() => jobs?.timeChanged()),
+    };
+  },
+});
