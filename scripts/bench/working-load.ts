@@ -5,6 +5,7 @@ import { sampleImageName } from "../sample-image.ts";
 export const workingBoard = "b2";
 export const workingPods = 10;
 export const cronJobName = "hourly";
+export const boardJobName = "hourly";
 
 const probe = { livenessProbe: { exec: { command: ["cat", "/etc/hostname"] }, periodSeconds: 10, timeoutSeconds: 5 } };
 const eachMinute = (line: string) => ({ command: ["sh", "-c", `while :; do ${line}; busybox sleep 60; done`] });
@@ -17,6 +18,8 @@ function podSpec(container: object, rest: object = {}) {
     ...rest,
   };
 }
+
+const run = podSpec({ command: ["echo", "done"] }, { restartPolicy: "OnFailure" });
 
 function deployment(name: string, replicas: number, spec: object) {
   const labels = { app: name };
@@ -33,7 +36,6 @@ export function workingLoad(brokerUrl: string, minute: number): readonly object[
   const saving = { ...eachMinute("busybox date >>/data/notes"), volumeMounts: [{ name: "data", mountPath: "/data" }] };
   const claim = { name: "data", persistentVolumeClaim: { claimName: "notes" } };
   const sensing = eachMinute("mosquitto_pub -h readings -q 1 -t sensors/soil -m $RANDOM");
-  const run = podSpec({ command: ["echo", "done"] }, { restartPolicy: "OnFailure" });
   return [
     {
       apiVersion: "v1",
@@ -63,4 +65,10 @@ export function workingLoad(brokerUrl: string, minute: number): readonly object[
       spec: { schedule: `${minute} * * * *`, timeZone: "UTC", jobTemplate: { spec: { template: { spec: run } } } },
     },
   ];
+}
+
+/** A BoardJob with the CronJob's pod, which is due at these minutes of each hour. */
+export function workingBoardJob(minutes: readonly number[]): object {
+  const spec = { schedule: `${minutes.join(",")} * * * *`, timeZone: "UTC", template: { spec: run } };
+  return { apiVersion: "bramble.io/v1", kind: "BoardJob", metadata: { name: boardJobName }, spec };
 }

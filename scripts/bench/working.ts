@@ -1,14 +1,16 @@
 /**
  * What a working board writes to its card in a day, by the device's own count, and the memory that it needs.
  *
- * One run of the CronJob is measured by itself and counted 24 times. The rest is measured over whole intervals of the claim's
- * copies. The fleet's only voter keeps the copy.
+ * One run of the CronJob is measured by itself and counted 24 times, and a run of a BoardJob is compared with it. The rest is
+ * measured over whole intervals of the claim's copies. The fleet's only voter keeps the copy.
  */
+
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { idleSeconds } from "../../src/platform/podman/podman-files.ts";
+import { readRunTable } from "../../test/lab/board-job-runs.ts";
 import type { Lab } from "../../test/lab/lab.ts";
 import { boardPaths } from "../../test/lab/lab-names.ts";
 import { writeMosquittoImage } from "../../test/lab/mosquitto-image.ts";
@@ -19,7 +21,7 @@ import { boardMemory } from "./board-memory.ts";
 import { bytesWrittenTo } from "./loop-disk.ts";
 import { type LabShape, onNewLab } from "./on-lab.ts";
 import { median } from "./statistics.ts";
-import { cronJobName, workingBoard, workingLoad, workingPods } from "./working-load.ts";
+import { boardJobName, cronJobName, workingBoard, workingBoardJob, workingLoad, workingPods } from "./working-load.ts";
 
 const goals = { gigabytesPerDay: 0.3, memoryMb: 131 };
 const engines: Readonly<Record<string, LabShape>> = {
@@ -44,13 +46,19 @@ interface Window {
   readonly memoryMb: readonly number[];
 }
 
+interface Windows {
+  readonly run: Window;
+  readonly boardJobRun: Window;
+  readonly steady: Window;
+}
+
 export async function working(bench: BenchRun): Promise<void> {
   const results: Record<string, unknown> = {};
   for (const [engine, shape] of Object.entries(engines)) {
     if (!isChosen(bench, engine)) continue;
     const measureEngine = async (lab: Lab) => {
       const figures = await measure(lab, bench);
-      print(engine, figures.run, figures.steady, bench);
+      print(engine, figures, bench);
       results[engine] = figures;
     };
     await onNewLab(measureEngine, { boards: 2, voters: 1, hasCards: true, ...shape });
@@ -58,7 +66,7 @@ export async function working(bench: BenchRun): Promise<void> {
   bench.keep(results);
 }
 
-async function measure(lab: Lab, bench: BenchRun): Promise<{ readonly run: Window; readonly steady: Window }> {
+async function measure(lab: Lab, bench: BenchRun): Promise<Windows> {
   await using destination = await openSlowDestination(lab, 0);
   await startWork(lab, destination.url, bench.directory);
   await runJob(lab, "first");
@@ -69,6 +77,7 @@ async function measure(lab: Lab, bench: BenchRun): Promise<{ readonly run: Windo
     await lab.kubectl(["delete", "job", "first", "--cascade=foreground"]);
     await pause(restSeconds * 1_000);
   });
+  const boardJobRun = await watchBoardJob(lab, run.seconds);
   // The first copy of a running pod starts Podman's service, and later ones do not.
   await waitUntil(
     "the claim is copied",
@@ -91,7 +100,7 @@ async function measure(lab: Lab, bench: BenchRun): Promise<{ readonly run: Windo
     "jsonpath={.items[*].status.containerStatuses[*].restartCount}",
   ]);
   if (/[1-9]/.test(restarts)) throw new Error("a pod has restarted");
-  return { run, steady };
+  return { run, boardJobRun, steady };
 }
 
 async function startWork(lab: Lab, brokerUrl: string, directory: string): Promise<void> {
@@ -114,6 +123,20 @@ async function runJob(lab: Lab, name: string): Promise<void> {
   const hasSucceeded = async () =>
     (await lab.kubectl(["get", "job", name, "-o", "jsonpath={.status.succeeded}"])) === "1";
   await waitUntil("the job has run", 120_000, hasSucceeded, 1_000);
+}
+
+/** Watches the second run of a BoardJob for as long as the CronJob's, so that both include as much of the other work. */
+async function watchBoardJob(lab: Lab, seconds: number): Promise<Window> {
+  const minuteMs = 60_000;
+  const firstMs = Math.ceil((Date.now() + 10_000) / minuteMs) * minuteMs;
+  const secondMs = firstMs + Math.ceil((seconds + 2) / 60) * minuteMs;
+  const minutes = [firstMs, secondMs].map((atMs) => new Date(atMs).getUTCMinutes());
+  await lab.kubectl(["apply", "-f", "-"], JSON.stringify(workingBoardJob(minutes)));
+  await pause(secondMs - 1_000 - Date.now());
+  const window = await watch(lab, () => pause(seconds * 1_000));
+  const { boards } = await readRunTable(lab, { namespace: "default", name: boardJobName });
+  if (boards[0]?.report?.totals.succeeded !== 2) throw new Error("the BoardJob has not run twice");
+  return window;
 }
 
 /** The text of the file that the claim's copy has. */
@@ -139,16 +162,18 @@ async function watch(lab: Lab, work: () => Promise<void>): Promise<Window> {
   };
 }
 
-function print(engine: string, run: Window, steady: Window, bench: BenchRun): void {
+function print(engine: string, { run, boardJobRun, steady }: Windows, bench: BenchRun): void {
   const steadyTimes = (daySeconds - runsPerDay * run.seconds) / steady.seconds;
   const row = (name: string, of: "boardBytes" | "voterBytes") => {
     const daily = (runsPerDay * run[of] + steadyTimes * steady[of]) / 1e9;
     bench.report(`${engine}: ${name}, a day`, { ours: [daily * 1_000] });
     bench.report(`${engine}: ${name}, a run`, { ours: [run[of] / 1e6] });
-    const cells = [(run[of] / 1e6).toFixed(2), ((steady[of] / steady.seconds) * 0.06).toFixed(0), daily.toFixed(3)];
+    bench.report(`${engine}: ${name}, a run of a BoardJob`, { ours: [boardJobRun[of] / 1e6] });
+    const runs = [run, boardJobRun].map((window) => (window[of] / 1e6).toFixed(2));
+    const cells = [...runs, ((steady[of] / steady.seconds) * 0.06).toFixed(0), daily.toFixed(3)];
     console.log(`  ${name.padEnd(24)}${cells.map((cell) => cell.padStart(16)).join("")}`);
   };
-  console.log(`\n${engine.padEnd(26)}       a run, MB    a minute, kB       a day, GB`);
+  console.log(`\n${engine.padEnd(26)}     CronJob, MB    BoardJob, MB    a minute, kB       a day, GB`);
   row("working board", "boardBytes");
   row("its voter", "voterBytes");
   bench.report(`${engine}: between runs`, { ours: [median(steady.memoryMb)] });

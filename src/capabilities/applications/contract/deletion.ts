@@ -46,7 +46,7 @@ const neededResources: readonly string[] = [
   "persistentvolumeclaims",
 ];
 /** The other kinds of a namespace that name Secrets or ConfigMaps. */
-const readerResources = ["serviceaccounts", "manifestsources", "mqttbridges"];
+const readerResources = ["serviceaccounts", "manifestsources", "mqttbridges", "boardjobs"];
 const podsEndMsMax = 60_000;
 
 const unlessForbidden = ignoreStatus(httpStatus.forbidden);
@@ -63,7 +63,12 @@ export async function planDeletion(session: RequestSession, application: ReadApp
     );
   const key = findProjectKey(application);
   const lists = await Promise.all(
-    readerResources.map((resource) => listObjects(send, { resource, namespace }).catch(unlessForbidden)),
+    readerResources.map((resource) =>
+      listObjects(send, { resource, namespace })
+        // A voter of an earlier release lacks some of these kinds.
+        .catch((thrown: unknown) => ignoreStatus(httpStatus.notFound)(thrown) ?? [])
+        .catch(unlessForbidden),
+    ),
   );
   const removals = chooseRemovals(application, {
     readers: lists.includes(undefined) ? undefined : lists.flatMap((list) => list ?? []),
