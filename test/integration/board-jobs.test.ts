@@ -112,7 +112,7 @@ it("sends the pod with its values and policies to the selected boards, and follo
 });
 
 it("writes nothing for runs that succeed, and keeps a failure when the voters have forgotten the runs", async () => {
-  const { fleet, team, read, expectStatus, report } = await startFleet();
+  const { fleet, team, read, expectStatus, report, unplug } = await startFleet();
   await team.create("BoardJob", "water", job(hourly));
   await report(["b1", "b2", "b3"]);
   await expectStatus("Scheduled; Ready b1,b2,b3");
@@ -126,7 +126,10 @@ it("writes nothing for runs that succeed, and keeps a failure when the voters ha
   await report(["b2"], ["Succeeded", "Interrupted"]);
   await report(["b3"], ["Missed"]);
   await expectStatus("Scheduled; Failed b2; Missed b3; Ready b1");
+  await unplug("b2");
   fleet.jobReports.forget();
+  // The next leader has only an older report of the board that is away.
+  await report(["b2"], ["Succeeded"]);
   await fleet.changeLeader();
   await fleet.pass(2_000);
   await expectStatus("Scheduled; Failed b2; Missed b3; Ready b1");

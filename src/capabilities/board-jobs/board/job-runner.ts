@@ -128,7 +128,8 @@ export class JobRunner {
     const isDeferred = this.#current !== undefined && !this.#isRunOnDisk;
     if (!isDeferred && needsSaving(this.#saved?.record, this.#record, this.#context.time.isSure())) await this.#save();
     if (plan.begun !== undefined && this.#model !== undefined) await this.#begin(order, this.#model, plan.begun);
-    return Math.min(plan.againMs ?? Number.POSITIVE_INFINITY, this.#leftMs);
+    // A run beyond its limit still waits for its pod's status, which wakes the runner.
+    return Math.min(...[plan.againMs ?? 0, this.#leftMs].filter((delayMs) => delayMs > 0));
   }
 
   end(): void {
@@ -215,11 +216,14 @@ export class JobRunner {
   }
 
   async #endRun(end: RunEnd): Promise<void> {
-    this.#record = endRun(this.#record, end);
-    this.#current = undefined;
-    this.#status = undefined;
+    const record = endRun(this.#record, end);
     // The pod goes only when its result is on the disk, or cannot get there.
-    await this.#save().finally(() => this.#context.host.readSliceAgain());
+    await this.#save({ record }).finally(() => {
+      this.#record = record;
+      this.#current = undefined;
+      this.#status = undefined;
+      this.#context.host.readSliceAgain();
+    });
   }
 
   async #setAside(): Promise<number> {
@@ -232,8 +236,7 @@ export class JobRunner {
     return Number.POSITIVE_INFINITY;
   }
 
-  async #save(): Promise<void> {
-    const saved = { record: this.#record, current: this.#current };
+  async #save(saved: SavedJob = { record: this.#record, current: this.#current }): Promise<void> {
     await this.#context.host.board.sliceStore.changeSaved([toSavedObject(this.#uid, saved)], []);
     this.#saved = saved;
     this.#isRunOnDisk ||= saved.current !== undefined && saved.current.pod === this.pod;

@@ -19,14 +19,17 @@ export interface BoardFacts {
   /** The board's state in the status, and the order that it refers to. */
   readonly before: Standing | undefined;
   readonly orderBefore: BoardJobOrder | undefined;
+  readonly isOnline: boolean;
   readonly isHeld: boolean;
   readonly isExpired: boolean;
 }
 
 export function judgeBoard(order: BoardJobOrder, facts: BoardFacts): Standing {
   if (order.schedule === undefined) return judgeOnce(order, facts);
-  const { report } = facts;
-  if (report === undefined) return recall(order, facts);
+  const { report, before, isOnline } = facts;
+  // An earlier leader may have had a later report.
+  const staysBad = !isOnline && (before?.state === "Failed" || before?.state === "Missed");
+  if (report === undefined || staysBad) return recall(order, facts);
   if (report.revision !== order.revision) return unaware;
   if (report.obstacle !== undefined && !order.suspend) return { state: "Waiting", message: report.obstacle };
   const ended = report.runs.filter(({ outcome }) => outcome !== "Running");
@@ -48,7 +51,7 @@ function judgeOnce(order: BoardJobOrder, facts: BoardFacts): Standing {
   if (run?.outcome === "Succeeded") return { state: "Succeeded" };
   if (run !== undefined && run.outcome !== "Running") return describeTrouble(run);
   const isSameVersion = orderBefore?.version === order.version && orderBefore.since === order.since;
-  if (report === undefined && isSameVersion && before !== undefined && hasEnded(before)) return before;
+  if (isSameVersion && before !== undefined && hasEnded(before)) return before;
   const heard = report === undefined ? recall(order, facts) : readProgress(order, report);
   const standing = heard.state === "Ready" || heard.state === "Held" ? (isHeld ? held : ready) : heard;
   // A board that was free to run the job may have done so unseen.

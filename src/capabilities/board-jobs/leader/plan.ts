@@ -108,7 +108,8 @@ function planWith(
       const { name } = node.metadata;
       if (lacksFeature(node, "BoardJobs")) return unable;
       const facts = { report: view.reportOf(name), before: before.get(name), orderBefore, isExpired };
-      return excluded.get(name) ?? judgeBoard(order, { ...facts, isHeld: released?.has(name) === false });
+      const isHeld = released?.has(name) === false;
+      return excluded.get(name) ?? judgeBoard(order, { ...facts, isHeld, isOnline: isNodeReady(node) });
     };
     return new Map(nodes.map((node) => [node, judge(node)]));
   };
@@ -169,11 +170,12 @@ function choosePhase(
   const open = isEmpty ? "no board is selected" : unaware.length > 0 ? `not confirmed yet by ${names}` : undefined;
   if (schedule !== undefined) return { phase: "Scheduled", message: open };
   const owing = listBoardsIn(status, "Held", "Ready", "Unaware", "Waiting");
-  const isOver =
-    owing.length === 0 && (isExpired || (!isEmpty && listBoardsIn(status, "Unable", "Refused").length === 0));
+  const excluded = listBoardsIn(status, "Unable", "Refused");
+  const isOver = owing.length === 0 && (isExpired || (!isEmpty && excluded.length === 0));
   if (isOver) {
     const hasSucceeded = !isEmpty && status.boards?.every(({ state }) => state === "Succeeded");
     return { phase: hasSucceeded ? "Complete" : "Failed", message: open };
   }
-  return { phase: staging?.isHalted ? "Halted" : "Running", message: staging?.message ?? open };
+  const blocked = excluded.length === 0 ? undefined : `it cannot run yet on ${formatBoardNames(excluded)}`;
+  return { phase: staging?.isHalted ? "Halted" : "Running", message: staging?.message ?? open ?? blocked };
 }
