@@ -53,9 +53,9 @@ export const nameResolutionFeed = defineLatest<NameResolution>("name resolution"
 /** Whether pods must wait for a name server that is still starting. */
 export const awaitsNamesFeed = defineLatest("waiting for names", false);
 
-/** Bytes that this process has sent or received. Uploads count as streams, too. */
+/** Bytes that this process has sent or received. Uploads count as streams, too. `saved` bytes did not have to travel. */
 export interface Traffic {
-  readonly kind: "registry" | "otherSite" | "upload" | "telemetry" | "streams";
+  readonly kind: "registry" | "otherSite" | "upload" | "telemetry" | "streams" | "saved";
   readonly bytes: number;
 }
 export const trafficFeed = defineFeed<Traffic>("traffic");

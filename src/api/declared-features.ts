@@ -55,6 +55,7 @@ export const firstReleases = {
   KeptApplicationData: "0.9.0",
   NamedAnswers: "0.9.0",
   ClearedExports: "0.9.0",
+  LayerDifferences: "0.9.0",
   BoardJobs: "0.9.0",
 } as const;
 

@@ -43,11 +43,12 @@ export interface Exchange extends RequestOptions {
   readonly who: string;
   /** The timeout for connecting and receiving the headers, and for each further chunk of the body. */
   readonly stallMs: number;
+  readonly body?: Uint8Array;
   readonly signal: AbortSignal;
 }
 
 /** Sends a request. The caller must read or destroy the response. Throws `FetchError`, or the signal's reason. */
-export function sendHttpRequest(url: URL, { who, stallMs, ...options }: Exchange): Promise<IncomingMessage> {
+export function sendHttpRequest(url: URL, { who, stallMs, body, ...options }: Exchange): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const sent: ClientRequest = (url.protocol === "https:" ? secureRequest : plainRequest)(url, options);
     const fail = (thrown: unknown) => {
@@ -69,7 +70,7 @@ export function sendHttpRequest(url: URL, { who, stallMs, ...options }: Exchange
       // Errors are ignored here, because the reader of the response receives them too.
       resolve(response.on("error", () => {}));
     });
-    sent.end();
+    sent.end(body);
   });
 }
 

@@ -128,6 +128,7 @@ export const uplinkUseSchema = z.object({
       other: uplinkBytes("The board's other programs, and pods on its own network."),
     })
     .meta({ description: "Sent and received beyond the board's LAN since the month began." }),
+  savedBytes: uplinkBytes("What images' differences have saved in that time. Absent if nothing.").optional(),
   problem: z.string().max(1_024).optional().meta({ description: "Why only images are counted." }),
 });
 export type UplinkUse = z.infer<typeof uplinkUseSchema>;

@@ -43,8 +43,45 @@ export async function collectBytes(chunks: Chunks): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
+export async function hashChunks(chunks: Chunks): Promise<string> {
+  const hash = newHash();
+  for await (const chunk of chunks) hash.update(chunk);
+  return finishDigest(hash);
+}
+
+export class TooManyBytesError extends Error {}
+
+/** Passes the chunks on, and throws instead of the one that would exceed the limit. */
+export async function* limitBytes(chunks: Chunks, bytesMax: number): Chunks {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) throw new TooManyBytesError(`there are more than ${Math.floor(bytesMax)} bytes`);
+    yield chunk;
+  }
+}
+
+/** Yields the same bytes in new buffers of one size, apart from the last. */
+export async function* regroupChunks(chunks: Chunks, size: number): Chunks {
+  let buffer = Buffer.allocUnsafe(size);
+  let filled = 0;
+  for await (const chunk of chunks) {
+    for (let done = 0; done < chunk.length; ) {
+      const part = chunk.subarray(done, done + size - filled);
+      buffer.set(part, filled);
+      filled += part.length;
+      done += part.length;
+      if (filled < size) continue;
+      yield buffer;
+      buffer = Buffer.allocUnsafe(size);
+      filled = 0;
+    }
+  }
+  if (filled > 0) yield buffer.subarray(0, filled);
+}
+
 /** Writes a new file, and returns its content's digest and size. */
-export async function writeAndHashFile(path: string, chunks: Chunks): Promise<Blob> {
+export async function writeAndHashFile(path: string, chunks: Chunks | Iterable<Uint8Array>): Promise<Blob> {
   const file = await open(path, "w", 0o600);
   const hash = newHash();
   let size = 0;
@@ -61,7 +98,7 @@ export async function writeAndHashFile(path: string, chunks: Chunks): Promise<Bl
 }
 
 /** Reads lines and fixed numbers of bytes from a stream. Each method throws if the stream ends midway. */
-export class ByteReader {
+export class ByteReader implements AsyncDisposable {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array();
 
@@ -86,6 +123,15 @@ export class ByteReader {
       left -= chunk.length;
       yield chunk;
     }
+  }
+
+  async skip(count: number): Promise<void> {
+    for await (const _ of this.take(count));
+  }
+
+  /** Ends the stream, which closes its files. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#chunks.return?.();
   }
 
   async readLine(bytesMax: number): Promise<string> {

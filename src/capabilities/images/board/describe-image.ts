@@ -1,7 +1,7 @@
 /** Resolves a tag to a build and its architectures. Writes nothing to disk. */
 import { z } from "zod";
 import { jsonAs } from "../../../lib/parse-json.ts";
-import { collectBytes, describeBlob } from "./bytes.ts";
+import { collectBytes, describeBlob, limitBytes } from "./bytes.ts";
 import {
   type Descriptor,
   documentBytesMax,
@@ -10,7 +10,7 @@ import {
   parseConfig,
   parseManifest,
 } from "./manifests.ts";
-import type { Blob, Chunks, Repository } from "./ports.ts";
+import type { Blob, Repository } from "./ports.ts";
 
 /** Architectures by digest. Cached because manifest reads are rate-limited, and a CronJob asks on every run. */
 const known = new Map<string, string[]>();
@@ -64,13 +64,4 @@ async function readDocument(repository: Repository, blob: Blob, signal: AbortSig
   const bytes = await collectBytes(limitBytes(repository.read(blob, 0, signal), documentBytesMax));
   if (describeBlob(bytes).digest !== blob.digest) throw new Error("the content does not match its digest");
   return bytes;
-}
-
-async function* limitBytes(chunks: Chunks, bytesMax: number): Chunks {
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) return;
-    yield chunk;
-  }
 }

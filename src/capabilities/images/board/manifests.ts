@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
 import { digestSchema } from "../../../api/rules/images/image-build.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
 import { imageBytesMax } from "../contract/image-upload.ts";
 import type { Blob } from "./ports.ts";
@@ -50,6 +51,17 @@ export function parseManifest(bytes: Uint8Array): Manifest | z.infer<typeof inde
 
 export function parseConfig(bytes: Uint8Array): ImageConfig {
   return parseDocument(configSchema, bytes, "configuration");
+}
+
+const contentsSchema = z.object({
+  architecture: z.string().optional(),
+  rootfs: z.object({ diff_ids: z.array(digestSchema) }),
+});
+
+/** Reads what any configuration says of its layers. That of a release's file may say nothing. */
+export function readLayerContents(bytes: Uint8Array) {
+  const contents = jsonAs(contentsSchema, bytes);
+  return { architecture: contents?.architecture, diffIDs: contents?.rootfs.diff_ids ?? [] };
 }
 
 function parseDocument<T>(schema: z.ZodType<T>, bytes: Uint8Array, what: string): T {

@@ -2,6 +2,7 @@
 
 import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "../../../agent/ports/images.ts";
 import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
+import type { DifferenceAnswer, DifferenceRequest } from "../contract/difference-requests.ts";
 
 /** A layer, a configuration, a manifest or an index, named by its content. */
 export interface Blob {
@@ -42,12 +43,18 @@ export interface Offer {
   readonly state: "fetching" | "claiming" | "idle";
   /** Whether the board already serves its maximum number of readers. */
   readonly isBusy: boolean;
+  /** Whether it fetches the blob as a difference. It then has no bytes to give until it has all. */
+  readonly isRebuilding?: boolean | undefined;
+  /** The same layer in another compression; see `fetch/stand-ins.ts`. */
+  readonly standIn?: Blob | undefined;
 }
 
 export interface BlobQuestion {
   readonly digest: string;
   /** Proofs that the asking board has credentials for a private blob; see `store/access.ts`. */
   readonly proofs: readonly string[];
+  /** For `read`: the digest of a file list or a difference that was made from the blob, to read in its place. */
+  readonly product?: string | undefined;
 }
 
 /** Client for the blob service of other boards. */
@@ -58,6 +65,14 @@ export interface Neighbours {
   read(peer: Peer, question: BlobQuestion, from: number, signal: AbortSignal): Chunks;
   /** Reports wrong bytes to the peer, which then verifies its blob. Never rejects. */
   reportWrongBytes(peer: Peer, question: BlobQuestion): Promise<void>;
+  /** Undefined if the peer lacks the blob, refuses, or is of an earlier release. Throws `FetchError`. */
+  askForDifference(
+    peer: Peer,
+    question: BlobQuestion,
+    request: Omit<DifferenceRequest, "bytes">,
+    description: Uint8Array | undefined,
+    signal: AbortSignal,
+  ): Promise<DifferenceAnswer | undefined>;
 }
 
 /** Serves blobs to other boards, identified by address. Methods return undefined if a blob is absent or refused. */
@@ -65,6 +80,8 @@ export interface BlobService {
   offer(address: string, question: BlobQuestion, isReserving: boolean): Promise<Offer | undefined>;
   read(address: string, question: BlobQuestion, from: number, signal: AbortSignal): Promise<Chunks | undefined>;
   reportWrongBytes(address: string, question: BlobQuestion): Promise<void>;
+  /** `body` is a request of `contract/difference-requests.ts`. */
+  prepareDifference(address: string, question: BlobQuestion, body: Chunks): Promise<DifferenceAnswer | undefined>;
 }
 
 /** The image store of the board's engine. */
@@ -72,6 +89,9 @@ export interface ImageStore {
   names(): Promise<readonly string[]>;
   /** For each image, the digests of its unpacked layers, the lowest first. */
   layerChains(): Promise<readonly (readonly string[])[]>;
+  listNewestFirst(): Promise<readonly { readonly names: readonly string[]; readonly sizeBytes: number }[]>;
+  /** The image's files as one tar archive, whose chunks share no buffer. The caller must untag `name` later. */
+  readFiles(name: string, signal: AbortSignal): Chunks;
   unpacksZstd(): Promise<boolean>;
   /** Loads an image archive into the engine. Throws `ImageRefusedError`. */
   load(archive: Chunks, signal: AbortSignal): Promise<void>;

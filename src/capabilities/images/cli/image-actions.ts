@@ -31,6 +31,8 @@ export interface SentImage {
   readonly platforms: ImagePlatform[];
   /** Bytes sent and received. */
   readonly sentBytes: number;
+  /** The bytes for each layer that was sent as a difference, by `diffID`. */
+  readonly differenceBytes: ReadonlyMap<string, number>;
 }
 
 export interface ImageActions {

@@ -12,6 +12,8 @@ import { byteText } from "../../../lib/byte-text.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { poll } from "../../../lib/poll.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
+import { estimateSiteCosts } from "../contract/estimate-site-costs.ts";
+import { formatSiteCosts } from "../contract/image-costs.ts";
 import { mergeSourceDigests } from "../contract/loaded-digests.ts";
 import { type LoadedImage, lacksLoadedImageSupport, loadedImageResource } from "../contract/loaded-image.ts";
 import { boardsWithLatestBuild, copiedCondition, storedBytes } from "../contract/loaded-image-copies.ts";
@@ -43,7 +45,7 @@ export async function loadImage(
   ]);
   const name = loadedImageName(image);
   const before = loaded.find(({ metadata }) => metadata.name === name);
-  const plan = planUpload(image, loaded, nodes, flags.board);
+  const { formerBuild, ...plan } = planUpload(image, loaded, nodes, flags.board);
   const bar = new ProgressBar(io);
   const onWarning = (text: string) => {
     bar.clear();
@@ -51,7 +53,7 @@ export async function loadImage(
   };
   const onProgress = (what: string, bytes: number, of: number) =>
     bar.show(`${shortImageName(image)}, ${what}`, bytes, of);
-  const { sentBytes, ...build } = await images
+  const { sentBytes, differenceBytes, ...build } = await images
     .send(image, { ...plan, files: flags, onProgress, onWarning })
     .finally(() => bar.clear());
   const platforms = mergeSourceDigests(build, before);
@@ -68,6 +70,10 @@ export async function loadImage(
   const architectures = [...new Set(build.platforms.map(({ architecture }) => architecture))];
   const about = `build ${shortDigest(build.digest)}, for ${architectures.join(" and ")}, ${byteText(storedBytes(written))}`;
   io.out(`${shortImageName(image)} is loaded: ${about}, of which ${byteText(sentBytes)} had to be sent\n`);
+  const costs = formatSiteCosts(
+    estimateSiteCosts(nodes, { build: written.spec, former: formerBuild, differenceBytes }),
+  );
+  if (costs !== "") io.out(`It costs each other site that runs it about:\n${costs}`);
   const unfit = nodes.filter(
     ({ status }) =>
       !runnableArchitectures(status.nodeInfo.architecture ?? "").some((each) => architectures.includes(each)),

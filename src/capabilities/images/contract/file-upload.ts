@@ -8,6 +8,8 @@ interface Content {
 export interface FileUpload {
   readonly file: Content & { readonly path: string };
   readonly board: string;
+  /** Boards of this architecture compare a compressed file with their running program. */
+  readonly architecture: string | undefined;
   /** Path for a compressed version of the file, which is sent instead of the original. */
   readonly packedPath: string | undefined;
   readonly onProgress: (doing: "compressing" | "sending", bytes: number, totalBytes: number) => void;

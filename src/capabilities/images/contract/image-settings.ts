@@ -3,7 +3,7 @@ import { ownValue } from "../../../lib/own-value.ts";
 
 export const imageSettingsMap = { namespace: "kube-system", name: "fleet-images" } as const;
 
-/** On a Node: `"true"` or `"false"`. By default a board shares images unless its link is metered. */
+/** On a Node: `"true"` or `"false"`. By default a board shares images; if it is metered, only within a labelled site. */
 export const sharesAnnotation = "bramble.io/share-images";
 /** On a Node: the board's own limit for images from registries and other sites, such as `2Mbit`; `0` for none. */
 const downloadRateAnnotation = "bramble.io/image-download-rate";

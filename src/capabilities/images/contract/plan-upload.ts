@@ -59,6 +59,7 @@ export function planUpload(
       .filter((node) => known.some((each) => storesImage(node, each)))
       .map(({ metadata }) => metadata.name),
     former: former?.spec.platforms ?? [],
+    formerBuild: former?.spec,
   };
 }
 

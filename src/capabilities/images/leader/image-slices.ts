@@ -12,6 +12,7 @@ import { contentVersion } from "../../../lib/content-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { imageQuestionSchema, type SliceObject } from "../../../protocol/board-link.ts";
 import { withNextPod } from "../contract/announced-version.ts";
+import { imageCostsAnnotation } from "../contract/image-costs.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { pinKeysOf } from "../contract/image-pins.ts";
 import { imageSettingsMap, meteredAnnotation, storedImagesAnnotation } from "../contract/image-settings.ts";
@@ -19,6 +20,7 @@ import { listDigestNames } from "../contract/loaded-digests.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 import { toSliceObject } from "../contract/loaded-image-slice.ts";
 import { answerImageQuestion } from "./answer-image-question.ts";
+import { fetcherSlices } from "./fetcher-slices.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 
 const listImageNames = memoize((pod: Pod) =>
@@ -67,6 +69,9 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   configMaps.onChange(({ key }) => {
     if (key === settingsKey) touchAll();
   });
+  const fetcherObjectsFor = fetcherSlices(context, (pod) =>
+    listImageNames(pod).filter((name) => pinner.findLoadedImage(name) === undefined),
+  );
   const objectsFor = (board: string, pods: readonly Pod[]) => {
     const settings = configMaps.cache.get(settingsKey);
     const named =
@@ -79,12 +84,13 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
       ...(settings ? [fullObjectForBoard(settings)] : []),
       ...loaded.map(toSliceImage),
       ...pinned.map(toSlicePin),
+      ...fetcherObjectsFor(board),
     ];
   };
   const answering = { ...context, pinner, pods: allPods };
   return {
     objectsFor,
-    reportedAnnotations: [storedImagesAnnotation, meteredAnnotation],
+    reportedAnnotations: [storedImagesAnnotation, meteredAnnotation, imageCostsAnnotation],
     answers: {
       image: (board, body, signal) =>
         void answerImageQuestion(answering, board, imageQuestionSchema.parse(body), signal),

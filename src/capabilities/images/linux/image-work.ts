@@ -1,11 +1,13 @@
 /** Connects the image code to this board's slice, engine, mesh and registries. */
 
-import { dirname } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { MakeSpace, Traffic } from "../../../agent/agent-services.ts";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import type { SpareSpace } from "../../../agent/disk/spare-space.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
+import { siteLabel } from "../../../api/board-labels.ts";
 import { mapBoardsToSites, type SiteMember } from "../../../api/board-sites.ts";
 import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -20,11 +22,13 @@ import { gatewayOf } from "../../../network/render/links.ts";
 import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
-import type { BoardView } from "../board/board-blobs.ts";
+import type { BoardView, BuildCost } from "../board/board-blobs.ts";
 import { BoardImages } from "../board/board-images.ts";
 import { loadedImages } from "../board/choose-build.ts";
 import type { FetchImage } from "../board/ports.ts";
 import type { UploadLink } from "../board/upload/upload-link.ts";
+import { addImageCost, type ImageCost, imageCostsReport } from "../contract/image-costs.ts";
+import { imageFetchersKey, imageFetchersSchema } from "../contract/image-fetchers.ts";
 import {
   imageSettingsMap,
   readImageSettings,
@@ -35,6 +39,7 @@ import { readEngineNetwork } from "./engine-network.ts";
 import { openImageStore } from "./engines/open-image-store.ts";
 import { blobPort, meshNeighbours, serveBlobs } from "./mesh-blobs.ts";
 import { registryRepository } from "./registry-repository.ts";
+import { unpackWith } from "./unpack-with.ts";
 
 /** Maximum time between sweeps, to notice images that were removed from the engine. */
 const sweepMsMax = 3_600_000;
@@ -60,6 +65,8 @@ export class ImageWork {
   readonly #loop: PartLoop;
   readonly #turns = new KeyedMutex();
   #server: { readonly address: string; readonly listener: Disposable } | undefined;
+  /** Undefined until this process first reports a cost. */
+  #costs: ImageCost[] | undefined;
   #users = 0;
   #isEmpty = false;
   #isDiskShort = false;
@@ -84,6 +91,8 @@ export class ImageWork {
       clock,
       view,
       architecture: facts.arch,
+      programPath: findProgramPath(process.env),
+      unpackWith,
       log: context.log.with({ room: "images" }),
       engine: await openImageStore(socketPath),
       emptyTrash: async (bytes) => void (await services.makeSpace?.(dirname(directory), bytes)),
@@ -95,13 +104,14 @@ export class ImageWork {
         freeBuffers(bytes);
         if (kind !== "site" && kind !== "disk") services.traffic.send({ kind, bytes });
       },
+      onCost: (cost) => work.#reportCost(cost),
       onChange: () => work.#loop.wake(),
     });
     const work: ImageWork = new ImageWork(context, images, view);
     let before: unknown;
     const follow = () => {
-      const { toStore, shares, address, faults, peers } = view();
-      const now = [toStore, shares, address, faults, peers.length > 0, desired.isInStep.value];
+      const { toStore, shares, address, faults, peers, repositories } = view();
+      const now = [toStore, shares, address, faults, peers.length > 0, repositories.length > 0, desired.isInStep.value];
       if (!sameJson(now, before)) work.#loop.wake();
       before = now;
     };
@@ -132,6 +142,17 @@ export class ImageWork {
     await this.#loop.stop();
     this.#images.stop();
     this.#server?.listener[Symbol.dispose]();
+  }
+
+  /** A fleet on one unmetered LAN reports nothing, because there is only one site to compare. */
+  #reportCost({ digest, bytes, savedBytes }: BuildCost): void {
+    const { node, board, desired, reporter, services } = this.#context;
+    if (savedBytes > 0) services.traffic.send({ kind: "saved", bytes: savedBytes });
+    if (!board.telemetry.metered && this.#view().peers.every(({ isOnSite }) => isOnSite)) return;
+    const own = desired.slice.value.view.node(node);
+    const before = this.#costs ?? (own && imageCostsReport.read(own).value) ?? [];
+    this.#costs = addImageCost(before, { build: shortDigest(digest), bytes, savedBytes });
+    reporter.node.annotate(imageCostsReport.entry(this.#costs));
   }
 
   /** Runs `work` with the blob server listening, so that other boards can see this board's reservations. */
@@ -174,11 +195,12 @@ export class ImageWork {
     };
   }
 
-  /** Runs the blob server only while there are blobs to serve. Returns a fault if listening fails. */
+  /** Runs the blob server only while there are blobs to serve or to fetch. Returns a fault if listening fails. */
   #updateBlobServer(): Promise<[Fault] | undefined> {
     return this.#turns.run("", async () => {
-      const { shares, peers, address: own } = this.#view();
-      const address = shares && peers.length > 0 && (this.#users > 0 || !this.#isEmpty) ? own : undefined;
+      const { shares, peers, repositories, address: own } = this.#view();
+      const isNeeded = this.#users > 0 || !this.#isEmpty || repositories.length > 0;
+      const address = shares && peers.length > 0 && isNeeded ? own : undefined;
       if (address === this.#server?.address) return undefined;
       this.#server?.listener[Symbol.dispose]();
       this.#server = undefined;
@@ -220,7 +242,13 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
     view.configMap(imageSettingsMap.namespace, imageSettingsMap.name)?.data,
     annotations,
   );
-  const known: BoardView = { peers, settings, shares: sharesImages(annotations, board.telemetry.metered) };
+  const { fetchers = [], repositories = [] } =
+    view.find(imageFetchersSchema, imageFetchersKey.kind, "", imageFetchersKey.name)?.spec ?? {};
+  const sharesWithOtherSites = sharesImages(annotations, board.telemetry.metered);
+  // Without a label, boards with an LTE stick each may seem to share a LAN.
+  const hasNeighbours = Boolean(own?.metadata.labels?.[siteLabel]) && peers.some(({ isOnSite }) => isOnSite);
+  const shares = sharesWithOtherSites || (hasNeighbours && sharesImages(annotations, false));
+  const known: BoardView = { peers, settings, shares, sharesWithOtherSites, fetchers, repositories };
   return {
     ...known,
     address: own?.spec.podCIDR === undefined ? undefined : gatewayOf(own.spec.podCIDR).address,
@@ -232,6 +260,14 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
       // Skip earlier builds that no board has any more.
       .filter(({ holders }) => holders.length > 0),
   };
+}
+
+/** The executable that the starter has chosen (docs/design/program-versions.md). */
+function findProgramPath(env: NodeJS.ProcessEnv): string {
+  const { BRAMBLE_PROGRAM_DIR: versions, BRAMBLE_STARTED_VERSION: running, BRAMBLE_PACKAGE_DIR: packaged } = env;
+  if (!versions || !running || !packaged) return process.execPath;
+  const own = join(versions, running, "bramble");
+  return existsSync(own) ? own : join(packaged, "bramble");
 }
 
 function imageNotStoredFault(image: string, why = ""): Fault {

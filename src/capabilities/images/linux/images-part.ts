@@ -19,6 +19,7 @@ import { imagesExtension } from "../board/agent-extension.ts";
 import { loadedImages } from "../board/choose-build.ts";
 import type { DownloadsOptions } from "../board/downloads.ts";
 import { findBlobService } from "../contract/blob-service.ts";
+import { imageFetchersKey, imageFetchersSchema } from "../contract/image-fetchers.ts";
 import { meteredAnnotation, storedImagesAnnotation } from "../contract/image-settings.ts";
 
 export const imagesPart = definePart({
@@ -35,7 +36,9 @@ export const imagesPart = definePart({
       if (metered || annotations?.[meteredAnnotation] === "true")
         reporter.node.annotate({ [meteredAnnotation]: `${metered}` });
       const isStoringBoard = loadedImages(view).some(({ keepers }) => keepers.includes(node));
-      if (isStoringBoard || annotations?.[storedImagesAnnotation]) work.start(onError);
+      const fetching = view.find(imageFetchersSchema, imageFetchersKey.kind, "", imageFetchersKey.name)?.spec;
+      const isFetcher = fetching !== undefined && fetching.repositories.length > 0;
+      if (isStoringBoard || isFetcher || annotations?.[storedImagesAnnotation]) work.start(onError);
     });
     if ((await readdir(join(directory, "blobs")).catch(() => [])).length > 0) work.start(onError);
     return {

@@ -2,16 +2,20 @@
  * Transfers blobs between boards as plain HTTP over the mesh. WireGuard encrypts and authenticates the traffic. `GET
  * /v1/blobs/<digest>/offer[?claim]` returns an `Offer` as JSON; `?claim` reserves the download. `GET
  * /v1/blobs/<digest>?from=<byte>` streams the bytes, even during their download. `POST /v1/blobs/<digest>/doubt` makes
- * the board verify its blob.
+ * the board verify its blob. `POST /v1/blobs/<digest>/difference` takes one of `contract/difference-requests.ts`, and
+ * `&product=<digest>` after `from` reads its result.
  */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
+import { jsonAs } from "../../../lib/parse-json.ts";
 import { readLimitedBody, sendHttpRequest, writeChunk } from "../../../platform/http/http-exchange.ts";
 import { readSocket } from "../../../platform/http/read-socket.ts";
 import type { BlobQuestion, BlobService, Chunks, Neighbours, Peer } from "../board/ports.ts";
+import { differenceAnswerSchema, holdAnswerMs } from "../contract/difference-requests.ts";
+import { blobSchema } from "../contract/image-upload.ts";
 
 export const blobPort = 10_060;
 
@@ -22,12 +26,17 @@ const answerMs = 3_000;
 const stallMs = 15_000;
 /** The timeout for a client that stops reading, as after a power cut. It is long: rate-limited clients also pause. */
 const unreadMsMax = 60_000;
+/** The slowest uplink over which the description of a base still arrives: 64 kbit/s. */
+const slowBytesAMs = 8;
+const requestMsMax = 15 * 60_000;
 const connectionsMax = 256;
 const headBytesMax = 4_096;
 const offerSchema = z.object({
   bytes: z.int().min(0),
   state: z.enum(["fetching", "claiming", "idle"]),
   isBusy: z.boolean(),
+  isRebuilding: z.boolean().optional(),
+  standIn: blobSchema.optional(),
 });
 
 /** Creates the client for other boards' blob servers. `ownAddress` returns this board's mesh address. */
@@ -45,17 +54,15 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
       const sent = await send(peer, question, `/offer${isReserving ? "?claim" : ""}`, {
         signal,
         stallMs: answerMs,
-      }).catch((thrown: unknown) => {
-        // A refused connection means that the board has no blobs: it then runs no blob server.
-        if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
-      });
+      }).catch(ignoreRefusedConnection);
       if (sent === undefined) return undefined;
       const body = await readLimitedBody(sent.response, sent.options, 1_000);
       return sent.response.statusCode === 200 ? offerSchema.parse(JSON.parse(body.toString())) : undefined;
     },
     async *read(peer, question, from, signal) {
       const proofs = question.proofs.slice(0, proofsMax).join(" ");
-      const request = `GET /v1/blobs/${question.digest}?from=${from} HTTP/1.0\r\n${proofsHeader}: ${proofs}\r\n\r\n`;
+      const product = question.product === undefined ? "" : `&product=${question.product}`;
+      const request = `GET /v1/blobs/${question.digest}?from=${from}${product} HTTP/1.0\r\n${proofsHeader}: ${proofs}\r\n\r\n`;
       const localAddress = ownAddress();
       const place = { host: peer.address, port, ...(localAddress !== undefined && { localAddress }) };
       try {
@@ -65,11 +72,25 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
         throw thrown instanceof FetchError ? new FetchError("unreachable", thrown.message, { cause: thrown }) : thrown;
       }
     },
+    async askForDifference(peer, question, request, description, signal) {
+      const line = `${JSON.stringify({ ...request, bytes: description?.length })}\n`;
+      const body = Buffer.concat([Buffer.from(line), description ?? Buffer.alloc(0)]);
+      const sending = { method: "POST", body, signal, stallMs: holdAnswerMs + stallMs + body.length / slowBytesAMs };
+      const sent = await send(peer, question, "/difference", sending).catch(ignoreRefusedConnection);
+      if (sent === undefined) return undefined;
+      const answer = await readLimitedBody(sent.response, sent.options, 2_000);
+      return sent.response.statusCode === 200 ? jsonAs(differenceAnswerSchema, answer) : undefined;
+    },
     async reportWrongBytes(peer, question) {
       const sending = { method: "POST", signal: AbortSignal.timeout(answerMs), stallMs: answerMs };
       (await send(peer, question, "/doubt", sending).catch(() => undefined))?.response.destroy();
     },
   };
+}
+
+/** A refused connection means that the board has no blobs: it then runs no blob server. */
+function ignoreRefusedConnection(thrown: unknown): undefined {
+  if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
 }
 
 /** Yields the body of an HTTP/1.0 response, which is not chunked and ends when the connection closes. */
@@ -92,13 +113,14 @@ async function* readResponseBody(answer: Chunks, board: string): Chunks {
 
 interface Sending {
   readonly method?: string;
+  readonly body?: Uint8Array;
   readonly signal: AbortSignal;
   readonly stallMs: number;
 }
 
 /** Starts the blob server, or rejects if it cannot listen. Disposing of the result ends all transfers. */
 export async function serveBlobs(service: BlobService, address: string, port = blobPort): Promise<Disposable> {
-  const server = createServer({ headersTimeout: stallMs, requestTimeout: stallMs }, (request, response) => {
+  const server = createServer({ headersTimeout: stallMs, requestTimeout: requestMsMax }, (request, response) => {
     handleBlobRequest(service, request, response).catch(() => response.destroy());
   });
   server.maxConnections = connectionsMax;
@@ -121,7 +143,7 @@ async function handleBlobRequest(
   const [, digest, rest] = /^\/v1\/blobs\/(sha256:[0-9a-f]{64})(.*)$/.exec(request.url ?? "") ?? [];
   const address = request.socket.remoteAddress ?? "";
   const question = { digest: digest ?? "", proofs: String(request.headers[proofsHeader]).split(" ", proofsMax) };
-  const [, from] = /^\?from=(\d{1,15})$/.exec(rest ?? "") ?? [];
+  const [, from, product] = /^\?from=(\d{1,15})(?:&product=(sha256:[0-9a-f]{64}))?$/.exec(rest ?? "") ?? [];
   if (request.method === "POST" && rest === "/doubt") {
     response.writeHead(202).end();
     return service.reportWrongBytes(address, question);
@@ -131,10 +153,15 @@ async function handleBlobRequest(
     response.writeHead(offer === undefined ? 404 : 200).end(offer && JSON.stringify(offer));
     return;
   }
+  if (request.method === "POST" && rest === "/difference") {
+    const answer = await service.prepareDifference(address, question, request);
+    response.writeHead(answer === undefined ? 404 : 200).end(answer && JSON.stringify(answer));
+    return;
+  }
   const gone = new AbortController();
   response.once("close", () => gone.abort(new Error("the board has closed the connection")));
   const isRead = request.method === "GET" && from !== undefined;
-  const chunks = isRead ? await service.read(address, question, Number(from), gone.signal) : undefined;
+  const chunks = isRead ? await service.read(address, { ...question, product }, Number(from), gone.signal) : undefined;
   response.writeHead(chunks === undefined ? 404 : 200).flushHeaders();
   for await (const chunk of chunks ?? []) await writeChunk(response, chunk, gone.signal);
   response.end();

@@ -117,6 +117,6 @@ async function uploadImage(images: readonly ArchiveImage[], upload: ImageUpload,
     known: new Map(known.flatMap(({ layers }) => layers.map((layer) => [layer.diffID, layer]))),
     onProgress: ({ what, doing, bytes, totalBytes }) => onProgress(`${what}: ${doing}`, bytes, totalBytes),
   });
-  const { index, platforms } = await explainFullScratch(sending);
-  return { ...index, platforms, sentBytes: client.bytes };
+  const { index, ...sent } = await explainFullScratch(sending);
+  return { ...index, ...sent, sentBytes: client.bytes };
 }

@@ -18,7 +18,8 @@ export async function uploadFile(files: AdministratorFiles, upload: FileUpload):
   using client = new UploadClient(board, () =>
     openUploadLink({ ...user, server: `https://${server}` }, board, "upgrade"),
   );
-  const manifest = await sendFile(client, packed, (bytes) => onProgress("sending", bytes, packed.size));
+  const contents = packedPath === undefined ? undefined : { architecture: upload.architecture, diffID: file.digest };
+  const manifest = await sendFile(client, packed, (bytes) => onProgress("sending", bytes, packed.size), contents);
   const layer = { diffID: file.digest, digest: packed.digest, size: packed.size };
   return { ...manifest, layer, sentBytes: client.bytes };
 }

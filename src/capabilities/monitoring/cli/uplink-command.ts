@@ -50,13 +50,20 @@ function formatUplinkTable(answers: readonly Answer[]): string {
   const cells = (bytes: readonly number[]) => [...bytes, bytes.reduce((sum, each) => sum + each, 0)].map(byteText);
   const counted = answers.filter((answer) => "bytes" in answer);
   const sums = purposes.map((purpose) => counted.reduce((sum, { bytes }) => sum + (bytes[purpose] ?? 0), 0));
+  const allSaved = counted.reduce((sum, { savedBytes = 0 }) => sum + savedBytes, 0);
+  const savedCell = (text: string) => (allSaved > 0 ? [text] : []);
   return textTable([
-    ["BOARD", "MONTH", ...purposes.map((purpose) => purpose.toUpperCase()), "ALL"],
+    ["BOARD", "MONTH", ...purposes.map((purpose) => purpose.toUpperCase()), "ALL", ...savedCell("SAVED")],
     ...answers.map((answer) =>
       "bytes" in answer
-        ? [answer.board, toOneLine(answer.month), ...cells(purposes.map((purpose) => answer.bytes[purpose] ?? 0))]
+        ? [
+            answer.board,
+            toOneLine(answer.month),
+            ...cells(purposes.map((purpose) => answer.bytes[purpose] ?? 0)),
+            ...savedCell(byteText(answer.savedBytes ?? 0)),
+          ]
         : [answer.board, "unknown"],
     ),
-    ...(counted.length > 1 ? [["together", "", ...cells(sums)]] : []),
+    ...(counted.length > 1 ? [["together", "", ...cells(sums), ...savedCell(byteText(allSaved))]] : []),
   ]);
 }

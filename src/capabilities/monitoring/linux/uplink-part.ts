@@ -68,6 +68,7 @@ async function startUplink(context: Context) {
   let use = addToMonthlyUse(await readSavedUsage(path), noBytes, epochMs(clock.now()));
   let payload: Record<keyof PayloadBytes, number> = { ...noPayload };
   const brokers = new Map<string, Endpoint>();
+  let sparedBytes = 0;
   let unsavedBytes = 0;
   let dueAtMs = 0;
   let applied: string | undefined;
@@ -87,8 +88,9 @@ async function startUplink(context: Context) {
     applied = table;
     const more = splitBytesByPurpose(wire, payload, isOwnHome);
     payload = { ...noPayload };
-    unsavedBytes += totalBytes(more);
-    use = addToMonthlyUse(use, more, epochMs(clock.now()));
+    unsavedBytes += totalBytes(more) + sparedBytes;
+    use = addToMonthlyUse(use, more, epochMs(clock.now()), sparedBytes);
+    sparedBytes = 0;
     dueAtMs = clock.monotonicMs() + countMs;
   }
 
@@ -99,7 +101,7 @@ async function startUplink(context: Context) {
 
   const reconcile = async () => {
     const table = desiredCounterTable(context, [...brokers.values()]);
-    if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry > unsavedBytesMax)
+    if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry + sparedBytes > unsavedBytesMax)
       await collectCounters(table);
     if (unsavedBytes > unsavedBytesMax) await saveUsage();
     return { againMs: msUntilNextInterval(clock, routeCheckMs) };
@@ -107,7 +109,8 @@ async function startUplink(context: Context) {
   const loop = startLoop({ name: "uplink", failure: notSaved, reconcile }, context);
   const last = (): UplinkUse => ({ ...use, ...(problem !== undefined && { problem }) });
   services.traffic.subscribe(({ kind, bytes }) => {
-    payload[kind] += bytes;
+    if (kind === "saved") sparedBytes += bytes;
+    else payload[kind] += bytes;
   });
   services.brokers.subscribe((broker) => {
     if (!isIPv4(broker.host) || brokers.has(formatEndpoint(broker))) return;

@@ -33,6 +33,7 @@ import {
   listTroubledPods,
 } from "./rollout-report.ts";
 import { requireRollout } from "./steer-rollout.ts";
+import { describeVersionCosts } from "./version-costs.ts";
 import { confirmYoungContainers } from "./young-containers.ts";
 
 export async function showRolloutStatus(
@@ -192,6 +193,7 @@ function createProgressPrinter(
       throw new UsageError(`${kind} "${name}" ${ending.words}: correct the version, or undo it`);
     if (progress.done && watch && !(await confirmYoungContainers(session, workload))) return false;
     const line = isSettled ? `${kind} "${name}" ${ending.words}` : progress.line;
+    if (isSettled || progress.done || !watch) out(await describeVersionCosts(session, workload, pods.pods));
     if (line !== shownLine) out(`${line}\n`);
     shownLine = line;
     return isSettled || progress.done;

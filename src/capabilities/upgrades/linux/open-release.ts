@@ -53,6 +53,7 @@ export async function openRelease(
       const sent = await uploadFile(files, {
         file: { path: localPath(file), digest: `sha256:${file.sha256}`, size },
         board,
+        architecture,
         // Do not compress a system bundle: it is compressed already, and too large for a board to store twice.
         packedPath: file.kind === "system" ? undefined : join(scratch, ".packed"),
         onProgress: (doing, bytes, totalBytes) => onProgress(`${name}: ${doing}`, bytes, totalBytes),

@@ -1,6 +1,7 @@
 /** Detects a compression format by its magic bytes, and decompresses the data. */
 import { pipeline, Readable, type Transform } from "node:stream";
-import { createGunzip, createGzip } from "node:zlib";
+import { constants, createGunzip, createGzip } from "node:zlib";
+import { regroupChunks } from "../bytes.ts";
 import type { UnpackWith } from "../ports.ts";
 
 const marks = { gzip: "1f8b", zstd: "28b52ffd", xz: "fd377a585a00", bzip2: "425a68" } as const;
@@ -21,7 +22,11 @@ export function pipeThrough(chunks: AsyncIterable<Uint8Array>, transform: Transf
   return pipeline(Readable.from(chunks, { highWaterMark: 1 }), transform, () => {});
 }
 
-export const gzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGzip({ chunkSize }));
+/** zlib's output depends on how its input is cut. Here equal bytes give equal blobs, on the laptop and on every board. */
+export function gzipChunks(chunks: AsyncIterable<Uint8Array>, level = constants.Z_DEFAULT_COMPRESSION) {
+  return pipeThrough(regroupChunks(chunks, chunkSize), createGzip({ chunkSize, level }));
+}
+
 export const gunzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
 
 /** Decompresses the chunks. For zstd it runs an external program, because Node's decoder stops after one frame. */

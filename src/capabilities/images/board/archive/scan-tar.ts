@@ -22,6 +22,7 @@ export interface HashedEntry extends TarEntry {
 export async function* scanTar(
   chunks: AsyncIterable<Uint8Array>,
   onHeader: (entry: TarEntry) => void = () => {},
+  onContent?: (entry: TarEntry, chunk: Uint8Array) => Promise<void> | undefined,
 ): AsyncGenerator<HashedEntry, void, undefined> {
   const extract = tarStream.extract();
   const source = Readable.from(chunks, { highWaterMark: 1 });
@@ -38,7 +39,10 @@ export async function* scanTar(
       const entry = { name: name.replace(/^(\.\/)+/, ""), type: type ?? "", linkname: linkname ?? "", start, size };
       onHeader(entry);
       const hash = newHash();
-      for await (const chunk of content) hash.update(chunk as Uint8Array);
+      for await (const chunk of content as AsyncIterable<Uint8Array>) {
+        hash.update(chunk);
+        await onContent?.(entry, chunk);
+      }
       yield { ...entry, digest: finishDigest(hash) };
     }
   } finally {

@@ -14,9 +14,23 @@ export class BaseLayer {
   readonly #starts: number[] = [];
   readonly #sizes: number[] = [];
   readonly #byName = new Map<number, number>();
+  readonly #onRead: (bytes: number) => void;
 
-  constructor(path: string) {
+  /** `onRead` lets the caller free the buffers that are read for pieces. */
+  constructor(path: string, onRead: (bytes: number) => void = () => {}) {
+    this.#onRead = onRead;
     this.#path = path;
+  }
+
+  get isEmpty(): boolean {
+    return this.#starts.length === 0;
+  }
+
+  /** `name` is the `nameHash` under which `pieceHashes` finds the file. */
+  addFile(number: number, name: number, { start, size }: Omit<FileRange, "path">): void {
+    this.#byName.set(name, number);
+    this.#starts[number] = start;
+    this.#sizes[number] = size;
   }
 
   /** Unpacks the layer and returns the hashes of its files, in order. */
@@ -26,9 +40,7 @@ export class BaseLayer {
       const number = this.#starts.length;
       if (!isIndexed(entry) || number === filesMax) continue;
       hashes.write(digestHex(entry.digest), number * hashBytes, hashBytes, "hex");
-      this.#byName.set(nameHash(entry.name), number);
-      this.#starts.push(entry.start);
-      this.#sizes.push(entry.size);
+      this.addFile(number, nameHash(entry.name), entry);
     }
     return hashes.subarray(0, this.#starts.length * hashBytes);
   }
@@ -51,6 +63,7 @@ export class BaseLayer {
         answer.writeUIntBE(hash, at, hashBytes);
         at = answer.writeUInt16BE(size, at + hashBytes);
         total += 1;
+        this.#onRead(size);
       }
       head.writeUInt32BE(number, 0);
       head.writeUInt8(choosePieceBits(file.size), 4);
@@ -62,7 +75,7 @@ export class BaseLayer {
   /** Yields the new layer of `size` bytes. Throws if an instruction does not fit the base layer. */
   async *apply(difference: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array, void, undefined> {
     const params = { [constants.ZSTD_d_windowLogMax]: windowLog };
-    const reader = new ByteReader(pipeThrough(difference, createZstdDecompress({ params })));
+    await using reader = new ByteReader(pipeThrough(difference, createZstdDecompress({ params })));
     await using base = await open(this.#path);
     let written = 0;
     let last = -1;

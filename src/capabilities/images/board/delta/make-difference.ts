@@ -1,18 +1,20 @@
 /**
- * The sender's side of a layer difference. The sender does not need the old layer: the board lists the hashes of its
- * files, and of the pieces of changed files.
+ * The sender's side of a layer difference. The sender does not need the old layer: the receiver says which files it has,
+ * and lists the hashes of the pieces of changed files.
  */
-import { open } from "node:fs/promises";
 import { constants, createZstdCompress } from "node:zlib";
 import { pipeThrough } from "../archive/compression.ts";
-import { type HashedEntry, scanTar } from "../archive/scan-tar.ts";
-import { digestHex, type FileRange, readRange } from "../bytes.ts";
+import { ByteReader, regroupChunks } from "../bytes.ts";
+import type { Chunks } from "../ports.ts";
 import { encodeInstruction, instruction, piecesHeadBytes, windowLog } from "./difference-format.ts";
-import { filesMax, hashBytes, isIndexed, nameHash, splitIntoPieces } from "./pieces.ts";
+import type { IndexedLayer, LayerFile } from "./layer-files.ts";
+import { hashBytes, pieceBits, splitIntoPieces } from "./pieces.ts";
 
-/** The board that has the base layer. */
-export interface BoardWithBase {
-  files(): Promise<Buffer>;
+/** What the receiver has. */
+export interface KnownBase {
+  /** The number of the base's file with the same content. `at` is the file's place in the new layer. */
+  findFile(file: LayerFile, at: number): number | undefined;
+  /** The answer of `BaseLayer.pieceHashes`. */
   pieces(names: readonly number[]): Promise<Buffer>;
 }
 
@@ -25,60 +27,74 @@ interface Match {
   readonly from: number | undefined;
 }
 
-/** Changed files below this size are sent whole, not split into pieces. */
-const cutBytesMin = 2_048;
 /** If the layers share less than this fraction, a difference is not worth the board's work. */
 const sharedShareMin = 0.25;
-/** Up to this many changed bytes, zstd's slow level 19 is used, which handles only a few MB per second. */
-const thoroughBytesMax = 32 * 2 ** 20;
 const literalBytesMax = 2 ** 20;
+const chunkBytes = 256 * 1024;
 
-/** Encodes `layer` (a plain tar archive) as a difference. Returns undefined if it shares too little with the base. */
+const { ZSTD_c_windowLog, ZSTD_c_hashLog, ZSTD_c_chainLog } = constants;
+
+/**
+ * Up to `thoroughBytesMax` changed bytes get zstd's level 19, which handles only a few MB per second. Its tables take
+ * 90 MB, so a board limits them to 5 MB.
+ */
+const efforts = {
+  laptop: { thoroughBytesMax: 32 * 2 ** 20, params: { [ZSTD_c_windowLog]: windowLog } },
+  board: {
+    thoroughBytesMax: 8 * 2 ** 20,
+    params: { [ZSTD_c_windowLog]: 21, [ZSTD_c_hashLog]: 18, [ZSTD_c_chainLog]: 19 },
+  },
+};
+
+/** Encodes the layer as a difference. Returns undefined if it shares too little with the base. */
 export async function makeDifference(
-  layer: FileRange,
-  base: BoardWithBase,
+  layer: IndexedLayer,
+  base: KnownBase,
+  sender: keyof typeof efforts,
 ): Promise<AsyncIterable<Buffer> | undefined> {
-  const files: HashedEntry[] = [];
-  for await (const entry of scanTar(readRange(layer)))
-    if (isIndexed(entry) && files.length < filesMax) files.push(entry);
-  const hashes = await base.files();
-  const numbers = new Map<number, number>();
-  for (let at = 0; at < hashes.length; at += hashBytes) numbers.set(hashes.readUIntBE(at, hashBytes), at / hashBytes);
   const matches: Match[] = [];
-  const changed: HashedEntry[] = [];
-  for (const entry of files) {
-    const file = numbers.get(Number.parseInt(digestHex(entry.digest).slice(0, 2 * hashBytes), 16));
-    if (file !== undefined) matches.push({ start: entry.start, size: entry.size, file, from: undefined });
-    else if (entry.size >= cutBytesMin) changed.push(entry);
+  const changed: LayerFile[] = [];
+  for (const [at, each] of layer.files.entries()) {
+    const file = base.findFile(each, at);
+    if (file !== undefined) matches.push({ start: each.start, size: each.size, file, from: undefined });
+    else if (each.name !== 0) changed.push(each);
   }
-  let pieces = await base.pieces(changed.map(({ name }) => nameHash(name)));
-  for (const { start, size } of changed) {
-    const end = piecesHeadBytes + pieces.readUInt32BE(5) * (hashBytes + 2);
-    await matchPieces({ path: layer.path, start: layer.start + start, size }, start, pieces.subarray(0, end), matches);
-    pieces = pieces.subarray(end);
-  }
+  await matchChangedFiles(layer, changed, await base.pieces(changed.map(({ name }) => name)), matches);
   const sharedBytes = matches.reduce((sum, { size }) => sum + size, 0);
   if (sharedBytes < layer.size * sharedShareMin) return undefined;
-  const params = {
-    [constants.ZSTD_c_compressionLevel]: layer.size - sharedBytes > thoroughBytesMax ? 9 : 19,
-    [constants.ZSTD_c_windowLog]: windowLog,
-  };
+  const { thoroughBytesMax, params } = efforts[sender];
+  const level = { [constants.ZSTD_c_compressionLevel]: layer.size - sharedBytes > thoroughBytesMax ? 9 : 19 };
   matches.sort((one, other) => one.start - other.start);
-  return pipeThrough(encodeInstructions(layer, matches), createZstdCompress({ params }));
+  const instructions = regroupChunks(encodeInstructions(layer, matches), chunkBytes);
+  return pipeThrough(instructions, createZstdCompress({ params: { ...level, ...params } }));
 }
 
-async function matchPieces(content: FileRange, start: number, listed: Buffer, matches: Match[]): Promise<void> {
+async function matchChangedFiles(layer: IndexedLayer, changed: readonly LayerFile[], pieces: Buffer, matches: Match[]) {
+  await using reader = new ByteReader(layer.read());
+  let position = 0;
+  let rest = pieces;
+  for (const { start, size } of changed) {
+    const listed = rest.subarray(0, piecesHeadBytes + rest.readUInt32BE(5) * (hashBytes + 2));
+    rest = rest.subarray(listed.length);
+    if (listed.length === piecesHeadBytes) continue;
+    await reader.skip(start - position);
+    await matchPieces(reader.take(size), start, listed, matches);
+    position = start + size;
+  }
+}
+
+async function matchPieces(content: Chunks, start: number, listed: Buffer, matches: Match[]): Promise<void> {
   const file = listed.readUInt32BE(0);
   const bits = listed.readUInt8(4);
+  if (bits < pieceBits.min || bits > pieceBits.max) throw new Error("the base's pieces have an unknown size");
   const offsets = new Map<number, number>();
   for (let at = piecesHeadBytes, offset = 0; at < listed.length; at += hashBytes + 2) {
     offsets.set(listed.readUIntBE(at, hashBytes), offset);
     offset += listed.readUInt16BE(at + hashBytes);
   }
-  if (offsets.size === 0) return;
   let at = start;
   let last = undefined as (Match & { from: number }) | undefined;
-  for await (const { hash, size } of splitIntoPieces(readRange(content), bits)) {
+  for await (const { hash, size } of splitIntoPieces(content, bits)) {
     const from = offsets.get(hash);
     if (from === undefined) last = undefined;
     else if (last !== undefined && last.from + last.size === from) last.size += size;
@@ -90,19 +106,16 @@ async function matchPieces(content: FileRange, start: number, listed: Buffer, ma
   }
 }
 
-async function* encodeInstructions(
-  layer: FileRange,
-  matches: readonly Match[],
-): AsyncGenerator<Buffer, void, undefined> {
-  await using handle = await open(layer.path);
+async function* encodeInstructions(layer: IndexedLayer, matches: readonly Match[]): Chunks {
+  await using reader = new ByteReader(layer.read());
   let at = 0;
   let lastFile = -1;
   for (const match of [...matches, undefined]) {
     for (const end = match?.start ?? layer.size; at < end; ) {
-      const bytes = Buffer.allocUnsafe(Math.min(literalBytesMax, end - at));
-      await handle.read(bytes, 0, bytes.length, layer.start + at);
-      yield Buffer.concat([encodeInstruction(instruction.bytes, bytes.length), bytes]);
-      at += bytes.length;
+      const count = Math.min(literalBytesMax, end - at);
+      yield encodeInstruction(instruction.bytes, count);
+      yield* reader.take(count);
+      at += count;
     }
     if (match === undefined) return;
     const { file, from, size } = match;
@@ -110,6 +123,7 @@ async function* encodeInstructions(
       ? encodeInstruction(instruction.file, file - lastFile)
       : encodeInstruction(instruction.part, file, from, size);
     if (from === undefined) lastFile = file;
+    await reader.skip(size);
     at += size;
   }
 }

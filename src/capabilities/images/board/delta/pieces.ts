@@ -4,9 +4,11 @@
  */
 import { hash } from "node:crypto";
 import { fnv1a } from "../../../../lib/fnv.ts";
+import { digestHex } from "../bytes.ts";
 
 /** SHA-256 hashes are cut to this length. A false match gives a wrong digest; the layer is then sent whole. */
 export const hashBytes = 6;
+export const shortenDigest = (digest: string) => Number.parseInt(digestHex(digest).slice(0, 2 * hashBytes), 16);
 /** Whether a tar entry is hashed. Tiny files are cheaper to send whole, and huge ones exceed 32-bit offsets. */
 export const isIndexed = ({ type, size }: { type: string; size: number }) =>
   type === "file" && size >= 64 && size < 2 ** 32;
@@ -16,6 +18,13 @@ export const piecesMax = 500_000;
 
 export const nameHash = fnv1a;
 
+/** Gives each hash of a list its position. */
+export function numberHashes(hashes: Buffer): ReadonlyMap<number, number> {
+  const numbers = new Map<number, number>();
+  for (let at = 0; at < hashes.length; at += hashBytes) numbers.set(hashes.readUIntBE(at, hashBytes), at / hashBytes);
+  return numbers;
+}
+
 export interface Piece {
   readonly hash: number;
   readonly size: number;
@@ -23,9 +32,11 @@ export interface Piece {
 
 const gears = Int32Array.from({ length: 256 }, (_, byte) => hash("sha256", `${byte}`, "buffer").readInt32BE());
 
+export const pieceBits = { min: 9, max: 13 };
+
 /** Log2 of the average piece size. Small pieces find more matches; large ones need fewer hashes. */
 export function choosePieceBits(fileBytes: number): number {
-  return Math.min(13, Math.max(9, Math.round(Math.log2(fileBytes) / 2) - 1));
+  return Math.min(pieceBits.max, Math.max(pieceBits.min, Math.round(Math.log2(fileBytes) / 2) - 1));
 }
 
 export async function* splitIntoPieces(

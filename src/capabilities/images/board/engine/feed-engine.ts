@@ -9,6 +9,7 @@
 import { ImageRefusedError } from "../../../../agent/ports/images.ts";
 import { isUnfinished, shortDigest, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
 import { delay } from "../../../../lib/clock.ts";
+import { Lazy } from "../../../../lib/lazy.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { describeBlob, digestHex } from "../bytes.ts";
@@ -47,7 +48,7 @@ export async function countPresentLayers(engine: ImageStore, { rootfs }: ImageCo
 export async function streamImageToEngine(
   board: BoardBlobs,
   image: PlatformImage,
-  { arrivals, names }: { readonly arrivals: readonly Promise<void>[]; readonly names: readonly string[] },
+  { arrivals, names }: { readonly arrivals: readonly Promise<Blob>[]; readonly names: readonly string[] },
   stopping: AbortSignal,
 ): Promise<void> {
   const { engine } = board;
@@ -59,6 +60,21 @@ export async function streamImageToEngine(
   const signal = AbortSignal.any([stopping, failed.signal]);
   const ends = planBatchEnds(layers, present);
   const loads: Promise<void>[] = [];
+  /** The blobs that the engine gets: for a layer that was rebuilt, its stand-in. */
+  const blobs = layers.map((layer, at) => {
+    const arrival = arrivals[at - present];
+    return new Lazy(async () => (arrival === undefined ? layer : awaitStoredForm(board, layer, arrival, signal)));
+  });
+  async function* listArchiveFiles(start: number, end: number): AsyncIterable<TarFile> {
+    const listed: Blob[] = [];
+    for (const [at, lazy] of blobs.slice(0, end).entries()) {
+      const blob = await lazy.get();
+      const isRepeated = listed.slice(start).some(({ digest }) => digest === blob.digest);
+      if (at >= start && !isRepeated) yield streamedLayerFile(board, blob, arrivals[at - present], signal);
+      listed.push(blob);
+    }
+    yield* listDocumentFiles(imageOfLayers(image, listed), temporaryName(end));
+  }
   const removals = new Map<number, Promise<void>>();
   // Temporary images left by a failure are removed when the process next starts.
   const remove = (end: number) =>
@@ -73,16 +89,7 @@ export async function streamImageToEngine(
       const start = ends[at - 1] ?? present;
       // The engine buffers at most two archives, and an archive is sent only once its download has begun.
       await Promise.all([loads[at - 2], untilAborted(Promise.resolve(arrivals[start - present - 1]), signal)]);
-      const files = layers
-        .slice(start, end)
-        .map((layer, each) => streamedLayerFile(board, layer, arrivals[start - present + each], signal));
-      const load = engine.load(
-        delayEndMark(
-          loads[at - 1],
-          writeTar(imageArchiveFiles(imageOfLowestLayers(image, end), temporaryName(end), files)),
-        ),
-        signal,
-      );
+      const load = engine.load(delayEndMark(loads[at - 1], writeTar(listArchiveFiles(start, end))), signal);
       load.then(
         () => cleanUpAfterBatch(at),
         (thrown: unknown) => failed.abort(thrown),
@@ -126,11 +133,25 @@ async function* delayEndMark(before: Promise<void> | undefined, archive: Chunks)
 
 const blobPath = ({ digest }: Blob) => `blobs/sha256/${digestHex(digest)}`;
 
+/** Returns the layer itself at its first byte. A stand-in is known only when it is complete. */
+async function awaitStoredForm(
+  { store, clock }: BoardBlobs,
+  layer: Blob,
+  arrival: Promise<Blob>,
+  signal: AbortSignal,
+): Promise<Blob> {
+  for (let waitMs = firstCheckMs; store.downloadedBytes(layer.digest) === 0; waitMs = Math.min(checkMs, waitMs + 10)) {
+    const stored = await Promise.race([arrival, delay(clock, waitMs, signal)]);
+    if (stored !== undefined) return stored;
+  }
+  return layer;
+}
+
 /** Streams a layer during its download. Throws at the end if the streamed bytes were wrong. */
 function streamedLayerFile(
   { store, clock }: BoardBlobs,
   layer: Blob,
-  arrival: Promise<void> | undefined,
+  arrival: Promise<unknown> | undefined,
   signal: AbortSignal,
 ): TarFile {
   const { digest, size } = layer;
@@ -158,17 +179,20 @@ function streamedLayerFile(
   return { name: blobPath(layer), size, content: streamContent };
 }
 
-function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage {
-  if (count === image.manifest.layers.length) return image;
+/** The image of its lowest layers, or of all. A whole image keeps its configuration, which names layers by `diff_id`. */
+function imageOfLayers(image: PlatformImage, layers: readonly Blob[]): PlatformImage {
+  const count = layers.length;
+  const isWhole = count === image.manifest.layers.length;
+  if (isWhole && layers.every(({ digest }, at) => digest === image.manifest.layers[at]?.digest)) return image;
   const config = {
     ...image.config,
     rootfs: { type: "layers", diff_ids: image.config.rootfs.diff_ids.slice(0, count) },
   };
-  const configBytes = Buffer.from(JSON.stringify(config));
+  const configBytes = isWhole ? image.configBytes : Buffer.from(JSON.stringify(config));
   const manifest = {
     mediaType: mediaTypes.manifest,
     config: describeBlob(configBytes),
-    layers: image.manifest.layers.slice(0, count),
+    layers: [...layers],
   };
   return {
     config,
@@ -178,8 +202,8 @@ function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage
   };
 }
 
-/** Lists the archive's files. Docker's classic store needs `manifest.json`; containerd needs `index.json`. */
-function imageArchiveFiles(image: PlatformImage, name: string, layers: readonly TarFile[]): readonly TarFile[] {
+/** Lists the archive's files after its layers. Docker's classic store needs `manifest.json`; containerd needs `index.json`. */
+function listDocumentFiles(image: PlatformImage, name: string): readonly TarFile[] {
   const { manifest, manifestBytes, configBytes } = image;
   const annotations = { "io.containerd.image.name": `docker.io/${name}` };
   const listed = { ...describeBlob(manifestBytes), mediaType: manifest.mediaType, annotations };
@@ -190,6 +214,5 @@ function imageArchiveFiles(image: PlatformImage, name: string, layers: readonly 
     textFile("manifest.json", JSON.stringify([classic])),
     textFile(blobPath(listed), manifestBytes),
     textFile(blobPath(manifest.config), configBytes),
-    ...new Map(layers.map((file) => [file.name, file])).values(),
   ];
 }

@@ -17,8 +17,8 @@ export function textFile(name: string, content: string | Uint8Array): TarFile {
   return { name, size: bytes.length, content: () => [bytes] };
 }
 
-export async function* writeTar(files: readonly TarFile[]): Chunks {
-  for (const { name, size, content } of files) {
+export async function* writeTar(files: AsyncIterable<TarFile> | Iterable<TarFile>): Chunks {
+  for await (const { name, size, content } of files) {
     yield tarHeader(name, size);
     let written = 0;
     for await (const chunk of content()) {

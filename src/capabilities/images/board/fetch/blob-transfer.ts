@@ -4,29 +4,45 @@ import { FetchError, trickleBytes } from "../../../../agent/ports/images.ts";
 import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
+import type { RegistrySource } from "../../contract/difference-requests.ts";
 import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
-import { type BlobQuestion, type Chunks, isFetchFailure, type Peer, type Repository } from "../ports.ts";
+import { type Blob, type BlobQuestion, type Chunks, isFetchFailure, type Peer, type Repository } from "../ports.ts";
 import type { Step } from "../site/plan.ts";
 import { computeAccessProof } from "../store/access.ts";
 import type { Spool } from "../store/spool.ts";
 
 /** Where a site gets a build from. */
 export type Origin =
-  | { readonly type: "registry"; readonly name: string; readonly repository: Repository; readonly keys: string[] }
+  | {
+      readonly type: "registry";
+      readonly name: string;
+      readonly repository: Repository;
+      readonly keys: string[];
+      readonly source: RegistrySource;
+    }
   | { readonly type: "holders"; readonly names: () => readonly string[] };
 
 /** Download statistics, shared by all blob transfers of one build. */
 export interface TransferStats {
   /** Monotonic time of the last received byte; undefined before the first. */
   readonly movedAtMs: number | undefined;
-  recordBytes(bytes: number, source: string): void;
+  recordBytes(bytes: number, source: string, counterpart: TransferEndpoint): void;
+  recordSaving(bytes: number): void;
   reportInterruption(problem: string): void;
+}
+
+/** The ways to get a layer without its original bytes. Each returns whether it has succeeded. */
+export interface LayerShortcuts {
+  readonly rebuild: (() => Promise<boolean>) | undefined;
+  readonly takeStandIn: ((peer: Peer, blob: Blob) => Promise<boolean>) | undefined;
 }
 
 /** The download fails if the uplink is down for longer than this. The pod then shows the error and retries. */
 const retryTimeoutMs = 90_000;
 /** A peer that holds a download's reservation this long without progress counts as stalled. */
 const reservationMsMax = 45_000;
+/** A slow board may need minutes for a large layer, after its sender has needed as long. */
+const rebuildMsMax = 30 * 60_000;
 const retries = { delayMsMin: 1_000, delayMsMax: 4_000 };
 
 export class BlobTransfer {
@@ -45,7 +61,10 @@ export class BlobTransfer {
   /** Whether the partial file contains bytes from an earlier attempt. */
   #isResumed: boolean;
   #awaited: { readonly name: string; readonly sinceMs: number } | undefined;
+  #rebuildAwaitedSinceMs: number | undefined;
   #failures = 0;
+  /** Dropped at the first original byte, which the engine may have read. */
+  #shortcuts: LayerShortcuts | undefined;
 
   constructor(board: BoardBlobs, spool: Spool, origin: Origin, tally: TransferStats, signal: AbortSignal) {
     const { digest } = spool.blob;
@@ -60,29 +79,44 @@ export class BlobTransfer {
     this.#isResumed = spool.bytes > 0;
   }
 
-  /** Resolves when the blob is complete and verified. Throws `FetchError` or a disk error. */
-  async run(): Promise<void> {
+  /** Resolves when the blob is complete and verified, or a shortcut has succeeded. Throws `FetchError` or a disk error. */
+  async run(shortcuts?: LayerShortcuts): Promise<void> {
     const spool = this.#spool;
+    this.#shortcuts = shortcuts;
     for (;;) {
       while (spool.bytes < spool.blob.size) {
+        if (spool.bytes > 0) this.#shortcuts = undefined;
         const step = await this.#board.site.chooseSource(
           this.#question,
-          spool.bytes,
+          { bytes: spool.bytes, takesStandIn: this.#shortcuts?.takeStandIn !== undefined },
           this.#excludedPeers,
           this.#signal,
         );
-        await (step.type === "fetch" ? this.#fetchForSite() : this.#readOrAwaitPeer(step));
+        if (step.type === "standIn") {
+          if (await this.#shortcuts?.takeStandIn?.(step.peer, step.blob)) return;
+          this.#excludedPeers.add(step.peer.name);
+        } else if (step.type !== "fetch") await this.#readOrAwaitPeer(step);
+        else if (await this.#rebuildForSite()) return;
+        else await this.#fetchForSite();
       }
+      this.#shortcuts = undefined;
       if (await spool.verifyAndFlush()) return;
       await this.#discardWrongBytes();
     }
   }
 
-  async #readOrAwaitPeer(step: Exclude<Step, { type: "fetch" }>): Promise<void> {
+  async #readOrAwaitPeer(step: Extract<Step, { type: "take" | "wait" }>): Promise<void> {
     const { clock, view } = this.#board;
     const { peer } = step;
-    if (this.#awaited?.name !== peer.name) this.#awaited = { name: peer.name, sinceMs: clock.monotonicMs() };
-    const isOverdue = clock.monotonicMs() - this.#awaited.sinceMs > reservationMsMax;
+    const nowMs = clock.monotonicMs();
+    if (step.type === "wait" && step.why === "rebuild") {
+      this.#awaited = undefined;
+      this.#rebuildAwaitedSinceMs ??= nowMs;
+      if (nowMs - this.#rebuildAwaitedSinceMs > rebuildMsMax) this.#excludedPeers.add(peer.name);
+      return delay(clock, 500 + 5 * view().peers.length, this.#signal);
+    }
+    if (this.#awaited?.name !== peer.name) this.#awaited = { name: peer.name, sinceMs: nowMs };
+    const isOverdue = nowMs - this.#awaited.sinceMs > reservationMsMax;
     const before = this.#spool.bytes;
     if (step.type === "take" || (isOverdue && step.why === "busy")) {
       await this.#downloadFromPeer(peer).catch((thrown: unknown) => {
@@ -97,6 +131,22 @@ export class BlobTransfer {
     if (isOverdue || hasFailed) this.#excludedPeers.add(peer.name);
     // Poll less often in a fleet with many boards.
     await delay(clock, 100 + 5 * view().peers.length, this.#signal);
+  }
+
+  /** Keeps the site's reservation if the layer must be fetched whole. */
+  async #rebuildForSite(): Promise<boolean> {
+    const { site } = this.#board;
+    const { digest } = this.#question;
+    const rebuild = this.#shortcuts?.rebuild;
+    if (rebuild === undefined) return false;
+    site.setRebuilding(digest, true);
+    const isRebuilt = await rebuild().catch((thrown: unknown) => {
+      site.release(digest);
+      throw thrown;
+    });
+    if (isRebuilt) site.release(digest);
+    else site.setRebuilding(digest, false);
+    return isRebuilt;
   }
 
   async #fetchForSite(): Promise<void> {
@@ -156,7 +206,7 @@ export class BlobTransfer {
     if (isCrossing) catalogue.markFetchedOverUplink(this.#question.digest);
     return this.#spool.append(isCrossing ? downloadPace.throttle(chunks, this.#signal) : chunks, (bytes) => {
       onMoved(bytes, counterpart);
-      this.#stats.recordBytes(bytes, source);
+      this.#stats.recordBytes(bytes, source, counterpart);
     });
   }
 

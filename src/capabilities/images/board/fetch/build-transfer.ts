@@ -1,18 +1,28 @@
 /** Downloads the blobs of one build to this board, and counts the bytes from each source. */
 
 import { FetchError } from "../../../../agent/ports/images.ts";
-import type { BoardBlobs } from "../board-blobs.ts";
-import { documentBytesMax } from "../manifests.ts";
+import { differenceBytesMin } from "../../contract/difference-requests.ts";
+import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
+import { documentBytesMax, mediaTypes } from "../manifests.ts";
 import type { Blob, FetchProgress } from "../ports.ts";
-import { BlobTransfer, type Origin, type TransferStats } from "./blob-transfer.ts";
+import type { BuildLayer } from "../store/build-blobs.ts";
+import type { Spool } from "../store/spool.ts";
+import { BlobTransfer, type LayerShortcuts, type Origin, type TransferStats } from "./blob-transfer.ts";
 
 export interface BuildTransferOptions {
   readonly digest: string;
+  /** The image's name, by which a base for differences is found. */
+  readonly image: string | undefined;
   readonly origin: Origin;
+  /** Whether a layer may have another compression than the original. */
+  readonly takesStandIns: boolean;
   /** Whether the board stores the build for the fleet. */
   readonly isCopy?: boolean;
   readonly onProgress?: (progress: FetchProgress) => void;
 }
+
+/** Only a layer with a `diffID` can be rebuilt from a difference. */
+export type LayerToFetch = BuildLayer & { readonly diffID: string | undefined };
 
 /**
  * The next layer starts when this many bytes of the earlier ones remain. So small layers download in parallel, and
@@ -33,6 +43,7 @@ export class BuildTransfer implements TransferStats, Disposable {
   readonly #signal: AbortSignal;
   #progress: FetchProgress | undefined;
   #onMoved = () => {};
+  readonly #cost = { bytes: 0, savedBytes: 0 };
 
   constructor(board: BoardBlobs, options: BuildTransferOptions, signal: AbortSignal) {
     this.#board = board;
@@ -61,16 +72,31 @@ export class BuildTransfer implements TransferStats, Disposable {
   }
 
   /** The bytes of these layers that the board lacks. */
-  async missingBytes(layers: readonly Blob[]): Promise<number> {
-    const unique = new Map(layers.map(({ digest, size }) => [digest, size]));
+  async missingBytes(layers: readonly LayerToFetch[]): Promise<number> {
     let missing = 0;
-    for (const [digest, size] of unique)
+    for (const layer of new Map(layers.map((each) => [each.digest, each])).values()) {
+      const { digest, size } = await this.findStoredForm(layer);
       missing += Math.max(0, size - (await this.#board.store.statBlob(digest)).bytes);
+    }
     return missing;
   }
 
-  /** Fetches the layers in order and returns a promise for each. If one rejects, all remaining ones reject too. */
-  async fetchLayers(layers: readonly Blob[]): Promise<readonly Promise<void>[]> {
+  /** The layer's stand-in, if the board has only that; otherwise the layer itself. */
+  async findStoredForm(layer: LayerToFetch): Promise<Blob> {
+    const { catalogue, store } = this.#board;
+    const standIn = this.#options.takesStandIns ? catalogue.findStandIn(layer.digest) : undefined;
+    if (standIn === undefined || standIn.diffID !== layer.diffID) return layer;
+    const { digest, size } = standIn;
+    this.#protectedBlobs.add(digest);
+    const [original, other] = await Promise.all([store.statBlob(layer.digest), store.statBlob(digest)]);
+    return other.isWhole && !original.isWhole ? { digest, size, mediaType: mediaTypes.gzipLayer } : layer;
+  }
+
+  /**
+   * Fetches the layers in order, and returns a promise of the stored blob for each. If one rejects, all remaining ones
+   * reject too. `all` includes the build's layers that are not fetched.
+   */
+  async fetchLayers(layers: readonly LayerToFetch[], all = layers): Promise<readonly Promise<Blob>[]> {
     const { origin, onProgress } = this.#options;
     await this.#addToCatalogue(layers);
     await this.#board.catalogue.save();
@@ -78,7 +104,7 @@ export class BuildTransfer implements TransferStats, Disposable {
     const source = origin.type === "registry" ? origin.name : "other boards";
     this.#progress = { bytes: totalBytes - (await this.missingBytes(layers)), totalBytes, source };
     onProgress?.(this.#progress);
-    const arrivals = layers.map((blob) => ({ blob, ...Promise.withResolvers<void>() }));
+    const arrivals = layers.map((blob) => ({ blob, ...Promise.withResolvers<Blob>() }));
     const waiting = [...arrivals];
     const moving = new Set<Blob>();
     const { store } = this.#board;
@@ -87,10 +113,10 @@ export class BuildTransfer implements TransferStats, Disposable {
       const next = moving.size < layersAtOnce && leftBytes <= overlapBytes ? waiting.shift() : undefined;
       if (next === undefined) return;
       moving.add(next.blob);
-      this.#downloadBlob(next.blob).then(
-        () => {
+      this.#downloadLayer(next.blob, all).then(
+        (stored) => {
           moving.delete(next.blob);
-          next.resolve();
+          next.resolve(stored);
           startNext();
         },
         (thrown: unknown) => {
@@ -107,7 +133,12 @@ export class BuildTransfer implements TransferStats, Disposable {
     return arrivals.map(({ promise }) => promise);
   }
 
-  recordBytes(bytes: number, source: string): void {
+  recordSaving(bytes: number): void {
+    this.#cost.savedBytes += bytes;
+  }
+
+  recordBytes(bytes: number, source: string, counterpart: TransferEndpoint): void {
+    if (counterpart !== "site") this.#cost.bytes += bytes;
     this.movedAtMs = this.#board.clock.monotonicMs();
     this.bytesFrom.set(source, (this.bytesFrom.get(source) ?? 0) + bytes);
     this.#onMoved();
@@ -124,6 +155,7 @@ export class BuildTransfer implements TransferStats, Disposable {
   [Symbol.dispose](): void {
     this.#ending.abort(new Error("the download has ended"));
     this.#protectedBlobs[Symbol.dispose]();
+    if (this.#cost.bytes > 0) this.#board.onCost({ digest: this.#options.digest, ...this.#cost });
     this.#board.onChange();
   }
 
@@ -140,12 +172,42 @@ export class BuildTransfer implements TransferStats, Disposable {
   }
 
   #downloadBlob(blob: Blob): Promise<void> {
+    return this.#board.store.ensureDownloaded(blob, (spool) => this.#newTransfer(spool).run(), this.#signal);
+  }
+
+  async #downloadLayer(layer: LayerToFetch, siblings: readonly BuildLayer[]): Promise<Blob> {
+    const { store, catalogue } = this.#board;
+    const fill = async (spool: Spool) => {
+      // Another transfer may have made the stand-in while this one waited for its turn.
+      if ((await this.findStoredForm(layer)) === layer)
+        await this.#newTransfer(spool).run(this.#listShortcuts(layer, siblings));
+    };
+    if ((await this.findStoredForm(layer)) === layer) await store.ensureDownloaded(layer, fill, this.#signal);
+    const stored = await this.findStoredForm(layer);
+    if (stored !== layer) catalogue.addEntry(stored.digest, { keys: [], builds: [this.#options.digest] }, false);
+    return stored;
+  }
+
+  #newTransfer(spool: Spool): BlobTransfer {
+    return new BlobTransfer(this.#board, spool, this.#options.origin, this, this.#signal);
+  }
+
+  #listShortcuts({ diffID, ...blob }: LayerToFetch, siblings: readonly BuildLayer[]): LayerShortcuts | undefined {
     const board = this.#board;
-    const signal = this.#signal;
-    return board.store.ensureDownloaded(
-      blob,
-      (spool) => new BlobTransfer(board, spool, this.#options.origin, this, signal).run(),
-      signal,
-    );
+    const { digest: build, image, origin, takesStandIns } = this.#options;
+    if (diffID === undefined || image === undefined || blob.size < differenceBytesMin) return undefined;
+    const layer = { ...blob, diffID, image, build, siblings };
+    const protectedBlobs = this.#protectedBlobs;
+    const transfer = { board, layer, origin, takesStandIns, stats: this, protectedBlobs, signal: this.#signal };
+    const { peers, fetchers } = board.view();
+    const hasSenders = origin.type === "registry" ? fetchers.length > 0 : peers.some(({ isOnSite }) => !isOnSite);
+    const isKnownToDiffer = !takesStandIns && board.catalogue.findStandIn(blob.digest) !== undefined;
+    const rebuild = async () => (await import("./rebuild-layer.ts")).rebuildLayer(transfer);
+    return {
+      rebuild: hasSenders && !isKnownToDiffer ? rebuild : undefined,
+      takeStandIn: takesStandIns
+        ? async (peer, standIn) => (await import("./stand-ins.ts")).takeStandIn(transfer, peer, standIn)
+        : undefined,
+    };
   }
 }

@@ -20,6 +20,7 @@ import { systemClock } from "../../../../platform/host/system-clock.ts";
 import { openImageStore } from "../../linux/engines/open-image-store.ts";
 import { meshNeighbours } from "../../linux/mesh-blobs.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";
+import { unpackWith } from "../../linux/unpack-with.ts";
 import { BoardImages } from "../board-images.ts";
 
 it.each([
@@ -44,7 +45,10 @@ it.each([
     neighbours: meshNeighbours(() => undefined),
     openRepository: async (reference, credentials) =>
       registryRepository(reference, credentials, settings, plainNetwork),
-    view: () => ({ peers: [], shares: false, settings }),
+    view: () => ({ peers: [], shares: false, sharesWithOtherSites: false, fetchers: [], repositories: [], settings }),
+    programPath: process.execPath,
+    unpackWith,
+    onCost: () => {},
     onMoved: () => {},
     onChange: () => {},
   });

@@ -15,7 +15,7 @@ import {
 import { chooseForArchitecture, linuxArchitectures, noBuildError, parseConfig, parseManifest } from "../manifests.ts";
 import { type Blob, type FetchProgress, type ImageRequest, isFetchFailure } from "../ports.ts";
 import type { Origin } from "./blob-transfer.ts";
-import { BuildTransfer } from "./build-transfer.ts";
+import { BuildTransfer, type LayerToFetch } from "./build-transfer.ts";
 import { openRegistryOrigin } from "./registry-origin.ts";
 import { requireAnnouncedSpace, requireSpace } from "./require-space.ts";
 
@@ -77,7 +77,11 @@ export class ImagePuller {
         for (const name of names.slice(0, -1)) await board.engine.tag(tag, name);
         return { tag, digest, bytesFrom: new Map() };
       }
-      using transfer = new BuildTransfer(board, { digest, origin, onProgress }, signal);
+      using transfer = new BuildTransfer(
+        board,
+        { digest, image: reference, origin, takesStandIns: true, onProgress },
+        signal,
+      );
       const image = await readImage(transfer, root, board.architecture, request.takesAnyArchitecture);
       await loadIntoEngine(board, transfer, image, { ...request, names }, signal);
       return { tag, digest, bytesFrom: transfer.bytesFrom };
@@ -128,13 +132,14 @@ async function loadIntoEngine(
   signal: AbortSignal,
 ): Promise<void> {
   const { engine, store } = board;
-  const all = image.manifest.layers;
+  const { architecture, rootfs } = image.config;
+  const all = image.manifest.layers.map((layer, at) => ({ ...layer, architecture, diffID: rootfs.diff_ids[at] }));
   if (all.some(({ mediaType }) => mediaType?.includes("zstd")) && !(await engine.unpacksZstd()))
     throw new FetchError("final", "its layers are compressed with zstd, which needs Docker 23 or newer on the board");
-  const startLayerDownloads = async (layers: readonly Blob[]) => {
+  const startLayerDownloads = async (layers: readonly LayerToFetch[]) => {
     const spoolBytes = await transfer.missingBytes(layers);
     const needsTrash = await requireAnnouncedSpace(board, { spoolBytes, layers, makeSpace });
-    const arrivals = await transfer.fetchLayers(layers);
+    const arrivals = await transfer.fetchLayers(layers, all);
     if (needsTrash) {
       await Promise.all(arrivals);
       await requireSpace(board, { spoolBytes: 0, layers, makeSpace });
@@ -146,10 +151,11 @@ async function loadIntoEngine(
     await streamImageToEngine(board, image, { arrivals, names }, signal);
   } catch (thrown) {
     if (signal.aborted || !(thrown instanceof ImageRefusedError)) throw thrown;
-    await Promise.all(arrivals);
+    const stored = await Promise.all(arrivals);
     // Fetch the skipped layers too, but only if no damaged blob explains the engine's error.
     let isExplained = all.some(({ digest }) => store.truncationCount(digest) > 0);
-    for (const { digest } of all) isExplained = (await store.dropIfDamaged(digest, signal)) || isExplained;
+    for (const digest of new Set([...all, ...stored].map((blob) => blob.digest)))
+      isExplained = (await store.dropIfDamaged(digest, signal)) || isExplained;
     const again = await startLayerDownloads(
       isExplained ? all.slice(await countPresentLayers(engine, image.config)) : all,
     );

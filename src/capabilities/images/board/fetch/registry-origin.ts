@@ -1,6 +1,7 @@
 /** Opens an image's repository for a pull, and keeps its blobs private if the pull has credentials for it. */
 import type { Credentials } from "../../../../agent/ports/images.ts";
 import { splitImageName } from "../../../../api/rules/images/image-name.ts";
+import { credentialsMax } from "../../contract/difference-requests.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import type { ImageRequest, Repository } from "../ports.ts";
 import { deriveAccessKey } from "../store/access.ts";
@@ -45,5 +46,6 @@ export async function openRegistryOrigin(
       }
     },
   };
-  return { type: "registry", name: registry, repository, keys };
+  const source = { reference, credentials: credentials(reference).slice(0, credentialsMax) };
+  return { type: "registry", name: registry, repository, keys, source };
 }

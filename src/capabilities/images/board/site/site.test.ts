@@ -125,6 +125,7 @@ it.each([
     offer: async () => ({ isBusy: false, ...offer }),
     read: async () => undefined,
     reportWrongBytes: async () => {},
+    prepareDifference: async () => undefined,
   };
   expect([...(await fetch(second)).bytesFrom]).toEqual([[registry.host, wholeBytes]]);
 });

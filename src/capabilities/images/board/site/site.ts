@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../../../lib/clock.ts";
 import type { BlobQuestion, Neighbours, Offer, Peer } from "../ports.ts";
-import { compareBoardsByRank, planDownloadStep, type Step } from "./plan.ts";
+import { compareBoardsByRank, planDownloadStep, type SiteView, type Step } from "./plan.ts";
 
 export interface SiteOptions {
   readonly self: string;
@@ -18,6 +18,7 @@ export interface SiteOptions {
 
 interface Reservation {
   state: "claiming" | "fetching";
+  isRebuilding?: boolean;
   readonly rivals: Set<Peer>;
 }
 
@@ -39,7 +40,7 @@ export class Site {
   /** Asks the site's boards where to get the blob. If the result is `fetch`, call `release` when the download ends. */
   async chooseSource(
     question: BlobQuestion,
-    bytes: number,
+    { bytes, takesStandIn }: Pick<SiteView, "bytes" | "takesStandIn">,
     shunned: ReadonlySet<string>,
     signal: AbortSignal,
   ): Promise<Step> {
@@ -60,7 +61,7 @@ export class Site {
         .map((peer) => this.#requestOffer(peer, question, shares, signal));
       offers.push(...(await Promise.all(answers)).flat());
       const rivals = [...reservation.rivals].filter(({ name }) => !shunned.has(name));
-      step = planDownloadStep({ self, digest, bytes, shares, offers, rivals });
+      step = planDownloadStep({ self, digest, bytes, shares, takesStandIn, offers, rivals });
       const looksFurther = step.type === "wait" && step.why === "busy" && at + askedAtOnce < askedWhileBusyMax;
       if (step.type !== "fetch" && !looksFurther) break;
     }
@@ -70,16 +71,22 @@ export class Site {
     return step;
   }
 
+  /** Tells the neighbours to wait without bytes, while this board gets the blob as a difference. */
+  setRebuilding(digest: string, isRebuilding: boolean): void {
+    const reservation = this.#reservations.get(digest);
+    if (reservation !== undefined) reservation.isRebuilding = isRebuilding;
+  }
+
   release(digest: string): void {
     this.#reservations.delete(digest);
   }
 
   /** Records another board's question. Returns this board's download state for the blob. */
-  recordPeerQuestion(peer: Peer, digest: string, isReserving: boolean): Offer["state"] {
+  recordPeerQuestion(peer: Peer, digest: string, isReserving: boolean): Pick<Offer, "state" | "isRebuilding"> {
     this.#silentUntilMs.delete(peer.name);
     const reservation = this.#reservations.get(digest);
     if (isReserving && peer.isOnSite) reservation?.rivals.add(peer);
-    return reservation?.state ?? "idle";
+    return { state: reservation?.state ?? "idle", ...(reservation?.isRebuilding && { isRebuilding: true }) };
   }
 
   async #requestOffer(peer: Peer, question: BlobQuestion, isReserving: boolean, signal: AbortSignal) {

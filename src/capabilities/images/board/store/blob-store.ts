@@ -63,7 +63,8 @@ export class BlobStore {
 
   /**
    * Calls `fill` to download the blob into a partial file, unless the blob is complete. `fill` must return only after
-   * `verifyAndFlush` has succeeded. Calls for the same blob run one at a time.
+   * `verifyAndFlush` has succeeded, or leave the file empty if it has got the blob in another way. Calls for the same blob
+   * run one at a time.
    */
   async ensureDownloaded(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
     const path = this.pathOf(blob.digest);
@@ -75,11 +76,12 @@ export class BlobStore {
       this.#spools.set(blob.digest, spool);
       try {
         await fill(spool);
-        await rename(`${path}.part`, path);
+        if (spool.bytes === blob.size) await rename(`${path}.part`, path);
       } finally {
         this.#spools.delete(blob.digest);
         await spool.close();
       }
+      if (spool.bytes < blob.size) await rm(`${path}.part`, { force: true });
     });
     await untilAborted(work, signal);
   }

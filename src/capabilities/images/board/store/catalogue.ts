@@ -2,6 +2,7 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
+import { assert } from "../../../../lib/assert.ts";
 import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/logger.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
@@ -15,9 +16,15 @@ const entrySchema = z.object({
   hasCrossed: z.boolean().optional(),
   /** Whether the blob belongs, or is about to belong, to a loaded image that this board stores for the fleet. */
   isCopy: z.boolean().optional(),
+  /** Set for the root of a build that this board has stored completely. */
+  repository: z.string().optional(),
+  /** Set for a stand-in: the digest of the original blob, and the stand-in's own content and size. */
+  standsFor: z.object({ layer: z.string(), diffID: z.string(), size: z.number() }).optional(),
 });
 export type CatalogueEntry = z.infer<typeof entrySchema>;
 const catalogueSchema = z.object({ blobs: z.record(z.string(), entrySchema) });
+
+export type StandIn = NonNullable<CatalogueEntry["standsFor"]> & { readonly digest: string };
 
 /** The maximum length of `keys` and `builds`, which grow as passwords change and new builds reuse layers. */
 const listedMax = 32;
@@ -58,6 +65,24 @@ export class Catalogue {
     const isOpen = more.isCopy === true || (known?.keys.length === 0 && !isNew);
     const allKeys = isOpen ? [] : joined(isNew ? [] : known?.keys, keys);
     this.#setEntry(digest, { ...known, ...more, keys: allKeys, builds: joined(known?.builds, builds) });
+  }
+
+  /** The stand-in takes over its layer's entry. */
+  addStandIn({ digest, ...standsFor }: StandIn): void {
+    const original = this.#entries.get(standsFor.layer);
+    assert(original !== undefined, "a layer is in the catalogue during its download");
+    this.addEntry(digest, { ...original, standsFor }, !this.#entries.has(digest));
+  }
+
+  findStandIn(layer: string): StandIn | undefined {
+    for (const [digest, { standsFor }] of this.#entries)
+      if (standsFor?.layer === layer) return { ...standsFor, digest };
+    return undefined;
+  }
+
+  /** The roots of the repository's builds that this board has stored, the oldest first. */
+  listStoredBuilds(repository: string): readonly string[] {
+    return [...this.#entries].filter(([, entry]) => entry.repository === repository).map(([digest]) => digest);
   }
 
   /** Gives keys to a blob that has none, because its download has needed credentials. A stored copy stays public. */

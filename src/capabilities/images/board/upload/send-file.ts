@@ -34,12 +34,17 @@ export async function sendBlob(
   return blob;
 }
 
-/** Sends a file as the only layer of an image that boards store and share but never run. Returns its manifest. */
+/**
+ * Sends a file as the only layer of an image that boards store and share but never run. Returns its manifest. With
+ * `contents`, boards can get the file as a difference.
+ */
 export async function sendFile(
   client: UploadClient,
   file: Blob & { readonly path: string },
   onStored: (bytes: number) => void,
+  contents?: { readonly architecture: string | undefined; readonly diffID: string },
 ): Promise<Blob> {
+  const config = contents && { architecture: contents.architecture, rootfs: { diff_ids: [contents.diffID] } };
   const layer = await sendBlob(client, { ...file, start: 0 }, file.digest, onStored);
-  return sendDocument(client, serializeManifest(await sendDocument(client, "{}"), [layer]));
+  return sendDocument(client, serializeManifest(await sendDocument(client, JSON.stringify(config ?? {})), [layer]));
 }

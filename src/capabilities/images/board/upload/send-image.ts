@@ -4,15 +4,18 @@ import { join } from "node:path";
 import { z } from "zod";
 import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { differenceBytesMin } from "../../contract/difference-requests.ts";
 import { blobSchema, hashesAnswerSchema, imageBytesMax, storedBytesAnswerSchema } from "../../contract/image-upload.ts";
 import type { ImagePlatform } from "../../contract/loaded-image.ts";
 import { type Compression, detectCompression, gzipChunks, unpackChunks } from "../archive/compression.ts";
 import { tooLargeError } from "../archive/open-archive.ts";
 import type { ArchiveImage, ArchiveLayer } from "../archive/read-images.ts";
 import { collectBytes, type FileRange, finishDigest, newHash, readRange, writeAndHashFile } from "../bytes.ts";
-import { makeDifference } from "../delta/make-difference.ts";
+import { indexLayer } from "../delta/layer-files.ts";
+import { type KnownBase, makeDifference } from "../delta/make-difference.ts";
+import { numberHashes } from "../delta/pieces.ts";
 import { type Descriptor, mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";
-import type { Blob, UnpackWith } from "../ports.ts";
+import type { Blob, Chunks, UnpackWith } from "../ports.ts";
 import { sendBlob, sendDocument } from "./send-file.ts";
 import type { UploadClient } from "./upload-client.ts";
 
@@ -42,9 +45,10 @@ export interface SendOptions {
 export interface SentImage {
   readonly index: Blob;
   readonly platforms: ImagePlatform[];
+  /** The bytes in both directions for each layer that was sent as a difference, by `diffID`. */
+  readonly differenceBytes: ReadonlyMap<string, number>;
 }
 
-const differenceBytesMin = 128 * 1024;
 const anything = z.unknown();
 
 /** Uploads the builds of one image name, one per platform. Throws `UsageError` and `ApiError`. */
@@ -56,6 +60,7 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
   );
   const manifests: Descriptor[] = [];
   const platforms: ImagePlatform[] = [];
+  const differenceBytes = new Map<string, number>();
   let sent = 0;
   for (const image of images) {
     const { platform, config, digests } = image;
@@ -63,9 +68,9 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
     for (const [at, layer] of image.layers.entries()) {
       const what = `layer ${sent + 1} of ${missing.size}`;
       if (!known.has(layer.diffID)) sent += 1;
-      const { digest, size } =
-        known.get(layer.diffID) ??
-        (await new LayerSender(layer, what, options).send(chooseBaseLayer(image, at, former)));
+      const sender = new LayerSender(layer, what, options);
+      const { digest, size } = known.get(layer.diffID) ?? (await sender.send(chooseBaseLayer(image, at, former)));
+      if (sender.differenceBytes !== undefined) differenceBytes.set(layer.diffID, sender.differenceBytes);
       known.set(layer.diffID, { digest, size });
       layers.push({ diffID: layer.diffID, digest, size });
     }
@@ -79,7 +84,7 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
   }
   const index = await sendDocument(client, serializeIndex(manifests));
   await client.request({ type: "complete", blob: index, holders: [...holders] }, anything);
-  return { index, platforms };
+  return { index, platforms, differenceBytes };
 }
 
 /** Chooses the base layer: the old layer at the same position, or else the largest that the new build lacks. */
@@ -95,6 +100,8 @@ function chooseBaseLayer(
 }
 
 class LayerSender {
+  /** Set once the layer has been sent as a difference. */
+  differenceBytes: number | undefined;
   readonly #layer: ArchiveLayer;
   readonly #what: string;
   readonly #options: SendOptions;
@@ -115,10 +122,8 @@ class LayerSender {
       unpackChunks(this.#readWithProgress(file, doing), compression, unpackWith);
     try {
       if (base !== undefined && size >= differenceBytesMin) {
-        const unpacked = { path: join(scratch, "plain"), start: 0, size };
         try {
-          if (compression !== undefined) await writeAndHashFile(unpacked.path, plain("comparing"));
-          const blob = await this.#sendDifference(compression === undefined ? file : unpacked, base);
+          const blob = await this.#sendDifference(() => plain("comparing"), base);
           if (blob !== undefined) return blob;
         } catch (thrown) {
           onWarning(`${this.#what} is sent whole: ${messageOf(thrown)}`);
@@ -129,7 +134,7 @@ class LayerSender {
       const packed = await writeAndHashFile(path, gzipChunks(plain("compressing")));
       return await this.#sendWhole({ path, start: 0, size: packed.size }, packed.digest);
     } finally {
-      for (const name of ["plain", "packed"]) await rm(join(scratch, name), { force: true });
+      await rm(join(scratch, "packed"), { force: true });
     }
   }
 
@@ -162,25 +167,30 @@ class LayerSender {
     return size;
   }
 
-  async #sendDifference(plain: FileRange, base: Blob): Promise<Blob | undefined> {
-    const { client, scratch, onProgress } = this.#options;
+  async #sendDifference(read: () => Chunks, base: Blob): Promise<Blob | undefined> {
+    const { client, scratch } = this.#options;
     const blob = { digest: base.digest, size: base.size };
     if ((await client.request({ type: "held", blob }, storedBytesAnswerSchema)).bytes < base.size) return undefined;
-    onProgress({ what: this.#what, doing: "comparing", bytes: 0, totalBytes: plain.size });
+    const plain = await indexLayer(read);
+    const bytesBefore = client.bytes;
     const decodeHashes = ({ hashes }: { hashes: string }) => Buffer.from(hashes, "base64");
-    const difference = await makeDifference(plain, {
-      files: async () => decodeHashes(await client.request({ type: "base", blob }, hashesAnswerSchema)),
+    const numbers = numberHashes(decodeHashes(await client.request({ type: "base", blob }, hashesAnswerSchema)));
+    const known: KnownBase = {
+      findFile: ({ hash }) => numbers.get(hash),
       pieces: async (names) =>
         decodeHashes(await client.request({ type: "pieces", names: [...names] }, hashesAnswerSchema)),
-    });
+    };
+    const difference = await makeDifference(plain, known, "laptop");
     if (difference === undefined) return undefined;
     const path = join(scratch, "packed");
     const { size: bytes } = await writeAndHashFile(path, difference);
     const request = { type: "difference", diffID: this.#layer.diffID, size: plain.size, bytes } as const;
-    return client.request(request, blobSchema, {
+    const rebuilt = await client.request(request, blobSchema, {
       chunks: readRange({ path, start: 0, size: bytes }),
       onSent: this.#progressCallback(bytes),
     });
+    this.differenceBytes = client.bytes - bytesBefore;
+    return rebuilt;
   }
 
   #sendWhole(packed: FileRange, digest: string): Promise<Blob> {

@@ -26,7 +26,9 @@ import { openArchive } from "../archive/open-archive.ts";
 import { readImages } from "../archive/read-images.ts";
 import { collectBytes, readRange, writeAndHashFile } from "../bytes.ts";
 import { BaseLayer } from "../delta/base-layer.ts";
+import { indexLayer } from "../delta/layer-files.ts";
 import { makeDifference } from "../delta/make-difference.ts";
+import { numberHashes } from "../delta/pieces.ts";
 import { type SentImage, sendImage } from "./send-image.ts";
 
 let site: TestSite;
@@ -121,10 +123,12 @@ it("any difference gives the new layer byte for byte", async () => {
     const old = await saved("old", before);
     const next = await saved("new", after);
     const layer = new BaseLayer(old.range.path);
-    const difference = await makeDifference(next.range, {
-      files: () => layer.indexChunks(readRange(old.range)),
-      pieces: (names) => layer.pieceHashes(names),
-    });
+    const numbers = numberHashes(await layer.indexChunks(readRange(old.range)));
+    const difference = await makeDifference(
+      await indexLayer(() => readRange(next.range)),
+      { findFile: ({ hash }) => numbers.get(hash), pieces: (names) => layer.pieceHashes(names) },
+      "laptop",
+    );
     return (
       difference !== undefined && (await collectBytes(layer.apply(difference, next.bytes.length))).equals(next.bytes)
     );
@@ -141,7 +145,7 @@ it("a layer that does not match its configuration is refused", async () => {
 it("a keeper at another site copies all architectures, and its copy stays when the disk is short", async () => {
   const sent = await load(await ociArchive(await makeImage([base], ["amd64", "arm64"])));
   const keeper = Object.assign(await site.add(), { site: "barn" });
-  const builds = [{ ...sent.index, holders: [board.name] }];
+  const builds = [{ ...sent.index, image: "shop:1", holders: [board.name] }];
   await expect.poll(async () => (await keeper.images.setStoredBuilds(builds)).whole).toEqual([sent.index.digest]);
   site.speed = 1e6;
   const short = { isAsked: true, isInStep: true, isDiskShort: true };
@@ -155,7 +159,7 @@ it("a keeper at another site copies all architectures, and its copy stays when t
 
 it("a keeper without its catalogue removes no blob before a voter says what it keeps", async () => {
   const sent = await load(await ociArchive(await makeImage([base], ["amd64"])));
-  await board.images.setStoredBuilds([{ ...sent.index, holders: [board.name] }]);
+  await board.images.setStoredBuilds([{ ...sent.index, image: "shop:1", holders: [board.name] }]);
   await rm(join(board.directory, "catalogue.json"), { force: true });
   const { images } = await site.add(board.directory);
   const alone = { isAsked: false, isInStep: false, isDiskShort: true };
@@ -164,7 +168,7 @@ it("a keeper without its catalogue removes no blob before a voter says what it k
 });
 
 it("a keeper says why it has no copy", async () => {
-  const builds = [{ digest: `sha256:${"1".repeat(64)}`, size: 100, holders: [board.name] }];
+  const builds = [{ digest: `sha256:${"1".repeat(64)}`, size: 100, image: "shop:1", holders: [board.name] }];
   const keeper = await site.add();
   await expect
     .poll(async () => [...(await keeper.images.setStoredBuilds(builds)).failures.values()])

@@ -17,6 +17,8 @@ import { copiedCondition } from "../../contract/loaded-image-copies.ts";
 export interface StoringFacts {
   readonly nodes: readonly Node[];
   readonly pins: readonly ImagePin[];
+  /** The builds of the repository's other loaded images. */
+  readonly relatedBuilds?: readonly string[];
   /** Whether the board has been away for longer than a reboot takes. */
   readonly isLost: (node: string) => boolean;
   readonly now: string;
@@ -45,10 +47,17 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
   const isNew = status.builds?.[0]?.digest !== spec.digest;
   const former = new Set([...(status.keepers ?? []), ...(isNew ? [spec.receivedBy] : [])]);
   const isStoringBoard = (board: Board) => former.has(board.name) || hasBuild(board);
+  // A board with an earlier build needs only the differences.
+  const hasBase = (board: Board) => facts.relatedBuilds?.some((digest) => hasBuild(board, digest)) === true;
   const rank = (board: Board) =>
-    [!board.shares, !hasBuild(board), board.name !== spec.receivedBy, !isStoringBoard(board), board.stored.length].map(
-      Number,
-    );
+    [
+      !board.shares,
+      !hasBuild(board),
+      board.name !== spec.receivedBy,
+      !isStoringBoard(board),
+      !hasBase(board),
+      board.stored.length,
+    ].map(Number);
   const chosen = boards
     .filter((board) => !board.isTooOld)
     .filter((board) => !board.isLost && (hasBuild(board) || !board.isFull) && (board.isReady || isStoringBoard(board)))

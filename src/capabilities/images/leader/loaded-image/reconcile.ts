@@ -3,6 +3,7 @@
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { repositoryOf } from "../../../../api/rules/images/image-name.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
@@ -26,6 +27,7 @@ export function loadedImageController(context: ControllerContext): Controller {
   const pins = informers.for(imagePinResource);
   const pinsByImage = pins.cache.indexBy(({ spec }) => (spec.origin === "loaded" ? [spec.image] : []));
   const imagesByName = images.cache.indexBy(listNames);
+  const imagesByRepository = images.cache.indexBy(({ spec }) => [repositoryOf(spec.image)]);
   const writer = new StatusWriter(context, loadedImageResource);
   /** The time from which each unready board counts as lost, by this leader's monotonic clock. */
   const lostAtMs = new Map<string, number>();
@@ -43,6 +45,9 @@ export function loadedImageController(context: ControllerContext): Controller {
       pins: listNames(image)
         .flatMap((name) => pinsByImage.get(name))
         .toSorted((a, b) => (a.spec.digest < b.spec.digest ? -1 : 1)),
+      relatedBuilds: imagesByRepository
+        .get(repositoryOf(image.spec.image))
+        .flatMap((other) => (other === image ? [] : other.spec.digest)),
       isLost: (node) => (lostAtMs.get(node) ?? Number.POSITIVE_INFINITY) <= nowMs,
       now: formatTime(clock.now()),
     });

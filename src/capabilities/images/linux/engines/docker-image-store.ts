@@ -1,5 +1,5 @@
 /** Implements `ImageStore` for Docker, with its classic image store or with containerd's. */
-import { type IncomingMessage, request } from "node:http";
+import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { z } from "zod";
 import { ImageRefusedError } from "../../../../agent/ports/images.ts";
@@ -15,7 +15,14 @@ import { runLongCommand } from "../../../../platform/host/run-command.ts";
 import { writeChunk } from "../../../../platform/http/http-exchange.ts";
 import type { Chunks, ImageStore } from "../../board/ports.ts";
 
-const listedSchema = z.array(z.object({ Id: z.string(), RepoTags: z.array(z.string()).catch([]) }));
+const listedSchema = z.array(
+  z.object({
+    Id: z.string(),
+    RepoTags: z.array(z.string()).catch([]),
+    Created: z.number().catch(0),
+    Size: z.number().catch(0),
+  }),
+);
 const layersSchema = z.object({ RootFS: z.object({ Layers: z.array(z.string()).catch([]) }) });
 const refusalSchema = z.object({ message: z.string() });
 /** With less free space than this, an engine failure is blamed on the full disk. */
@@ -26,6 +33,10 @@ export function dockerImageStore(socketPath: string): ImageStore {
   const traits = new EngineTraits(docker);
   const listed = () => callEngine(async () => listedSchema.parse(await docker.listImages()));
   const directory = () => callEngine(async () => imageDirectory(await traits.info()));
+  const createTestContainer = (name: string) => {
+    const HostConfig = { NetworkMode: "none" };
+    return docker.createContainer({ name: testContainerName(name), Image: name, Entrypoint: ["none"], HostConfig });
+  };
 
   /** Runs `work`, and distinguishes a refused image from an unreachable engine or a full disk. */
   async function detectRefusal(work: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
@@ -54,6 +65,24 @@ export function dockerImageStore(socketPath: string): ImageStore {
       return chains;
     },
 
+    listNewestFirst: async () =>
+      (await listed())
+        .toSorted((one, other) => other.Created - one.Created)
+        .map(({ RepoTags, Size }) => ({ names: RepoTags, sizeBytes: Size })),
+
+    // Unlike a saved image, a container's export has all files on the containerd store, and Docker streams it.
+    async *readFiles(name, signal) {
+      const { id } = await callEngine(() => createTestContainer(name));
+      const sent = request({ socketPath, path: `/containers/${id}/export`, agent: false, signal }).end();
+      try {
+        const response = await awaitResponse(sent);
+        if (response.statusCode !== 200) throw await readRefusal(response);
+        yield* response;
+      } finally {
+        sent.destroy();
+      }
+    },
+
     unpacksZstd: () => callEngine(async () => unpacksZstd(await traits.connect())),
 
     async load(archive, signal) {
@@ -76,8 +105,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
     check: (name) =>
       detectRefusal(async () => {
         if (!usesContainerdStore(await traits.info())) return docker.getImage(name).inspect();
-        const HostConfig = { NetworkMode: "none" };
-        return docker.createContainer({ name: testContainerName(name), Image: name, Entrypoint: ["none"], HostConfig });
+        return createTestContainer(name);
       }),
 
     // Docker's classic image store does not flush its files, so sync the whole file system.
@@ -99,19 +127,27 @@ export function dockerImageStore(socketPath: string): ImageStore {
   };
 }
 
-/** The name of the container that tests an image. The container is removed together with that image name. */
+/** The name of the container that tests or exports an image. The container is removed together with that image name. */
 const testContainerName = (name: string) => name.replace(/\W+/g, "_");
+
+function awaitResponse(sent: ClientRequest): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => sent.on("error", reject).once("response", resolve));
+}
+
+async function readRefusal(response: IncomingMessage): Promise<Error> {
+  const body = await text(response);
+  return new Error(refusalSchema.safeParse(JSON.parse(body.startsWith("{") ? body : "{}")).data?.message ?? body);
+}
 
 /** Sends an archive to the engine without the client library, which would read ahead of the socket. */
 async function postArchive(socketPath: string, archive: Chunks, signal: AbortSignal): Promise<void> {
   const headers = { "content-type": "application/x-tar" };
   const sent = request({ socketPath, method: "POST", path: "/images/load?quiet=1", headers, agent: false, signal });
   const over = new AbortController();
-  const answer = new Promise<IncomingMessage>((resolve, reject) => sent.on("error", reject).once("response", resolve))
+  const answer = awaitResponse(sent)
     .then(async (response) => {
       if (response.statusCode === 200) return finishProgress(response);
-      const body = await text(response);
-      throw new Error(refusalSchema.safeParse(JSON.parse(body.startsWith("{") ? body : "{}")).data?.message ?? body);
+      throw await readRefusal(response);
     })
     .finally(() => over.abort());
   // An engine that rejects the archive stops reading. Its response has the reason, and is awaited below.

@@ -12,6 +12,11 @@ export function podmanImageStore(socketPath: string): ImageStore {
   return {
     ...store,
     names: async () => (await store.names()).flatMap(imageNamesForPods),
+    listNewestFirst: async () =>
+      (await store.listNewestFirst()).map((image) => ({ ...image, names: image.names.flatMap(imageNamesForPods) })),
+    async *readFiles(name, signal) {
+      yield* store.readFiles(await toPodmanName(name), signal);
+    },
     unpacksZstd: async () => true,
     check: async (name) => store.check(await toPodmanName(name)),
     tag: async (image, name) => store.tag(await toPodmanName(image), fullImageName(name)),

@@ -50,10 +50,11 @@ export function totalBytes(bytes: UplinkBytes): number {
 const earliestMonth = "2025";
 
 /** Adds bytes to the month's total, which starts at 0. Bytes from before the clock was set go to the new month. */
-export function addToMonthlyUse({ month, bytes }: UplinkUse, more: UplinkBytes, nowMs: number): UplinkUse {
+export function addToMonthlyUse(use: UplinkUse, more: UplinkBytes, nowMs: number, moreSavedBytes = 0): UplinkUse {
+  const { month } = use;
   const now = new Date(nowMs).toISOString().slice(0, 7);
   const isOther = now !== month && now > earliestMonth;
-  const before = isOther && month > earliestMonth ? noBytes : bytes;
+  const { bytes: before, savedBytes = 0 } = isOther && month > earliestMonth ? { bytes: noBytes } : use;
   const sum = (purpose: keyof UplinkBytes) => (before[purpose] ?? 0) + (more[purpose] ?? 0);
   return {
     month: isOther || month === "" ? now : month,
@@ -66,5 +67,6 @@ export function addToMonthlyUse({ month, bytes }: UplinkUse, more: UplinkBytes, 
       pods: sum("pods"),
       other: sum("other"),
     },
+    ...(savedBytes + moreSavedBytes > 0 && { savedBytes: savedBytes + moreSavedBytes }),
   };
 }

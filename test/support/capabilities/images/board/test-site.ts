@@ -4,11 +4,13 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
-import { ownArchitecture } from "../../../../../scripts/write-image.ts";
+import { gunzipSync } from "node:zlib";
+import { ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
 import { ImageRefusedError } from "../../../../../src/agent/ports/images.ts";
 import { type HashedEntry, scanTar } from "../../../../../src/capabilities/images/board/archive/scan-tar.ts";
+import type { BuildCost } from "../../../../../src/capabilities/images/board/board-blobs.ts";
 import { BoardImages } from "../../../../../src/capabilities/images/board/board-images.ts";
-import { collectBytes, digestHex } from "../../../../../src/capabilities/images/board/bytes.ts";
+import { collectBytes, describeBlob, digestHex } from "../../../../../src/capabilities/images/board/bytes.ts";
 import { parseConfig } from "../../../../../src/capabilities/images/board/manifests.ts";
 import type {
   BlobService,
@@ -18,10 +20,12 @@ import type {
 } from "../../../../../src/capabilities/images/board/ports.ts";
 import { UploadClient } from "../../../../../src/capabilities/images/board/upload/upload-client.ts";
 import { encodeJsonLine } from "../../../../../src/capabilities/images/board/upload/upload-link.ts";
+import type { ImageFetchers } from "../../../../../src/capabilities/images/contract/image-fetchers.ts";
 import type { ImageSettings } from "../../../../../src/capabilities/images/contract/image-settings.ts";
 import type { EngineNetwork } from "../../../../../src/capabilities/images/linux/engine-network.ts";
 import { meshNeighbours, serveBlobs } from "../../../../../src/capabilities/images/linux/mesh-blobs.ts";
 import { registryRepository } from "../../../../../src/capabilities/images/linux/registry-repository.ts";
+import { unpackWith } from "../../../../../src/capabilities/images/linux/unpack-with.ts";
 import type { Clock } from "../../../../../src/lib/clock.ts";
 import { fleetDate } from "../../../../../src/lib/dates.ts";
 import { silentLogger } from "../../../../../src/lib/logger.ts";
@@ -38,12 +42,15 @@ export const plainNetwork: EngineNetwork = {
 /** Like Docker's classic store, accepts an omitted layer only on top of the same parent layers. */
 class TestEngine implements ImageStore {
   readonly images = new Map<string, readonly string[]>();
+  /** The unpacked layers, by their digests. */
+  readonly layers = new Map<string, Buffer>();
   freeBytes = 1e12;
   /** The names that existed at the last flush. */
   flushed: readonly string[] = [];
 
   names = async () => [...this.images.keys()];
   layerChains = async () => [...this.images.values()];
+  listNewestFirst = async () => Array.from(this.images.keys(), (name) => ({ names: [name], sizeBytes: 0 })).reverse();
   check = async () => {};
   unpacksZstd = async () => false;
   space = async () => ({ freeBytes: this.freeBytes });
@@ -52,6 +59,16 @@ class TestEngine implements ImageStore {
 
   async flush(): Promise<void> {
     this.flushed = [...this.images.keys()];
+  }
+
+  async *readFiles(name: string): Chunks {
+    const files = [];
+    for (const id of this.images.get(name) ?? []) {
+      const layer = this.layers.get(id) ?? Buffer.alloc(0);
+      for await (const { name, start, size } of scanTar(Readable.from([layer])))
+        files.push({ name, content: layer.subarray(start, start + size), mode: 0o644 });
+    }
+    yield await tar(files);
   }
 
   async load(archive: Chunks): Promise<void> {
@@ -65,8 +82,12 @@ class TestEngine implements ImageStore {
       const isThere = this.images
         .values()
         .some((chain) => ids.slice(0, at + 1).every((id, each) => chain[each] === id));
-      if (!isThere && !path.endsWith(digestHex(files.get(path)?.digest ?? "sha256:none")))
+      if (isThere) continue;
+      if (!path.endsWith(digestHex(files.get(path)?.digest ?? "sha256:none")))
         throw new ImageRefusedError(`${path} is wrong`);
+      const layer = gunzipSync(read(path));
+      if (describeBlob(layer).digest !== ids[at]) throw new ImageRefusedError(`${path} has another diff_id`);
+      this.layers.set(describeBlob(layer).digest, layer);
     }
     this.images.set(RepoTags[0], ids);
   }
@@ -80,6 +101,9 @@ export interface TestBoard {
   readonly images: BoardImages;
   site: string;
   shares: boolean;
+  /** As in the board's slice. */
+  fetching: ImageFetchers;
+  readonly costs: BuildCost[];
   /** The size of the trash on the engine's disk. */
   trashBytes: number;
   /** The service that other boards call. A test may replace it. */
@@ -119,6 +143,8 @@ export class TestSite implements AsyncDisposable {
     const images = await BoardImages.open({
       node: name,
       directory: place,
+      programPath: join(place, "program"),
+      unpackWith,
       engine,
       architecture: ownArchitecture,
       clock: this.#clock,
@@ -126,13 +152,20 @@ export class TestSite implements AsyncDisposable {
       neighbours: meshNeighbours(() => address, this.#port),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, this.settings, this.network),
-      view: () => ({ peers: peers(), shares: board.shares, settings: this.settings }),
+      view: () => ({
+        peers: peers(),
+        shares: board.shares,
+        sharesWithOtherSites: true,
+        ...board.fetching,
+        settings: this.settings,
+      }),
       countTrashBytes: async () => board.trashBytes,
       async emptyTrash() {
         engine.freeBytes += board.trashBytes;
         board.trashBytes = 0;
       },
       onMoved: () => {},
+      onCost: (cost) => board.costs.push(cost),
       onChange: () => {},
     });
     const board: TestBoard = {
@@ -143,6 +176,8 @@ export class TestSite implements AsyncDisposable {
       images,
       site: "",
       shares: true,
+      fetching: { fetchers: [], repositories: [] },
+      costs: [],
       trashBytes: 0,
       service: images.service,
     };
@@ -150,6 +185,7 @@ export class TestSite implements AsyncDisposable {
       offer: (...args) => board.service.offer(...args),
       read: (...args) => board.service.read(...args),
       reportWrongBytes: (...args) => board.service.reportWrongBytes(...args),
+      prepareDifference: (...args) => board.service.prepareDifference(...args),
     };
     this.#stack.use(await serveBlobs(service, address, this.#port));
     this.#stack.defer(() => images.stop());
