@@ -102,6 +102,7 @@ for_bench() {
   need rsync rsync
   need sqlite3 sqlite3
   need wrk wrk
+  need xdelta3 xdelta3
 }
 
 for_release() {

@@ -1,16 +1,10 @@
-/** Images over a thin uplink and a fast one, beside the engines' own pulls; their memory; and a patch release of Node-RED. */
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+/** Images over a thin uplink and a fast one, beside the engines' own pulls; their memory; and differences. */
 import { setTimeout as pause } from "node:timers/promises";
-import { gzipSync } from "node:zlib";
-import { collectBytes, describeBlob } from "../../src/capabilities/images/board/bytes.ts";
-import { streamCommandOutput } from "../../src/capabilities/images/linux/unpack-with.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { brambleProcess, bytesToStorage } from "../../test/lab/bramble-process.ts";
-import { brambleProgram } from "../../test/lab/lab-board.ts";
 import type { LabUplink } from "../../test/lab/lab-uplink.ts";
-import { dockerArchive, type MadeImage, makeImage } from "../../test/support/capabilities/images/board/made-image.ts";
 import type { BenchRun } from "./bench-run.ts";
+import { memoryOfDifferences, siteDifferences, upgradeDifferences } from "./differences/differences.ts";
 import { type ImageLab, imageOf, secondsOf, stores, upImageLab } from "./image-lab.ts";
 import { machineCpuSeconds, residentMb } from "./process-figures.ts";
 import { median } from "./statistics.ts";
@@ -19,7 +13,14 @@ const cut = { everyMs: 30_000, forMs: 3_000 };
 const mb = (bytes: number) => `${(bytes / 1e6).toFixed(1)} MB`;
 
 export async function images(bench: BenchRun): Promise<void> {
-  const parts = { site, fast, memory, difference };
+  const parts = {
+    site,
+    fast,
+    memory,
+    differences: siteDifferences,
+    upgrade: upgradeDifferences,
+    "small-board": memoryOfDifferences,
+  };
   const figures: Record<string, unknown> = {};
   for (const [name, measure] of Object.entries(parts))
     if ((bench.only ?? name) === name) figures[name] = await measure(bench);
@@ -195,48 +196,4 @@ async function memory({ quick }: BenchRun) {
   }
   console.log(`  written while serving: ${writtenBytes} bytes`);
   return { rows, writtenBytes };
-}
-
-/** Needs npm's registry. */
-async function difference({ directory }: BenchRun) {
-  await using fleet = await upImageLab(1, [stores.classic], true);
-  let figures = { layerBytes: 0, printed: "" };
-  for (const version of ["4.0.8", "4.0.9"]) {
-    const place = join(directory, version);
-    mkdirSync(place);
-    const flags = ["--omit=optional", "--ignore-scripts", "--no-audit", "--no-fund"];
-    await runLongCommand(["npm", "install", "--prefix", place, ...flags, `node-red@${version}`]);
-    const layer = await collectBytes(
-      streamCommandOutput(["tar", "--create", "--sort=name", "--directory", place, "."]),
-    );
-    const { config, ...rest }: MadeImage = await makeImage([[]]);
-    const named = {
-      ...JSON.parse(config.toString()),
-      rootfs: { type: "layers", diff_ids: [describeBlob(layer).digest] },
-    };
-    const archive = join(directory, "node-red.tar");
-    writeFileSync(
-      archive,
-      await dockerArchive(
-        { ...rest, config: Buffer.from(JSON.stringify(named)), plainLayers: [layer] },
-        `node-red:${version}`,
-      ),
-    );
-    const printed = await runLongCommand([
-      brambleProgram,
-      "image",
-      "load",
-      archive,
-      "--kubeconfig",
-      fleet.lab.kubeconfig,
-    ]);
-    figures = { layerBytes: gzipSync(layer).length, printed };
-  }
-  const [, amount, unit] = /of which ([\d.]+) (.)B had/.exec(figures.printed) ?? [];
-  const sentBytes = Number(amount) * (unit === "k" ? 1e3 : 1e6);
-  console.log(`Node-RED 4.0.8 to 4.0.9 (goal: ≤ 1/20)`);
-  console.log(
-    `  ${amount} ${unit}B in both directions for a layer of ${mb(figures.layerBytes)}: 1/${(figures.layerBytes / sentBytes).toFixed(0)}`,
-  );
-  return { layerBytes: figures.layerBytes, sentBytes };
 }

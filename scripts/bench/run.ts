@@ -42,6 +42,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   record: (run) => record("main", run),
   "record-working": (run) => record("working", run),
   "record-fleet": (run) => record("fleet", run),
+  "record-images": (run) => record("images", run),
   speed,
   network,
   memory,
@@ -108,7 +109,8 @@ if (values.help || bench === undefined || positionals.length !== 1 || !areNumber
   --seconds N   how long memory, idle, working and churn last, each input of hostile lasts, engines may pull in images, and
                 fleet idles
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
-                boards, ingress, policies; or of images': site, fast, memory, difference; of rollout's: bramble, swarm;
+                boards, ingress, policies; or of images': site, fast, memory, differences, upgrade, small-board;
+                of rollout's: bramble, swarm;
                 of copies: database, memory, million; of readings: rates, memory, client; of memory, the engines with this in
                 their name: Podman; of working, those that begin so; of speed, some of ${speedRows.join(",")};
                 of fleet, some of lan,sites,simulated; of record, the measurements to repeat

@@ -11,7 +11,12 @@ it("the pages show what was recorded", () => {
 });
 
 it("the page has at most 1,500 words", () => {
-  const records = { main: readRecord("main"), working: readRecord("working"), fleet: readRecord("fleet") };
+  const records = {
+    main: readRecord("main"),
+    working: readRecord("working"),
+    fleet: readRecord("fleet"),
+    images: readRecord("images"),
+  };
   const words = benchmarksDocument(records).match(/\S*\w\S*/g) ?? [];
   expect(words.length).toBeLessThanOrEqual(1_500);
 });
@@ -29,7 +34,7 @@ it("a record with a failed measurement shows its other figures, and says that th
       failover: { ...taken, figures: {}, failure: "etcd is missing" },
     },
   };
-  const page = benchmarksDocument({ main: record, working: undefined, fleet: undefined });
+  const page = benchmarksDocument({ main: record, working: undefined, fleet: undefined, images: undefined });
   expect(page).toContain("its API answers | 900 ms | `abcdef12`: 1,000 ms | 0.70 (0.50–0.90) | 0.7 × |");
   expect(page).toContain("| leader paused | not measured | not measured | – |");
   expect(page).toContain("Other programs kept the machine busy");

@@ -1,10 +1,11 @@
 /** The text of docs/benchmarks.md. A figure that a record lacks is shown as not measured. */
 import { type Figure, type Figures, medianText, notMeasured, ratioText, table } from "../figures.ts";
 import { aimsCommit, speedTable } from "../speed/speed-table.ts";
+import { differencesTable } from "./differences-section.ts";
 import { fleetTables } from "./fleet-section.ts";
 import { type BenchRecord, figuresOf, type Records } from "./record-file.ts";
 
-export function benchmarksDocument({ main, working, fleet }: Records): string {
+export function benchmarksDocument({ main, working, fleet, images }: Records): string {
   const figures = figuresOf(main);
   return `# Benchmarks
 
@@ -61,6 +62,19 @@ One board updates an image of 20 MB over a link of 5 Mbit/s, once. The DaemonSet
 settings, so Swarm stops the application before it downloads.
 
 ${comparison("Swarm", "s", { "the application is down": figures["update-down"], "the update takes": figures["update"] })}
+
+## Differences
+
+These figures are from a run of their own: \`npm run bench -- record-images\`.
+${provenance(images)}
+
+All IP bytes of a metered site's uplink, until the new version runs. Two lines and all dates change in a layer of real files.
+xdelta3 has both versions, and its figure is the patch alone. Boards of \`b857c232\` take no differences yet, so that row has
+today's code with their executable as its base.
+
+${differencesTable(figuresOf(images))}
+
+On boards like a Pi 3, the sender's process grows by ${medianText(figuresOf(images)["memory: sender"]?.ours, "MB")} meanwhile, and the receiver's by ${medianText(figuresOf(images)["memory: receiver"]?.ours, "MB")}.
 
 ## A working board
 

@@ -9,7 +9,12 @@ const root = join(import.meta.dirname, "../../..");
 
 /** The text that each file should have, by its path. */
 export function pages(): ReadonlyMap<string, string> {
-  const records = { main: readRecord("main"), working: readRecord("working"), fleet: readRecord("fleet") };
+  const records = {
+    main: readRecord("main"),
+    working: readRecord("working"),
+    fleet: readRecord("fleet"),
+    images: readRecord("images"),
+  };
   const readme = join(root, "README.md");
   return new Map([
     [join(root, "docs/benchmarks.md"), benchmarksDocument(records)],

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { z } from "zod";
 import { type Figures, figuresSchema } from "../figures.ts";
 
-/** `working` and `fleet` take too long to be parts of `main`. */
-export type RecordName = "main" | "working" | "fleet";
+/** The others take too long to be parts of `main`. */
+export type RecordName = "main" | "working" | "fleet" | "images";
 export type Records = Readonly<Record<RecordName, BenchRecord | undefined>>;
 
 const measurementSchema = z.object({

@@ -26,6 +26,10 @@ function stagesOf(name: RecordName, beside: string): readonly Stage[] {
       { [`${layout}-earlier`]: ["fleet", "--only", layout, "--builds", earlierRelease, "--seconds", "180"] },
     ]);
   }
+  if (name === "images")
+    return [
+      Object.fromEntries(["differences", "upgrade", "small-board"].map((part) => [part, ["images", "--only", part]])),
+    ];
   const speed = (rows: string) => ["speed", "--only", rows, "--beside", beside];
   return [
     { memory: ["memory", "--quick"], idle: ["idle", "--seconds", "120"], "idle-memory": speed("idle-memory") },

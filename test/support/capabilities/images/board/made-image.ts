@@ -38,14 +38,23 @@ export const dockerFormat: ImageFormat = {
   gzipLayer: "application/vnd.docker.image.rootfs.diff.tar.gzip",
 };
 
-/** Makes an image whose containers sleep; with an index for several architectures. `gzipLevel` 0 is fastest. */
+type ImageOptions = Parameters<typeof makeImageOfLayers> extends [unknown, ...infer Rest] ? Rest : never;
+
 export async function makeImage(
   files: readonly (readonly ImageFile[])[],
+  ...options: ImageOptions
+): Promise<MadeImage> {
+  return makeImageOfLayers(await Promise.all(files.map(tar)), ...options);
+}
+
+/** Makes an image whose containers sleep; with an index for several architectures. `gzipLevel` 0 is fastest. */
+export function makeImageOfLayers(
+  plainLayers: readonly Buffer[],
   architectures: readonly string[] = [ownArchitecture],
   gzipLevel = 1,
   format: ImageFormat = mediaTypes,
   created?: string,
-): Promise<MadeImage> {
+): MadeImage {
   const blobs = new Map<string, { bytes: Buffer; mediaType: string }>();
   const add = (content: string | Buffer, mediaType: string) => {
     const bytes = Buffer.from(content);
@@ -55,7 +64,6 @@ export async function makeImage(
   };
   const addDocument = (mediaType: string, content: object) =>
     add(JSON.stringify({ schemaVersion: 2, mediaType, ...content }), mediaType);
-  const plainLayers = await Promise.all(files.map(tar));
   const layers = plainLayers.map((layer) => add(gzipSync(layer, { level: gzipLevel }), format.gzipLayer));
   const rootfs = { type: "layers", diff_ids: plainLayers.map((layer) => describeBlob(layer).digest) };
   const settings = { Env: ["PATH=/bin"], Cmd: ["sh", "-c", "trap exit TERM; sleep 86400 & wait"] };
