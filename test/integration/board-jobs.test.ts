@@ -1,5 +1,7 @@
 /** BoardJobs in a fleet with the real API server, controllers and slices. The tests make the boards' reports. */
+
 import { expect, it, onTestFinished } from "vitest";
+import { findNeededValues } from "../../src/api/requests/find-needed-values.ts";
 import { boardJobResource } from "../../src/capabilities/board-jobs/contract/board-job.ts";
 import type { JobReport, Outcome } from "../../src/capabilities/board-jobs/contract/run.ts";
 import { boardJobHoldings } from "../../src/capabilities/theft/contract/holdings/board-job-holdings.ts";
@@ -80,7 +82,7 @@ it.each([
   expect(boardJobResource.validate(parsed).map((cause) => cause.field)).toEqual([field]);
 });
 
-it("sends the pod with its values and policies to the selected boards, and follows their changes", async () => {
+it("sends the pod with its values and policies to the selected boards, where prunes and thefts know of them", async () => {
   const { fleet, team, inSlice, expectStatus, report } = await startFleet();
   await team.create("Secret", "key", { stringData: { key: "first" } });
   await team.create("NetworkPolicy", "quiet", { spec: { podSelector: { matchLabels: { app: "water" } } } });
@@ -104,6 +106,16 @@ it("sends the pod with its values and policies to the selected boards, and follo
   await team.patch("Secret", "key", { stringData: { key: "second" } });
   await fleet.until("the new value arrives", () => inSlice("b2", "Secret team/key").data.key === btoa("second"));
 
+  await team.create("MqttBridge", "readings", { spec: { url: "mqtt://broker.example", send: [{ topic: "#" }] } });
+  const listServed = async () => (await team.find("MqttBridge", "readings")).status.servedBoards?.join();
+  await fleet.until(
+    "the runs have a bridge",
+    async () => (await listServed()) === "b2" && inSlice("b2", "MqttBridge team/readings"),
+  );
+
+  const send = async ({ method, path }: Loose) => (await fleet.test.send(method, path)).body;
+  const needed = await findNeededValues(send, [await team.find("Secret", "key")]);
+  expect(Array.from(needed.values())).toEqual(["for boardjob/water"]);
   const list = async (resource: Loose) => (await fleet.client.list(resource, {})).items as Loose[];
   const stolen = await boardJobHoldings.find({ name: "b2", node: undefined, holdings: [], list });
   expect(stolen.map(({ id }) => id)).toEqual(["secret/team/key"]);

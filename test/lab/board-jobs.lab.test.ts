@@ -1,5 +1,8 @@
 /** A site without an uplink runs a job each minute, through a power cut, and hands the results in afterwards. */
 
+import { existsSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { boardJobResource } from "../../src/capabilities/board-jobs/contract/board-job.ts";
 import { listBoardsIn } from "../../src/capabilities/board-jobs/contract/board-job-status.ts";
@@ -14,12 +17,11 @@ import { eventually, waitUntil } from "./wait-until.ts";
 const name = "test-board-jobs";
 const barn = ["b2", "b3"];
 const minuteMs = 60_000;
-/** Each run notes its start on the board, where the test can count them without Bramble. */
+/** Each run notes its start in a folder of the lab, where the test can count them without Bramble. */
 const script = `
-  echo "$HOSTNAME" >>/notes/runs; busybox sync
+  echo "$HOSTNAME" >>/notes/$BOARD.runs; busybox sync
   echo "$HOSTNAME opens with $KEY"
-  if [ -e /notes/slow ]; then busybox rm /notes/slow; busybox sync; busybox sleep 50; fi`;
-const notesPath = "/var/lib/bramble/watering";
+  if [ -e /notes/$BOARD.slow ]; then busybox rm /notes/$BOARD.slow; busybox sync; busybox sleep 50; fi`;
 let lab: Lab;
 
 describe("a barn of two boards", { tags: ["long"], timeout: 900_000 }, () => {
@@ -33,14 +35,9 @@ describe("a barn of two boards", { tags: ["long"], timeout: 900_000 }, () => {
   it("runs a job each minute while it is cut off, and its table is complete after its return", async () => {
     const user = await addLabUser(lab, "farm");
     const job = { namespace: user.namespace, name: "water" };
+    const note = (board: string, what: "runs" | "slow") => join(user.folder, `${board}.${what}`);
     const listStarts = async (board: string) =>
-      (
-        await lab
-          .on(board)(["cat", `${notesPath}/runs`])
-          .catch(() => "")
-      )
-        .split("\n")
-        .filter((line) => line !== "");
+      (await readFile(note(board, "runs"), "utf8").catch(() => "")).split("\n").filter((line) => line !== "");
     const waitForStarts = (board: string, count: number) =>
       waitUntil(
         `${board} has ${count} runs`,
@@ -53,10 +50,11 @@ describe("a barn of two boards", { tags: ["long"], timeout: 900_000 }, () => {
       sampleBoardJob("water", script, {
         spec: { schedule: "* * * * *", nodeSelector: { matchLabels: { "bramble.io/site": "barn" } } },
         container: {
+          env: [{ name: "BOARD", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
           envFrom: [{ secretRef: { name: "valve" } }],
           volumeMounts: [{ name: "notes", mountPath: "/notes" }],
         },
-        pod: { volumes: [{ name: "notes", hostPath: { path: notesPath, type: "DirectoryOrCreate" } }] },
+        pod: { volumes: [{ name: "notes", hostPath: { path: user.folder } }] },
       }),
     );
     await eventually(async () => {
@@ -67,10 +65,10 @@ describe("a barn of two boards", { tags: ["long"], timeout: 900_000 }, () => {
     await lab.partition(["b1"], barn);
     // The power fails during a slow run on both boards.
     await waitUntil("a minute is half over", 2 * minuteMs, () => Math.abs(new Date().getSeconds() - 30) < 10, 500);
-    for (const board of barn) await lab.on(board)(["touch", `${notesPath}/slow`]);
+    for (const board of barn) await writeFile(note(board, "slow"), "");
     const interrupted = new Map<string, number>();
     for (const board of barn) {
-      const isSlow = async () => !(await lab.on(board)(["ls", notesPath])).includes("slow");
+      const isSlow = () => !existsSync(note(board, "slow"));
       await waitUntil("a slow run is under way", 2 * minuteMs, isSlow, 500);
       interrupted.set(board, (await listStarts(board)).length);
     }
