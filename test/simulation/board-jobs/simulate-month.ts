@@ -97,10 +97,10 @@ export function simulateMonth(seed: number, sightings: Sightings, tamper: Tamper
   judge.finish(record, world.trueMs, endMs);
 }
 
-export type WorldEvent = "power cut" | "clock set wrong" | "clock corrected" | "link lost" | "link back";
+type WorldEvent = "power cut" | "clock set wrong" | "clock corrected" | "link lost" | "link back";
 
 /** The true time, and what the board's clock makes of it. */
-export class World {
+class World {
   trueMs: number;
   isDateSure = true;
   readonly #random: Random;

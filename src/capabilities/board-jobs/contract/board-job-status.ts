@@ -89,7 +89,7 @@ export type BegunStage = z.infer<typeof stageSchema>;
  * - `Halted`: a stage has failed, or waits for a person.
  * - `Complete`, `Failed`: every selected board has ended its run, and all or not all have succeeded.
  */
-export const phases = ["Scheduled", "Suspended", "Refused", "Running", "Halted", "Complete", "Failed"] as const;
+const phases = ["Scheduled", "Suspended", "Refused", "Running", "Halted", "Complete", "Failed"] as const;
 export type BoardJobPhase = (typeof phases)[number];
 
 export const boardJobStatusSchema = define(

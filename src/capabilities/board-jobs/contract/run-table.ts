@@ -1,4 +1,5 @@
 /** The table of a BoardJob's results, as its subresource `runs` returns it. */
+import { apiPath } from "../../../api/api-path.ts";
 import { z } from "zod";
 import type { BoardJob } from "./board-job.ts";
 import { boardStates } from "./board-job-status.ts";
@@ -53,6 +54,5 @@ function withoutLogs(report: JobReport): JobReport {
 }
 
 export function runTablePath({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
-  const job = `namespaces/${encodeURIComponent(namespace)}/boardjobs/${encodeURIComponent(name)}`;
-  return `/apis/bramble.io/v1/${job}/${runsSubresource}`;
+  return `${apiPath({ resource: "boardjobs", namespace, name })}/${runsSubresource}`;
 }

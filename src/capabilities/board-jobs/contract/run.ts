@@ -7,7 +7,7 @@ import { lifetimes } from "../../../lib/lifetimes.ts";
  * - `Interrupted`: the board lost its power or shut down meanwhile. It is not started again.
  * - `Missed`: it was never started. One entry stands for all that were missed in a row.
  */
-export const outcomes = ["Running", "Succeeded", "Failed", "TimedOut", "Interrupted", "Missed"] as const;
+const outcomes = ["Running", "Succeeded", "Failed", "TimedOut", "Interrupted", "Missed"] as const;
 export type Outcome = (typeof outcomes)[number];
 
 export const messageLengthMax = 300;

@@ -9,7 +9,7 @@ import { type BoardJobStatus, orderSchema } from "./board-job-status.ts";
 export const sliceOrderKind = "BoardJob";
 
 /** On the pod of a BoardJob's run: the job's name. */
-export const boardJobLabel = "bramble.io/board-job";
+const boardJobLabel = "bramble.io/board-job";
 
 export const sliceOrderSchema = z.object({
   metadata: z.object({ name: z.string(), namespace: z.string(), uid: z.string() }),

@@ -71,7 +71,7 @@ function recall(order: BoardJobOrder, { before, orderBefore }: BoardFacts): Stan
 }
 
 /** Whether a board has a result for a job without a schedule. */
-export function hasEnded({ state, message }: Standing): boolean {
+function hasEnded({ state, message }: Standing): boolean {
   return state === "Succeeded" || state === "Failed" || (state === "Missed" && message !== expired.message);
 }
 

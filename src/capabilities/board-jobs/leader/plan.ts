@@ -73,7 +73,7 @@ export function planStatus(view: JobView): StatusPlan {
 }
 
 /** Returns why a quota would refuse this status, which reserves a pod on each board. */
-export function findQuotaRefusal({ job, quotas }: Pick<JobView, "job" | "quotas">, status: BoardJobStatus) {
+function findQuotaRefusal({ job, quotas }: Pick<JobView, "job" | "quotas">, status: BoardJobStatus) {
   const charges = quotas.map((quota) => chargeQuota(quota, boardJobResource, { ...job, status } as BoardJob, job));
   return charges.find((charge) => charge.type === "refused")?.why;
 }
