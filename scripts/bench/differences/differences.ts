@@ -1,5 +1,5 @@
 /** What a site's uplink carries for a small change, beside `docker pull` and xdelta3, and what that costs a board's memory. */
-import { appendFileSync, mkdirSync, readFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
@@ -17,6 +17,8 @@ import { SiteFleet, shapeOfSites, siteEngines } from "./site-fleet.ts";
 
 /** gzip's usual level, as of `docker push`. An archive for `image load` has plain layers, so its level does not count. */
 const pushLevel = 6;
+
+const root = join(import.meta.dirname, "../../..");
 
 function reportBytes({ report }: BenchRun, row: string, column: string, bytes: number): void {
   console.log(`${row}, ${column}: ${(bytes / 1e6).toFixed(3)} MB`);
@@ -67,8 +69,8 @@ export async function upgradeDifferences(bench: BenchRun): Promise<void> {
   const version = "99.0.0";
   const before = join(directory, "earlier");
   const after = join(release, `bramble-linux-${process.arch}`);
-  await buildExecutable(join(buildsDirectory, await makeBuild(earlierRelease)), before, "1.0.0");
-  await buildExecutable(join(import.meta.dirname, "../../.."), after, version);
+  await buildExecutable(await unpackEarlierRelease(join(directory, "source")), before, "1.0.0");
+  await buildExecutable(root, after, version);
   reportBytes(bench, "upgrade", "pull", gzipSync(readFileSync(after)).length);
   reportBytes(bench, "upgrade", "xdelta3", await measureXdelta([before, after], join(directory, "patch")));
   const key = join(directory, "farm");
@@ -83,6 +85,15 @@ export async function upgradeDifferences(bench: BenchRun): Promise<void> {
     const upgrade = () => fleet.bramble("upgrade", "--to", release, "--skip", "b1");
     reportSites(bench, "upgrade", await fleet.measureUplinks(upgrade));
   }, shape);
+}
+
+/** The lab's build of a commit has no build tools any more, so the source gets this checkout's. */
+async function unpackEarlierRelease(place: string): Promise<string> {
+  const built = join(buildsDirectory, await makeBuild(earlierRelease));
+  mkdirSync(place);
+  const sources = readdirSync(built).filter((name) => name !== "node_modules");
+  await runLongCommand(["cp", "-a", ...sources.map((name) => join(built, name)), join(root, "node_modules"), place]);
+  return place;
 }
 
 async function buildExecutable(checkout: string, path: string, version: string): Promise<void> {

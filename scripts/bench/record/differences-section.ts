@@ -7,7 +7,7 @@ const engines = ["Docker", "Docker with containerd's store", "Podman"];
 const rows = {
   loaded: ["two lines, loaded", "registry"],
   registry: ["two lines, from a registry", "registry"],
-  rebuild: ["Node-RED rebuilt with one more package", "rebuild"],
+  rebuild: ["Node-RED with one more package, from a registry", "rebuild"],
   upgrade: ["Bramble's upgrade from `b857c232`", "upgrade"],
 } as const;
 
