@@ -86,6 +86,7 @@ for_test() {
   need sqlite3 sqlite3
   need sshd openssh-server
   need strip binutils
+  need tinyproxy tinyproxy-bin
   need '/usr/lib/postgresql/*/bin/initdb' postgresql
   need /usr/lib/python3/dist-packages/kubernetes python3-kubernetes
   need /usr/lib/python3/dist-packages/paho/mqtt python3-paho-mqtt

@@ -31,6 +31,9 @@ fleet:
 #  gateway: 192.168.1.1
 #  dns: [192.168.1.1]
 
+# For a site that reaches the fleet only through a proxy.
+#httpProxy: http://user:password@proxy.example:3128
+
 # Who may log in as root: lines of .pub files. Nobody, without.
 #sshKeys:
 #  - ssh-ed25519 AAAA... jane@laptop

@@ -185,6 +185,11 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
         ...(labels !== undefined && { labels }),
       });
       if (board.voterCount !== undefined) warnOfVoterCount(board.voterCount, io);
+      if (board.unsavedProxy !== undefined) {
+        io.err(
+          `warning: the board needs the proxy ${board.unsavedProxy}, and its service does not see this command's https_proxy: set httpProxy in /etc/bramble/config.yaml\n`,
+        );
+      }
       io.out(
         `${describeJoin(board)}\n${describeKeptData(board)}Start it with:\n\n    ${startCommandLine(dataDir, io)}\n`,
       );

@@ -10,6 +10,7 @@ import { utf8Length } from "../lib/utf8-length.ts";
 import { laptopRequestSchema } from "../protocol/first-sign-in.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
 import { parseServer } from "./option-values.ts";
+import { proxyUrlParser } from "./proxy-options.ts";
 import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";
 
 const labelsSchema = z.record(z.string(), z.string()).superRefine((labels, context) => {
@@ -58,6 +59,8 @@ const settingsSchema = z.strictObject({
   wifi: wifiSchema.optional(),
   /** Static settings for a wired network without DHCP. */
   network: networkSchema.optional(),
+  /** The proxy through which the board joins. It moves into the board's configuration. */
+  httpProxy: schemaFromParser(proxyUrlParser("httpProxy")).optional(),
   sshKeys: z.array(sshKey).default([]),
 });
 
@@ -125,11 +128,7 @@ export const removalNote = " The board has joined; its token and passwords were 
 /** Removes tokens and passwords, since any computer can read this partition. Keeps comments and order. */
 export function withoutSecrets(file: Uint8Array): string {
   const document = parseDocument(textOfBytes(file).replaceAll(/\r\n?/g, "\n"));
-  for (const path of [
-    ["fleet", "token"],
-    ["newFleet", "laptop"],
-    ["wifi", "password"],
-  ]) {
+  for (const path of [["fleet", "token"], ["newFleet", "laptop"], ["wifi", "password"], ["httpProxy"]]) {
     if (document.hasIn(path)) document.deleteIn(path);
   }
   if (!document.commentBefore?.includes(removalNote))

@@ -77,6 +77,8 @@ export interface RunOptions {
   readonly homeAssistant: boolean;
   /** Host names of a voter in browsers, besides those in its certificate. */
   readonly serverNames: readonly string[];
+  /** Those of the names at which another port leads to the API, such as `home.example.org:443`. */
+  readonly forwardedServers?: readonly string[];
   /** The ports on which the board serves Ingresses; 0 disables one. */
   readonly ingressPorts: { readonly http: number; readonly https: number };
   /** The connections that the board accepts from `bramble ssh` and `bramble tunnel`, and the port of its sshd. */
@@ -203,6 +205,8 @@ export interface NewBoard {
   readonly overlaps?: readonly string[];
   /** The board has volumes or backlogs of an earlier membership. */
   readonly hasKeptData?: boolean;
+  /** The proxy through which the board has joined, if only the command's environment names it. */
+  readonly unsavedProxy?: string;
 }
 
 export interface AdministratorFiles {

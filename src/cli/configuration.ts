@@ -2,7 +2,9 @@
  * The configuration file of `bramble run`. Its keys are the names of the flags, which take precedence. An unknown key
  * is refused, so that a typing mistake cannot go unnoticed.
  */
+
 import { z } from "zod";
+import { parseEndpoint } from "../lib/endpoint.ts";
 import { auditLevels, logLevels, remoteAccessChoices } from "./cli-actions.ts";
 import { durationParser, intervalParser, revisionsMax, revisionsMin, webUrlParser } from "./option-values.ts";
 import { proxyExceptionsParser, proxyUrlParser } from "./proxy-options.ts";
@@ -47,10 +49,19 @@ export const configurationSchema = z
     homeAssistant: z.boolean("must be true or false").meta({
       description: "On a voter: presents each board of the fleet to Home Assistant as a device.",
     }),
-    serverName: z.array(z.string().regex(/^[a-z0-9.-]+$/i, "must be a host name")).meta({
-      description:
-        "On a voter: further names or addresses under which browsers, kubectl and boards reach it [from outside](guides/from-outside.md).",
-    }),
+    serverName: z
+      .array(
+        z
+          .string()
+          .refine(
+            (name) => (parseEndpoint(name) ?? parseEndpoint(`${name}:1`)) !== undefined,
+            "must be a host name, with or without a port",
+          ),
+      )
+      .meta({
+        description:
+          "On a voter: further names or addresses under which browsers, kubectl and boards reach it [from outside](guides/from-outside.md). A port, as in `home.example.org:443`, is the one that leads to the API there.",
+      }),
     ingressHttpPort: z.int().min(0).max(65_535).meta({
       description: "The board's port for Ingresses, while there are any; `0` for none.",
     }),

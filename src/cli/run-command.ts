@@ -1,6 +1,8 @@
 /** `bramble run` has its own module, so that the long-lived process does not keep the other commands in memory. */
+
 import { Command } from "commander";
 import { diskRemedy, withDiskRemedy } from "../lib/disk-faults.ts";
+import { parseEndpoint } from "../lib/endpoint.ts";
 import { UsageError } from "../lib/errors.ts";
 import type { CliActions, CliContext, RunOptions } from "./cli-actions.ts";
 import { ingressPortsOf } from "./judge-settings.ts";
@@ -51,13 +53,15 @@ export function addRunCommand(program: Command, actions: CliActions, io: CliCont
 
 function toRunOptions(settings: RunSettings): RunOptions {
   const { dataDir, logLevel, metered, homeAssistant, auditLog, staticPodPath, staticPodUrl, httpProxy } = settings;
+  const forwardedServers = settings.serverName.filter((name) => parseEndpoint(name) !== undefined);
   return {
     dataDir,
     logLevel,
     metered,
     homeAssistant,
     telemetryIntervalMs: settings.telemetryInterval ?? (metered ? meteredIntervalMs : telemetryIntervalMs),
-    serverNames: settings.serverName,
+    serverNames: Array.from(new Set(settings.serverName.map((name) => parseEndpoint(name)?.host ?? name))),
+    ...(forwardedServers.length > 0 && { forwardedServers }),
     ingressPorts: ingressPortsOf(settings),
     remoteAccess: { allowed: settings.remoteAccess, sshPort: settings.sshPort },
     staticPods: {

@@ -6,7 +6,7 @@ import type { Clock } from "./clock.ts";
  * one has no answer, or after `askNextAfterMs`. If `ask` rejects, so does this. `signal` aborts at the end.
  */
 export async function askInTurn<Server, Answer>(
-  servers: AsyncIterable<Server>,
+  servers: AsyncIterable<Server> | Iterable<Server>,
   ask: (server: Server, signal: AbortSignal) => Promise<Answer | undefined>,
   { clock, askNextAfterMs }: { readonly clock: Clock; readonly askNextAfterMs: number },
 ): Promise<Answer | undefined> {

@@ -55,6 +55,12 @@ export function hasErrorCode(thrown: unknown, code: string): boolean {
   return ("code" in thrown && thrown.code === code) || hasErrorCode(thrown.cause, code);
 }
 
+/** The code of the most specific error, such as `ECONNREFUSED`. */
+export function errorCodeOf(thrown: unknown): string | undefined {
+  const error = mostSpecificError(thrown);
+  return error instanceof Error && "code" in error ? String(error.code) : undefined;
+}
+
 /** For `catch`: an error with one of these codes becomes undefined. Any other is thrown again. */
 export function ignoreCodes(...codes: readonly string[]): (thrown: unknown) => undefined {
   return (thrown) => {

@@ -8,6 +8,9 @@
 import { z } from "zod";
 import { imageBuildSchema } from "../api/rules/images/image-build.ts";
 
+/** The name (ALPN, RFC 7301) by which a board asks for the control broker at a voter's API port. */
+export const linkProtocol = "bramble-mqtt";
+
 /** An API object as stored: apiVersion, kind, metadata and the rest. */
 export const apiObject = z.looseObject({
   apiVersion: z.string(),

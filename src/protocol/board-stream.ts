@@ -94,6 +94,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("boardJobRuns"), known: z.string().optional() }),
   /** Uploads an image: requests on channel 0, answers on channel 1; see `image-upload.ts`. */
   z.object({ type: z.literal("imageUpload") }),
+  /** One connection of the board `from` to this board's blob service, on channel 0; see `blob-relay.ts`. */
+  z.object({ type: z.literal("blobs"), from: z.string() }),
   /** Runs a backup job; see `backup-jobs.ts`. */
   z.object({ type: z.literal("backup") }),
   /** Reads a volume: a tar archive on channel 1, status messages on channel 2. With `live`, pods may be using it. */

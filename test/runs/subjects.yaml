@@ -82,7 +82,7 @@ dashboard:
 network:
   - src/{network,platform/host/network,platform/nftables}/**
   - src/daemon/**/{doorbell,earlier-clock,from-outside,moving,relayed-paths}.*
-  - test/lab/{hotspot-and-proxy,network-policies,quiet-tunnels,service-traffic,small-uplink,taken-ports}.*
+  - test/lab/{hotspot-and-proxy,network-policies,one-port,quiet-tunnels,service-traffic,small-uplink,taken-ports}.*
 
 # The whole.
 manual:

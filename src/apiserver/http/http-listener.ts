@@ -7,11 +7,12 @@ import { constants, createPrivateKey, X509Certificate } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
-import { createServer as createTlsServer, type Server as TlsServer } from "node:tls";
+import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
 import type { Clock } from "../../lib/clock.ts";
 import { epochMs } from "../../lib/dates.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
+import { linkProtocol } from "../../protocol/board-link.ts";
 import { distrustCertificate } from "../authentication/authenticate.ts";
 import { judgeExpiry } from "../authentication/certificate-expiry.ts";
 import { isBoardSocket, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
@@ -59,6 +60,8 @@ export interface HttpListener {
   listen(): Promise<void>;
   /** Installs the handlers for all further requests. */
   serve(handlers: HttpHandlers): void;
+  /** Passes on the connections that ask for `linkProtocol`, after their handshake. Until this call they are closed. */
+  serveLinks(accept: (socket: TLSSocket) => void): void;
   /** Stops listening, and ends open connections, including watches. */
   close(): Promise<void>;
   /** Uses a renewed certificate for new connections only. If it is unusable, throws and keeps the old one. */
@@ -88,7 +91,7 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
   const shouldUpgradeCallback = (request: IncomingMessage) =>
     handlers.upgrade !== undefined && upgradeProtocol(request) !== undefined;
   const server = createServer(
-    { ...serverOptions, ...secureContext(tls), shouldUpgradeCallback },
+    { ...serverOptions, ...secureContext(tls), ALPNProtocols: ["http/1.1", linkProtocol], shouldUpgradeCallback },
     (request, response) => void handlers.handle(request, response),
   );
   server.maxConnections = connectionsMax;
@@ -109,6 +112,12 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
     socket.once("close", () => upgraded.delete(socket));
     void handlers.upgrade?.(request, socket, head);
   });
+  let acceptLink: (socket: TLSSocket) => void = (socket) => socket.destroy();
+  divertLinks(server, (socket) => {
+    upgraded.add(socket);
+    socket.once("close", () => upgraded.delete(socket));
+    acceptLink(socket);
+  });
   let boundPort = port;
 
   return {
@@ -124,6 +133,9 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
     serve(given) {
       handlers = given;
       early.handOver((request, response) => void given.handle(request, response));
+    },
+    serveLinks(accept) {
+      acceptLink = accept;
     },
     async close() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
@@ -141,6 +153,23 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
       return boundPort;
     },
   };
+}
+
+/** Keeps boards' links from the HTTP server, and from its limit of connections: the broker has its own. */
+function divertLinks(server: TlsServer, accept: (socket: TLSSocket) => void): void {
+  const usual = server.listeners("secureConnection");
+  server.removeAllListeners("secureConnection").on("secureConnection", (socket: TLSSocket) => {
+    if (socket.alpnProtocol !== linkProtocol) {
+      for (const listener of usual) listener.call(server, socket);
+      return;
+    }
+    server.maxConnections += 1;
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => {
+      server.maxConnections -= 1;
+    });
+    accept(socket);
+  });
 }
 
 /** Lets another TLS server make the handshakes at the chosen addresses, and pass its connections back to `server`. */

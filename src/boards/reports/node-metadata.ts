@@ -2,7 +2,9 @@
  * The labels and annotations that a board may report for its Node. All others belong to people or to the leader: they choose
  * the board's pods, Secrets and Ingresses, or give it orders.
  */
+
 import { isReportedLabel, lanAnnotation } from "../../api/board-labels.ts";
+import { linkWayAnnotation } from "../../api/link-way.ts";
 import {
   endpointAnnotation,
   nextKeyAnnotation,
@@ -27,6 +29,7 @@ const reportedAnnotations = [
   identityTokenAnnotation,
   ingressPortsAnnotation,
   lanAnnotation,
+  linkWayAnnotation,
   nextKeyAnnotation,
   placeAnnotation,
   publicKeyAnnotation,

@@ -1,7 +1,10 @@
 /** `bramble doctor`: checks this board, applies safe fixes on request, and checks again. */
+
 import { join } from "node:path";
+import { describeWay } from "../../api/link-way.ts";
 import { defaultServiceCidr } from "../../api/services/service-range.ts";
 import type { DoctorOptions } from "../../cli/cli-actions.ts";
+import { checkLinkWay } from "../../doctor/checks/link-way.ts";
 import { checkMajority } from "../../doctor/checks/majority.ts";
 import { examineVoterOnly, runChecks } from "../../doctor/examine.ts";
 import { type AppliedFix, type DoctorReport, describeStep } from "../../doctor/finding.ts";
@@ -12,6 +15,7 @@ import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
 import { gatherHostFacts } from "../../platform/host/doctor/gather-host-facts.ts";
 import { type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
 import { clockFloorFile, parseClockFloor } from "../../platform/host/fleet-directory.ts";
+import { parseVoterNames, voterNamesFile } from "../../platform/host/voter-names.ts";
 import { type AskLan, askLan } from "../board/lan-discovery.ts";
 import { isVoterOnly, readMembership } from "./membership-facts.ts";
 import { findMissingVoters } from "./recover.ts";
@@ -48,10 +52,12 @@ export async function examineBoard(
   // The membership is read only once, because reading is slow and no fix changes it.
   const membership = voterOnly ? undefined : await readMembership(root, dataDir, ask);
   const ofMajority = checkMajority((await findMissing?.(dataDir)) ?? []);
+  const { way } = parseVoterNames((await root.text(join(dataDir, voterNamesFile))) ?? "");
+  const ofWay = checkLinkWay(way && describeWay(way));
   const look = async () => {
     const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, processContext);
     if (voterOnly) return [...ofMajority, ...examineVoterOnly(facts)];
-    return [...ofMajority, ...runChecks({ ...facts, ...(membership !== undefined && { membership }) })];
+    return [...ofMajority, ...runChecks({ ...facts, ...(membership !== undefined && { membership }) }), ...ofWay];
   };
   const before = await look();
   if (!fix) return { findings: before, applied: [] };

@@ -4,14 +4,20 @@
  */
 
 import { ApiError } from "../../api/api-error.ts";
+import type { LinkWay } from "../../api/link-way.ts";
 import { defaultPodCidr, type JoinOptions, type NewBoard } from "../../cli/cli-actions.ts";
-import { hostOf } from "../../lib/endpoint.ts";
+import { askInTurn } from "../../lib/ask-in-turn.ts";
+import { hostOf, portOf } from "../../lib/endpoint.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { formatTokenCredential } from "../../lib/join-token.ts";
 import { parseMembers } from "../../platform/host/board-identity.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { findProxyWay } from "../../platform/host/network/proxy-tunnel.ts";
+import { configuredProxies } from "../../platform/host/proxy-environment.ts";
 import { bramble } from "../../platform/host/release.ts";
+import { systemClock } from "../../platform/host/system-clock.ts";
+import type { VoterNames } from "../../platform/host/voter-names.ts";
 import { fetchServerCa } from "../../platform/pki/authority-of-server.ts";
 import { createKeyAndCsr, isCertificateOf } from "../../platform/pki/board-key.ts";
 import { type JoinAnswer, type JoinRequest, joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
@@ -27,14 +33,17 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
   await directory.requireWritable();
   const { node, address } = describeBoard(options, machine);
 
-  const caPem = await fetchServerCa(server, token.caSha256);
+  const { way, caPem } = await reachServer(server, token.caSha256);
+  if (voter && way.kind === "proxy") {
+    throw new UsageError(
+      `this board reaches ${server} only through the proxy ${way.proxy}, and voters must reach each other directly: join without --voter`,
+    );
+  }
   const { keyPem, csrPem } = await createKeyAndCsr(node);
   const role = voter ? ({ role: "voter", voterId: newVoterId(node) } as const) : ({ role: "board" } as const);
   const request: JoinRequest = { token: formatTokenCredential(token), node, csrPem, address, ...role };
-  const answer = await askToJoin(server, caPem, request);
+  const answer = await askToJoin(way, caPem, request);
   requireOwnCertificate(answer, caPem, keyPem);
-  const joinedThrough = hostOf(server);
-  const isDirect = answer.voters.some((broker) => hostOf(broker) === joinedThrough);
 
   await directory.write({
     identity: {
@@ -56,7 +65,7 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
     },
     pki: { caPem, certificatePem: `${answer.certificatePem.trim()}\n${caPem}`, keyPem },
     encryptionKeys: answer.encryptionKeys,
-    voterNames: isDirect ? undefined : { joinedThrough, announced: [] },
+    voterNames: rememberWay(way, answer),
   });
   const voterCount = answer.members.filter((member) => member.node !== node).length + 1;
   return {
@@ -66,6 +75,7 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
     voter,
     ...(voter && { voterCount }),
     ...((await hasKeptData(dataDir)) && { hasKeptData: true }),
+    ...(way.proxy !== undefined && configuredProxies() === undefined && { unsavedProxy: way.proxy }),
   };
 }
 
@@ -73,8 +83,33 @@ export async function hasFleet(dataDir: string): Promise<boolean> {
   return (await new FleetDirectory(dataDir).findIdentity()) !== undefined;
 }
 
-async function askToJoin(server: string, caPem: string, body: JoinRequest): Promise<JoinAnswer> {
-  const transport = new HttpsTransport({ server, caPem });
+/** Tries the server directly, and then through the proxy. If both fail, the proxy's error says more. */
+async function reachServer(server: string, caSha256: string) {
+  const ways: readonly LinkWay[] = [{ kind: "apiPort", server } as const, findProxyWay(server) ?? []].flat();
+  const errors = new Map<LinkWay["kind"], unknown>();
+  const ask = (way: LinkWay) =>
+    fetchServerCa(server, caSha256, way).then(
+      (caPem) => ({ way, caPem }),
+      (thrown: unknown) => void errors.set(way.kind, thrown),
+    );
+  const reached = await askInTurn(ways, ask, { clock: systemClock, askNextAfterMs: 2_000 });
+  if (reached === undefined) throw errors.get("proxy") ?? errors.get("apiPort");
+  return reached;
+}
+
+/** The link begins with this way if it is an unusual one, because the voter's MQTT port is then probably closed. */
+function rememberWay(way: LinkWay, { apiServers, sharedBroker }: JoinAnswer): VoterNames | undefined {
+  const joinedThrough = hostOf(way.server);
+  const joinedPort = portOf(way.server);
+  const names = { joinedThrough, announced: [] };
+  const hasOwnPort = apiServers.every((server) => portOf(server) !== joinedPort);
+  if (hasOwnPort || way.kind === "proxy")
+    return { ...names, ...(hasOwnPort && { joinedPort }), ...(sharedBroker === undefined && { way }) };
+  return apiServers.includes(way.server) ? undefined : names;
+}
+
+async function askToJoin({ server, kind }: LinkWay, caPem: string, body: JoinRequest): Promise<JoinAnswer> {
+  const transport = new HttpsTransport({ server, caPem, isProxied: kind === "proxy" });
   try {
     const reply = await transport.request({ method: "POST", path: joinPath, body });
     if (reply.status >= 400) throw explainJoinRefusal(ApiError.fromReply(reply.status, reply.body), body.node);

@@ -33,7 +33,7 @@ export async function leaveFleet(
   const brokers = Array.from(new Set([...named, ...known])).filter((broker) => broker !== own);
   try {
     const request = { path: leavePath, body: {} };
-    await askVoters({ identity, credentials }, brokers, request, AbortSignal.timeout(answerMsMax));
+    await askVoters({ identity, credentials, directory }, brokers, request, AbortSignal.timeout(answerMsMax));
   } catch (cause) {
     // A 403 is fine: an earlier, interrupted attempt has already removed the board.
     if (!isFinalRefusal(cause)) {

@@ -1,12 +1,13 @@
 /** Reads this board's Node with the board's own certificate, which works without an administrator. */
 import { z } from "zod";
 import { ApiError } from "../../api/api-error.ts";
+import type { LinkWay } from "../../api/link-way.ts";
 import type { OwnNode } from "../../cli/cli-actions.ts";
 import { successBody } from "../../client/reply.ts";
 import { askInTurn } from "../../lib/ask-in-turn.ts";
-import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { HealthRow } from "../../lib/parts/fault.ts";
+import { listApiWays } from "../../platform/host/api-ways.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
@@ -45,18 +46,19 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
   const { fleet, node, address, voterId, voters, ports, sharedBroker } = identity;
   const pki = await directory.readPki();
   if (identity.voterOnly) return readOwnVoter(identity, pki, withOverview);
-  const own = voterId === undefined ? [] : [`${address}:${ports.api}`];
-  const others = voters.map((broker) => `${hostOf(broker)}:${ports.api}`);
-  const servers = async function* () {
-    yield* new Set([...own, ...others]);
-    yield* listNamedEndpoints(await directory.readVoterNames(), ports.api);
+  const own = voterId === undefined ? [] : [`${address}:${ports.mqtt}`];
+  const names = await directory.readVoterNames();
+  const servers = async function* (): AsyncIterable<LinkWay> {
+    yield* listApiWays([...own, ...voters, ...listNamedEndpoints(names, ports.mqtt)], names, ports.api);
     // All voters may have new addresses by now, so search the LAN too.
     if (voterId !== undefined || sharedBroker !== undefined) return;
-    yield* await findApiServersOnLan(address, { fleet, caPem: pki.caPem }, ports.api);
+    for (const server of await findApiServersOnLan(address, { fleet, caPem: pki.caPem }, ports.api))
+      yield { kind: "apiPort", server };
   };
   let refusal: unknown;
-  const askVoter = async (server: string, signal: AbortSignal): Promise<OwnNode | undefined> => {
-    const transport = new HttpsTransport({ server, ...pki });
+  let hasProxyFailed = false;
+  const askVoter = async ({ server, kind }: LinkWay, signal: AbortSignal): Promise<OwnNode | undefined> => {
+    const transport = new HttpsTransport({ server, isProxied: kind === "proxy", ...pki });
     try {
       const reply = await transport.request({ method: "GET", path: `/api/v1/nodes/${node}` }, signal);
       const own = { fleet, node, voter: voterId !== undefined, server };
@@ -68,8 +70,10 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
     } catch (error) {
       // Try no other voter if the board was removed from the fleet: all of them would refuse it.
       if (isFinalRefusal(error)) throw new UsageError(messageOf(error), { cause: error });
-      // Prefers an API error to a connection error, because it may name the missing voters.
-      if (!(refusal instanceof ApiError)) refusal = error;
+      // Prefers an API error, which may name the missing voters, and then that of a proxy.
+      if (!(refusal instanceof ApiError) && (error instanceof ApiError || kind === "proxy" || !hasProxyFailed))
+        refusal = error;
+      hasProxyFailed ||= kind === "proxy";
       return undefined;
     } finally {
       transport.close();

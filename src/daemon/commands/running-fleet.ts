@@ -41,7 +41,7 @@ async function isVoterAt(server: string, caPem: string): Promise<boolean> {
 /** Whether `server` is a voter of this fleet that got a new CA after the snapshot was taken. */
 async function isRekeyedVoterAt(server: string, caPem: string): Promise<boolean> {
   try {
-    const { succession } = await fetchSuccession(server, answerMsMax);
+    const { succession } = await fetchSuccession(server, { timeoutMs: answerMsMax });
     return succession ? verifiedRekey(succession, caPem) !== undefined : false;
   } catch {
     return false;

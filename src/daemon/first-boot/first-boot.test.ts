@@ -2,11 +2,13 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, open, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { ApiError } from "../../api/api-error.ts";
 import type { JoinOptions } from "../../cli/cli-actions.ts";
+import { readConfigurationFile } from "../../cli/configuration-file.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { seededRandom } from "../../lib/random.ts";
+import { configuredProxies, setProxy } from "../../platform/host/proxy-environment.ts";
 import { type FirstBootBoard, firstBoot } from "./first-boot.ts";
 
 const token = `BR1${"0f".repeat(32)}::abcdef.0123456789abcdef`;
@@ -59,6 +61,20 @@ async function boot(text: string | undefined, ...outcomes: readonly ("joined" | 
 }
 
 describe("the first boot", () => {
+  it("joins through the card's proxy, and moves it from the card into the configuration", async () => {
+    onTestFinished(() => setProxy(undefined));
+    const httpProxy = "http://shop:s3cret@proxy.example:3128";
+    const card = await boot(`${fleet}httpProxy: ${httpProxy}\n`, "joined");
+    const path = join(card.systemRoot, "etc/bramble/config.yaml");
+    await mkdir(join(path, ".."));
+    await writeFile(path, "metered: true\nhttpProxy: http://former.example\n");
+    await card.start();
+    expect(configuredProxies()?.https).toBe(httpProxy);
+    expect(await readConfigurationFile(path)).toMatchObject({ value: { metered: true, httpProxy } });
+    expect((await stat(path)).mode & 0o777).toBe(0o600);
+    expect((await card.onCard("bramble.yaml")) + card.said.join()).not.toContain("s3cret");
+  });
+
   it("sets the system up, joins and takes the token off the card", async () => {
     const card = await boot(
       `${fleet}hostName: kitchen\nlabels: {zone: kitchen}\nsshKeys: [ssh-ed25519 AAAA]\n`,

@@ -1,4 +1,5 @@
 /** The first start of a board from a card: reads `bramble.yaml`, sets the system up, joins or founds a fleet, and loads images. */
+
 import * as fs from "node:fs";
 import { access, chmod, mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -19,12 +20,14 @@ import {
   type JoinOptions,
   type NewBoard,
 } from "../../cli/cli-actions.ts";
+import { defaultConfigurationPath } from "../../cli/configuration-file.ts";
 import type { SettingsMistake } from "../../cli/settings-file.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs } from "../../lib/backoff.ts";
-import { hasErrorCode, messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
+import { hasErrorCode, ignoreMissing, messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
 import type { Random } from "../../lib/random.ts";
 import { readUserFile } from "../../lib/read-user-file.ts";
+import { setProxy } from "../../platform/host/proxy-environment.ts";
 import type { RunCommand } from "../../platform/host/run-command.ts";
 import { writeDurably } from "../../platform/host/write-durably.ts";
 import { hostNameOf, type SystemFile, systemFiles } from "./system-files.ts";
@@ -120,6 +123,7 @@ async function setUpAndJoin(
   const { value: file } = read;
   const { fleet, newFleet, labels } = file;
   const name = keepSystem ? file.hostName : await setUpSystem(file, board);
+  if (file.httpProxy !== undefined) await adoptProxy(file.httpProxy, board);
   const common = { dataDir, labels, ports: board.ports, ...(name !== undefined && { name }) };
   const keepTrying = (enter: () => Promise<NewBoard>) => retryJoin(enter, board, errorFile, networkHints(file));
   if (newFleet !== undefined) {
@@ -134,6 +138,15 @@ async function setUpAndJoin(
   const options = { ...common, server: fleet.address, token: fleet.token, voter: fleet.voter };
   const joined = await keepTrying(() => board.join(options));
   progress(`${joined.node} at ${joined.address} has joined the fleet ${joined.fleet}`);
+}
+
+/** Uses the proxy for joining, and makes it that of the board's configuration, whose other lines stay. */
+async function adoptProxy(url: string, { systemRoot }: FirstBootBoard): Promise<void> {
+  setProxy({ url, exceptions: [] });
+  const path = defaultConfigurationPath;
+  const present = (await readFile(join(systemRoot, path), "utf8").catch(ignoreMissing)) ?? "";
+  const text = `${present.replace(/^httpProxy:.*\n?/m, "").trimEnd()}\nhttpProxy: ${JSON.stringify(url)}\n`;
+  await writeSystemFile(systemRoot, { path, text, mode: 0o600 });
 }
 
 /** Rewrites the file without secrets, then zeroes its old blocks so that the secrets cannot be recovered. */

@@ -8,5 +8,5 @@ it("reports how long it has waited for a silent server", async () => {
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  await expect(fetchSuccession(`127.0.0.1:${port}`, 100)).rejects.toThrow("no answer within 0.1 s");
+  await expect(fetchSuccession(`127.0.0.1:${port}`, { timeoutMs: 100 })).rejects.toThrow("no answer within 0.1 s");
 });

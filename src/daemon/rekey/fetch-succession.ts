@@ -5,6 +5,7 @@ import { get } from "node:https";
 import { TLSSocket } from "node:tls";
 import { OperationalError } from "../../lib/errors.ts";
 import { jsonAs } from "../../lib/parse-json.ts";
+import { TunnelAgent } from "../../platform/host/clients/voter-agent.ts";
 import { type Succession, successionPath, successionSchema } from "../../protocol/rekey-exchange.ts";
 
 const answerMsMax = 10_000;
@@ -19,8 +20,15 @@ export interface SuccessionAnswer {
 }
 
 /** Fetches the chain of CAs from `server`, such as `10.99.0.1:6443`, without TLS verification or credentials. */
-export async function fetchSuccession(server: string, timeoutMs = answerMsMax): Promise<SuccessionAnswer> {
-  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(timeoutMs) };
+export async function fetchSuccession(
+  server: string,
+  { timeoutMs = answerMsMax, isProxied = false } = {},
+): Promise<SuccessionAnswer> {
+  const options = {
+    agent: new TunnelAgent(isProxied),
+    rejectUnauthorized: false,
+    signal: AbortSignal.timeout(timeoutMs),
+  };
   const sent = get(`https://${server}${successionPath}`, options);
   const [response]: IncomingMessage[] = await once(sent, "response").catch((cause: unknown) => {
     throw options.signal.aborted ? new OperationalError(`no answer within ${timeoutMs / 1_000} s`) : cause;

@@ -1,14 +1,16 @@
 /** Prepares a running board for the fleet's new CA, and asks it to restart its services. */
+
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { messageOf, OperationalError } from "../../lib/errors.ts";
 import type { Board } from "../../platform/board/board.ts";
+import { listApiWays } from "../../platform/host/api-ways.ts";
 import { createCsrForKey, isCertificateOf } from "../../platform/pki/board-key.ts";
 import { verifiedRekey } from "../../platform/pki/succession.ts";
 import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
 import type { Succession } from "../../protocol/rekey-exchange.ts";
 import { askVoters } from "../board/ask-voters.ts";
 import { savePendingRekey } from "./board-rekeys.ts";
-import { fetchSuccession } from "./fetch-succession.ts";
+import { fetchSuccession, type SuccessionAnswer } from "./fetch-succession.ts";
 
 /** The pause after a failed attempt doubles between these limits, because the server may belong to another fleet. */
 const pauseMsMin = 1_000;
@@ -26,14 +28,27 @@ export async function followVoter(board: Board, host: string): Promise<void> {
   if (clock.monotonicMs() < nextMs) return;
   attempts.set(host, { nextMs: Number.POSITIVE_INFINITY, pauseMs });
   try {
-    const { succession } = await fetchSuccession(`${host}:${board.identity.ports.api}`);
+    const broker = `${host}:${board.identity.ports.mqtt}`;
+    const { succession } = await fetchByAnyWay(board, broker);
     if (!succession) throw new OperationalError("it belongs to another fleet");
-    await followRekey(board, succession, [`${host}:${board.identity.ports.mqtt}`]);
+    await followRekey(board, succession, [broker]);
     attempts.clear();
   } catch (error) {
     log.warn("a voter has another CA, and this board cannot follow it", { voter: host, reason: messageOf(error) });
     attempts.set(host, { nextMs: clock.monotonicMs() + pauseMs, pauseMs: Math.min(2 * pauseMs, pauseMsMax) });
   }
+}
+
+async function fetchByAnyWay({ directory, identity }: Board, broker: string): Promise<SuccessionAnswer> {
+  let failure: unknown;
+  for (const { server, kind } of listApiWays([broker], await directory.readVoterNames(), identity.ports.api)) {
+    try {
+      return await fetchSuccession(server, { isProxied: kind === "proxy" });
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
 }
 
 /** Switches to the newest CA of `succession`. If that has no certificate for this board, requests one from `brokers`. */
@@ -63,11 +78,15 @@ async function prepareRekey(board: Board, succession: Succession, brokers: reado
 }
 
 /** Requests a certificate from the new CA. Authenticates with the old certificate, of which only the key is checked. */
-async function requestCertificate({ identity, credentials }: Board, caPem: string, brokers: readonly string[]) {
+async function requestCertificate(
+  { identity, credentials, directory }: Board,
+  caPem: string,
+  brokers: readonly string[],
+) {
   const current = { ...credentials.current, caPem };
   const body = { address: identity.address, csrPem: await createCsrForKey(identity.node, current.keyPem) };
   const answer = await askVoters(
-    { identity, credentials: { current } },
+    { identity, credentials: { current }, directory },
     brokers,
     { path: renewPath, body },
     credentials.superseded,

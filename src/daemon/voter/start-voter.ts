@@ -85,7 +85,7 @@ async function startParts(
   const certificates = new ClientCertificates(removed, environment);
   const http = await openHttp(board, certificates, ports);
   const removedVoters = new RemovedVoters();
-  const unfiltered = await openVoterLinks(board, id, removed);
+  const unfiltered = await openVoterLinks(board, id, removed, http);
   const links = { ...unfiltered, transport: removedVoters.filter(unfiltered.transport) };
   opened.defer(() => links.close());
   const access = Promise.withResolvers<ApiServer["access"]>();

@@ -1,5 +1,6 @@
 /** Connects a voter with the other voters and with its boards, through its own broker or through a shared one. */
 
+import type { HttpListener } from "../../apiserver/http/http-listener.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { Board } from "../../platform/board/board.ts";
 import { countRetransmissions } from "../../platform/host/network/resent-packets.ts";
@@ -34,7 +35,12 @@ export interface VoterLinks {
 }
 
 /** Connects the voter to other voters and to boards. Throws `UsageError` if its broker's port is in use. */
-export async function openVoterLinks(board: Board, id: VoterId, removed: RemovedBoards): Promise<VoterLinks> {
+export async function openVoterLinks(
+  board: Board,
+  id: VoterId,
+  removed: RemovedBoards,
+  api: Pick<HttpListener, "serveLinks">,
+): Promise<VoterLinks> {
   const { identity, credentials, confinement, environment } = board;
   const { fleet, address, ports } = identity;
   const { clock, random, log } = environment;
@@ -69,6 +75,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
     admits: (socket, onRemoved) => removed.admitConnection(socket, onRemoved),
     logger: log.with({ room: "broker" }),
   });
+  api.serveLinks((socket) => broker.adopt(socket));
   const transport = new MqttVoterTransport({
     fleet,
     self: id,

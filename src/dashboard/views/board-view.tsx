@@ -1,6 +1,7 @@
 /** One board: its state, labels, hardware, pods and network links. */
 
 import { useSignal } from "@preact/signals";
+import { describeWay } from "../../api/link-way.ts";
 import { versionOfKubelet } from "../../api/release-version.ts";
 import { Sections } from "../extension.tsx";
 import { administerFleet } from "../link/administer-fleet.ts";
@@ -133,6 +134,7 @@ function BoardFacts({ board: { status, metrics } }: { readonly board: BoardState
       facts={[
         ["Model", status?.model],
         ["Internal IP", status?.address],
+        ["Reaches the fleet at", status?.way && describeWay(status.way)],
         ["Uptime", metrics && formatAge(metrics.uptimeSeconds * 1000)],
         ["Load (1 min)", metrics?.load1.toFixed(2)],
         ["CPUs", status?.cpus],

@@ -28,3 +28,9 @@ it("only a metered board, which rarely tries again, asks for a restart after the
   expect(judgeTunnel({ ...sight, isMetered: true })?.remedy).toContain("systemctl restart bramble");
   expect(judgeTunnel({ ...sight, isMetered: false })?.remedy).not.toContain("restart");
 });
+
+it("a board that has only one port is not kept from pods", () => {
+  const sight = { voters: ["b1"], others: [], unreachable: new Set(["b1"]), isPathExpected: true, port: 51_820 };
+  const fault = judgeTunnel({ ...sight, isMetered: false, fallback: "home.example.org:443" });
+  expect(fault).toMatchObject({ reason: "OnePortOnly", condition: "Degraded" });
+});

@@ -15,6 +15,8 @@ export interface TunnelObservation {
   readonly isMetered: boolean;
   /** The tunnel's UDP port. */
   readonly port: number;
+  /** Describes the way of the board's link, if that is not a voter's MQTT port. */
+  readonly fallback?: string | undefined;
 }
 
 /** Completes the remedy for a blocked tunnel. A metered board may not notice the repair for hours. */
@@ -32,8 +34,21 @@ export function judgeTunnel({
   isPathExpected,
   isMetered,
   port,
+  fallback,
 }: TunnelObservation): Fault | undefined {
   if (voters.length === 0 || !voters.every((node) => unreachable.has(node))) return undefined;
+  // Such a site is closed on purpose, and its boards are meant to get pods all the same.
+  if (fallback !== undefined) {
+    return {
+      reason: "OnePortOnly",
+      message: `pods cannot reach other sites: no packets pass through the WireGuard tunnel, and the board reaches the fleet only at ${fallback}`,
+      remedy: withRetryAdvice(
+        `rollouts, images, upgrades, logs and shells work without the tunnel. If pods need it, let this site send to UDP port ${port} of ${voters.join(", ")}, and forward that port at the voter's router`,
+        isMetered,
+      ),
+      condition: "Degraded",
+    };
+  }
   const isAlone = others.every((node) => unreachable.has(node));
   const whom = isAlone ? "other boards" : voters.join(", ");
   return {

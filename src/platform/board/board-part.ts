@@ -1,5 +1,7 @@
 /** A part is one component of a board's process. It receives the board's context, and only the services it declares. */
+
 import type { BoardContext } from "../../agent/board-context.ts";
+import type { LinkWay } from "../../api/link-way.ts";
 import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardServices, Need, Offer } from "../../lib/parts/part-service.ts";
 import type { AgentLink } from "../../protocol/board-link.ts";
@@ -9,13 +11,16 @@ import type { Board } from "./board.ts";
 
 export interface HomeVoter {
   readonly node: string;
-  /** The IP address to which the board has connected. It may be that of a router. */
+  /** The IP address to which the board has connected. It may be that of a router. Through a proxy, it may be a name. */
   readonly address: string;
+  readonly way: LinkWay;
 }
 
 export interface HomeLink extends AgentLink, HomeStreamCarrier, HomeTelemetryCarrier {
   /** Undefined without a connection, and with a shared broker. */
   readonly home?: HomeVoter | undefined;
+  /** Makes the link try these ways, in place of the addresses of `setVoters`. Absent with a shared broker. */
+  setWays?(ways: readonly LinkWay[] | undefined): void;
   /** Sets the ids of the voters that no further connection may lead to, at any address. */
   refuseVoters(ids: readonly string[]): void;
   close(): void;

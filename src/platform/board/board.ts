@@ -19,7 +19,10 @@ export interface Board {
   readonly lastWriteMs?: number | undefined;
   /** Limits of the revision history that a voter keeps as the leader; see `ReplicationTuning`. */
   readonly history: Pick<ReplicationTuning, "historyRevisions" | "historyAgeMs">;
-  readonly telemetry: Pick<RunOptions, "telemetryIntervalMs" | "metered" | "homeAssistant" | "serverNames">;
+  readonly telemetry: Pick<
+    RunOptions,
+    "telemetryIntervalMs" | "metered" | "homeAssistant" | "serverNames" | "forwardedServers"
+  >;
   readonly ingressPorts: RunOptions["ingressPorts"];
   /** Without these settings, the board refuses `bramble ssh` and `bramble tunnel`. */
   readonly remoteAccess?: RunOptions["remoteAccess"];

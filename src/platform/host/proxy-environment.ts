@@ -1,4 +1,6 @@
 /** The HTTP proxy of this process: the setting `httpProxy`, or else the variables that the process was started with. */
+import { includesAddress, parseNetwork } from "../../lib/ipv4.ts";
+import { percentDecode } from "../../lib/percent-decode.ts";
 
 export interface ProxySetting {
   readonly url: string;
@@ -57,6 +59,27 @@ export function proxyEnvironment(): NodeJS.ProcessEnv {
     return { http_proxy: proxies.http, https_proxy: proxies.https, no_proxy: proxies.exceptions };
   const names = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
   return Object.fromEntries(names.map((name) => [name, process.env[name]]));
+}
+
+/** Chooses the proxy by Go's rules, as the engines, restic and lego do. Node's own rules know no address ranges. */
+export function chooseProxy(proxies: Proxies, { hostname, protocol, port }: URL): string | undefined {
+  const proxy = protocol === "https:" ? proxies.https : proxies.http;
+  const usedPort = port || (protocol === "https:" ? "443" : "80");
+  const isExcepted = (entry: string) => {
+    const range = parseNetwork(entry);
+    if (range !== undefined) return includesAddress(range, hostname);
+    if (entry === "*" || hostname === `[${entry}]`) return true;
+    const [name = "", only = usedPort] = entry.replace(/^\*(?=\.)/, "").split(":");
+    return only === usedPort && (hostname === name || hostname.endsWith(name.replace(/^\.?/, ".")));
+  };
+  const exceptions = `localhost,::1,127.0.0.0/8,${proxies.exceptions.toLowerCase()}`.split(/[\s,]+/).filter(Boolean);
+  if (proxy === "" || exceptions.some(isExcepted)) return undefined;
+  return proxy.includes("://") ? proxy : `http://${proxy}`;
+}
+
+/** Whether Node can use this proxy. It cannot use SOCKS, and its error for a malformed address shows the password. */
+export function isUsableProxy(proxy: string): boolean {
+  return /^https?:\/\/\S+$/.test(proxy) && URL.canParse(proxy) && percentDecode(proxy) !== undefined;
 }
 
 function joinExceptions(own: readonly string[]): string {

@@ -1,7 +1,7 @@
 /** One HTTP request to a registry, a web server or a board, which ends when the other side stalls. */
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
 import { type RequestOptions, request as secureRequest } from "node:https";
-import type { Writable } from "node:stream";
+import type { Readable, Writable } from "node:stream";
 import { FetchError, trickleBytes } from "../../agent/ports/images.ts";
 import { startDeadline } from "../../lib/clock.ts";
 import { hasErrorCode, messageOf, mostSpecificError } from "../../lib/errors.ts";
@@ -112,7 +112,7 @@ export function basicAuthorization(username: string, password: string): string {
  * waiting for the reader does not count as a stall.
  */
 export async function* streamBody(
-  response: IncomingMessage,
+  response: Readable & { readonly complete?: boolean },
   { who, stallMs, signal }: Exchange,
 ): AsyncIterable<Uint8Array> {
   const gatherer = new Gatherer(response);

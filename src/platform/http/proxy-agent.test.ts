@@ -5,9 +5,8 @@ import { proxyPassword, TestProxy } from "../../../test/support/test-proxy.ts";
 import { outsideCarrier } from "../../capabilities/monitoring/linux/outside-carrier.ts";
 import { parseConfiguration } from "../../cli/configuration.ts";
 import { HttpsExtensionTransport } from "../host/clients/extension-transport.ts";
-import { exemptFromProxy, ownProxies, proxyEnvironment, setProxy } from "../host/proxy-environment.ts";
+import { chooseProxy, exemptFromProxy, ownProxies, proxyEnvironment, setProxy } from "../host/proxy-environment.ts";
 import { download, downloadFailure } from "./download.ts";
-import { chooseProxy } from "./proxy-agent.ts";
 
 const { signal } = new AbortController();
 const limits = { stallMs: 30_000, signal };

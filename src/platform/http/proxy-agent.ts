@@ -1,37 +1,14 @@
-/** Sends HTTP requests through a proxy, with the agents of Node: chooses the proxy, and explains its failures. */
+/** Sends HTTP requests through a proxy, with the agents of Node, and explains its failures. */
 import { Agent as PlainAgent } from "node:http";
 import { type AgentOptions, Agent as SecureAgent } from "node:https";
 import { mostSpecificError } from "../../lib/errors.ts";
-import { includesAddress, parseNetwork } from "../../lib/ipv4.ts";
-import { percentDecode } from "../../lib/percent-decode.ts";
-import { ownProxies, type Proxies } from "../host/proxy-environment.ts";
+import { chooseProxy, isUsableProxy, ownProxies } from "../host/proxy-environment.ts";
 
 /** The time that a proxy has to open a tunnel. Node ends no request before that, not even an aborted one. */
 const tunnelMsMax = 15_000;
 
 /** The host and port of each agent's proxy. */
 const proxyHosts = new WeakMap<object, string>();
-
-/** Chooses the proxy by Go's rules, as the engines, restic and lego do. Node's own rules know no address ranges. */
-export function chooseProxy(proxies: Proxies, { hostname, protocol, port }: URL): string | undefined {
-  const proxy = protocol === "https:" ? proxies.https : proxies.http;
-  const usedPort = port || (protocol === "https:" ? "443" : "80");
-  const isExcepted = (entry: string) => {
-    const range = parseNetwork(entry);
-    if (range !== undefined) return includesAddress(range, hostname);
-    if (entry === "*" || hostname === `[${entry}]`) return true;
-    const [name = "", only = usedPort] = entry.replace(/^\*(?=\.)/, "").split(":");
-    return only === usedPort && (hostname === name || hostname.endsWith(name.replace(/^\.?/, ".")));
-  };
-  const exceptions = `localhost,::1,127.0.0.0/8,${proxies.exceptions.toLowerCase()}`.split(/[\s,]+/).filter(Boolean);
-  if (proxy === "" || exceptions.some(isExcepted)) return undefined;
-  return proxy.includes("://") ? proxy : `http://${proxy}`;
-}
-
-/** Whether Node can use this proxy. It cannot use SOCKS, and its error for a malformed address shows the password. */
-export function isUsableProxy(proxy: string): boolean {
-  return /^https?:\/\/\S+$/.test(proxy) && URL.canParse(proxy) && percentDecode(proxy) !== undefined;
-}
 
 /** Creates an agent for the protocol of `url`. `proxy` must be usable. */
 export function createAgent(url: URL, proxy: string | undefined, options: AgentOptions = {}): PlainAgent {

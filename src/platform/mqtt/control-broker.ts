@@ -36,6 +36,8 @@ import { parseTopic, voterTopic } from "./topics.ts";
 /** Packets are passed to the Aedes broker this often, as it disconnects silent clients (MQTT 3.1.1 §3.1.2.10). */
 const readByAedesEveryMs = 1_000;
 
+const minVersion = "TLSv1.3";
+
 export interface ControlBrokerOptions {
   readonly fleet: string;
   /** The voter that runs this broker. */
@@ -109,7 +111,7 @@ export class ControlBroker {
     this.#listener = new BrokerListener({
       ...options,
       setting: "ports.mqtt",
-      minVersion: "TLSv1.3",
+      minVersion,
       requiresCertificate: true,
       handshakeMsMax: helloTimeoutMs,
       connectionsMax,
@@ -148,6 +150,16 @@ export class ControlBroker {
    */
   onBoardPing(handler: (node: string, socket: TLSSocket) => void): void {
     this.#pingHandlers.push(handler);
+  }
+
+  /** Takes a connection whose handshake the API port has made. That port requires less, so the rest is checked here. */
+  adopt(socket: TLSSocket): void {
+    if (!socket.authorized || socket.getProtocol() !== minVersion || this.#listener.connectionCount >= connectionsMax) {
+      socket.destroy();
+      return;
+    }
+    this.#listener.track(socket);
+    this.#onConnection(socket);
   }
 
   /** Starts accepting boards. Call it once the voter has started, or their first messages would be lost. */

@@ -1,6 +1,8 @@
 /** A board's connection to its home voter, on that voter's own broker. */
+
 import { TLSSocket } from "node:tls";
-import { parseEndpoint } from "../../lib/endpoint.ts";
+import type { LinkWay } from "../../api/link-way.ts";
+import { formatEndpoint, parseEndpoint } from "../../lib/endpoint.ts";
 import { type AgentLink, type DownKind, downKinds, type UpKind } from "../../protocol/board-link.ts";
 import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import type { HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
@@ -30,6 +32,8 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
   readonly #connectionHandlers: ((connected: boolean) => void)[] = [];
   readonly #packing = new BoardPacking();
   #refused: readonly string[] = [];
+  #brokers: readonly LinkWay[] | undefined;
+  #ways: readonly LinkWay[] | undefined;
 
   /** Creates the link. It connects only after `setVoters` is called. */
   constructor(options: MqttAgentLinkOptions) {
@@ -60,10 +64,13 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
   }
 
   get home(): HomeVoter | undefined {
-    const { connected, socket } = this.#link;
-    if (!connected || !(socket instanceof TLSSocket) || socket.remoteAddress === undefined) return undefined;
+    const { target, socket } = this.#link;
+    if (target === undefined || !(socket instanceof TLSSocket) || socket.remoteAddress === undefined) return undefined;
     const voter = identityOf(socket.getPeerCertificate());
-    return voter && { node: voter.node, address: socket.remoteAddress };
+    const dialled = formatEndpoint(target.endpoint);
+    const way = (this.#ways ?? this.#brokers)?.find(({ kind, server }) => kind === target.kind && server === dialled);
+    const address = target.kind === "proxy" ? target.endpoint.host : socket.remoteAddress;
+    return voter && way && { node: voter.node, address, way };
   }
 
   send(kind: UpKind, payload: Uint8Array): Promise<void> {
@@ -97,15 +104,14 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
 
   setVoters(addresses: readonly string[], found: readonly string[] = []): void {
     const { node, ownVoter } = this.#options;
-    // All voters hold the same state, so the board accepts any of them; the certificate proves that it is a voter.
-    const accepts = ({ voterId }: { voterId?: string }) => voterId !== undefined && !this.#refused.includes(voterId);
     const order = new Set([...homeOrder(node, addresses, ownVoter), ...homeOrder(node, found)]);
-    this.#link.setTargets(
-      Array.from(order).flatMap((address) => {
-        const endpoint = parseEndpoint(address);
-        return endpoint === undefined ? [] : [{ endpoint, accepts }];
-      }),
-    );
+    this.#brokers = Array.from(order, (server) => ({ kind: "mqttPort", server }));
+    this.#setTargets();
+  }
+
+  setWays(ways: readonly LinkWay[] | undefined): void {
+    this.#ways = ways;
+    this.#setTargets();
   }
 
   refuseVoters(ids: readonly string[]): void {
@@ -114,6 +120,18 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
 
   close(): void {
     this.#link.close();
+  }
+
+  #setTargets(): void {
+    if (this.#brokers === undefined) return;
+    // All voters hold the same state, so the board accepts any of them; the certificate proves that it is a voter.
+    const accepts = ({ voterId }: { voterId?: string }) => voterId !== undefined && !this.#refused.includes(voterId);
+    this.#link.setTargets(
+      (this.#ways ?? this.#brokers).flatMap(({ kind, server }) => {
+        const endpoint = parseEndpoint(server);
+        return endpoint === undefined ? [] : [{ endpoint, kind, accepts }];
+      }),
+    );
   }
 
   #dispatchMessage(name: string, payload: Uint8Array): void {

@@ -3,13 +3,17 @@
  * lost with it. So no old message is repeated in a newer session.
  */
 import "./packet-numbers.ts";
-import { checkServerIdentity, connect as connectTls, type TLSSocket } from "node:tls";
+import type { Socket } from "node:net";
+import { type ConnectionOptions, checkServerIdentity, connect as connectTls, type TLSSocket } from "node:tls";
 import { MqttClient } from "mqtt";
+import type { LinkWay } from "../../api/link-way.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { fleetDate } from "../../lib/dates.ts";
 import { type Endpoint, formatEndpoint } from "../../lib/endpoint.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { linkProtocol } from "../../protocol/board-link.ts";
 import { isAcknowledged } from "../host/network/resent-packets.ts";
+import { serverNameOption } from "../host/network/server-name-option.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { identityOf, type PeerIdentity } from "../pki/peer-identity.ts";
 import {
@@ -28,6 +32,8 @@ import { waitForStalledBroker } from "./wait-for-stalled-broker.ts";
 
 export interface ConnectionTarget {
   readonly endpoint: Endpoint;
+  /** How the endpoint is used; by default as an MQTT port. */
+  readonly kind?: LinkWay["kind"];
   /**
    * Whether the identity in the broker's certificate is the expected one. Absent for a broker that is not a voter's: then
    * the certificate must name the host, as for any server.
@@ -65,6 +71,8 @@ export class MqttConnection {
   readonly #options: MqttConnectionOptions;
   readonly #client: MqttClient;
   readonly #unacknowledged = new Set<(reason: Error) => void>();
+  readonly #closing = new AbortController();
+  #tunnel: Socket | undefined;
   #socket: TLSSocket | undefined;
   #up = false;
   #over = false;
@@ -73,7 +81,9 @@ export class MqttConnection {
 
   constructor(options: MqttConnectionOptions) {
     this.#options = options;
+    const isProxied = options.target.kind === "proxy";
     this.#client = new MqttClient(() => this.#openSocket(), {
+      manualConnect: isProxied,
       clientId: options.clientId,
       // Protocol level 4 is MQTT 3.1.1, the version that Aedes supports.
       protocolVersion: 4,
@@ -103,6 +113,7 @@ export class MqttConnection {
       this.#socket?.destroy();
     });
     this.#client.on("close", () => this.#handleConnectionLoss());
+    if (isProxied) void this.#connectThroughProxy();
   }
 
   get socket(): TLSSocket | undefined {
@@ -142,9 +153,24 @@ export class MqttConnection {
   /** Sends DISCONNECT if possible. No callback is called afterwards. */
   close(): void {
     this.#markClosed("the link was closed");
+    this.#closing.abort();
+    if (this.#socket === undefined) return;
     this.#client.end(!this.#client.connected);
     // The MQTT client would wait forever for the broker to close its side.
     setTimeout(() => this.#socket?.destroy(), disconnectMsMax).unref();
+  }
+
+  async #connectThroughProxy(): Promise<void> {
+    try {
+      this.#tunnel = await tunnelTo(this.#options.target, this.#closing.signal);
+    } catch (thrown) {
+      if (this.#over) return;
+      this.#markClosed(messageOf(thrown));
+      this.#options.onDown(messageOf(thrown), undefined);
+      return;
+    }
+    if (this.#over) this.#tunnel.destroy();
+    else this.#client.connect();
   }
 
   #openSocket(): TLSSocket {
@@ -153,6 +179,7 @@ export class MqttConnection {
     const socket = connectTls({
       ...target.endpoint,
       ...connectAttempts,
+      ...wayOptions(target, this.#tunnel),
       secureContext: secureContextOf(credentials),
       rejectUnauthorized: true,
       // The certificate must name the voter, not its address, which may change.
@@ -166,7 +193,8 @@ export class MqttConnection {
       },
     });
     socket.setNoDelay(true);
-    socket.setTimeout(connectTimeoutMs, () => socket.destroy(new Error("no machine answers there")));
+    if (this.#tunnel === undefined)
+      socket.setTimeout(connectTimeoutMs, () => socket.destroy(new Error("no machine answers there")));
     socket.on("connectionAttempt", () => socket.setTimeout(connectTimeoutMs));
     socket.once("connect", () => socket.setTimeout(0));
     // mqtt.js passes on only errors that carry a code.
@@ -212,6 +240,17 @@ export class MqttConnection {
     this.#unacknowledged.clear();
     for (const reject of waiting) reject(new Error(reason));
   }
+}
+
+/** The TLS options that lead to the broker behind an API port. `tunnel` is a connection to it through the proxy. */
+export function wayOptions({ endpoint, kind = "mqttPort" }: ConnectionTarget, tunnel?: Socket): ConnectionOptions {
+  if (kind === "mqttPort") return {};
+  return { ALPNProtocols: [linkProtocol], ...serverNameOption(endpoint.host), ...(tunnel && { socket: tunnel }) };
+}
+
+/** Opens a connection through the proxy. Its code is imported late, because most boards have none. */
+export async function tunnelTo({ endpoint }: ConnectionTarget, signal?: AbortSignal): Promise<Socket> {
+  return (await import("../host/network/proxy-tunnel.ts")).openTunnel(formatEndpoint(endpoint), signal);
 }
 
 function asBuffer(payload: Uint8Array): Buffer {

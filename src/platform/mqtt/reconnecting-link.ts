@@ -53,6 +53,11 @@ export class ReconnectingLink {
     return this.#upSinceMs !== undefined;
   }
 
+  /** The target of the present connection; undefined while there is none. */
+  get target(): ConnectionTarget | undefined {
+    return this.connected ? this.#targets[this.#position] : undefined;
+  }
+
   /** The socket of the present connection, or of the present attempt. */
   get socket(): Socket | undefined {
     return this.#connection?.socket;
@@ -68,7 +73,7 @@ export class ReconnectingLink {
       this.#position = kept;
       return;
     }
-    this.#disconnect("no longer a voter of this fleet");
+    this.#disconnect("this address is no longer used");
     this.#position = 0;
     this.#roundsFailed = 0;
     this.#connectToTarget();
@@ -166,6 +171,6 @@ export class ReconnectingLink {
   }
 }
 
-function targetAddress({ endpoint }: ConnectionTarget): string {
-  return formatEndpoint(endpoint);
+function targetAddress({ endpoint, kind }: ConnectionTarget): string {
+  return `${formatEndpoint(endpoint)}${kind === "proxy" ? " through the proxy" : ""}`;
 }

@@ -1,5 +1,7 @@
 /** The topics of one board: availability, status, measurements, and the boards that it reaches. */
+
 import { z } from "zod";
+import { linkWaySchema } from "../../api/link-way.ts";
 import { healthRowSchema } from "../../api/rules/health-row.ts";
 
 /** Whether a board is online. It is sent as plain text, not JSON, so that the simplest tools can use it. */
@@ -18,6 +20,7 @@ export const nodeStatusSchema = z.object({
     description:
       "The faults of the board's parts, the oldest first. Absent while there are none, and while it is offline.",
   }),
+  way: linkWaySchema.optional().meta({ description: "How the board reaches its voter. Absent for the MQTT port." }),
   cordoned: z.boolean().meta({ description: "Whether the board gets no new pods." }),
   voter: z.boolean(),
   leader: z.boolean(),

@@ -1,5 +1,6 @@
 import { groupIntoSites } from "../../api/board-sites.ts";
 import type { Node } from "../../api/kinds/node.ts";
+import { linkWayReport } from "../../api/link-way.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
 import { healthOf } from "../../api/rules/board-health.ts";
@@ -23,6 +24,7 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
   const reason = isReady ? undefined : notReadyReason(state, ready?.status === "True" ? undefined : ready?.message);
   const address = status.addresses?.find(({ type }) => type === "InternalIP")?.address;
   const health = state === "online" ? healthOf(node) : [];
+  const way = linkWayReport.read(node).value;
   const model = ownValue(labels, modelLabel);
   const { architecture, osImage, kernelVersion, containerRuntimeVersion, kubeletVersion } = status.nodeInfo;
   return {
@@ -31,6 +33,7 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
     ready: isReady,
     ...(reason !== undefined && { reason }),
     ...(health.length > 0 && { health: [...health] }),
+    ...(way !== undefined && { way }),
     cordoned: spec.unschedulable ?? false,
     voter: view.voters.some((voter) => voter.node === name && voter.role === "voter"),
     leader: view.leadership.node === name,

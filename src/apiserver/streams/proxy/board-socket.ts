@@ -1,4 +1,4 @@
-/** A connection to a pod's port as a Node.js socket, for HTTP. */
+/** A stream's channel 0, such as a connection to a pod's port, as a Node.js socket, for HTTP. */
 import { Duplex } from "node:stream";
 import type { BoardStream } from "../../../protocol/board-stream.ts";
 import { findStreamFailure } from "../board-refusal.ts";
@@ -10,7 +10,8 @@ export function boardSocket(stream: BoardStream): Duplex {
       void pushNextChunk(this, stream, chunks);
     },
     write(chunk: Uint8Array, _, done) {
-      stream.write(0, chunk).then(() => done(), done);
+      // The stream keeps the bytes in its queue, and the writer may reuse its buffer after `done`.
+      stream.write(0, Buffer.from(chunk)).then(() => done(), done);
     },
     final(done) {
       stream.finish(0);

@@ -10,8 +10,13 @@ import { includesAddress, parseNetwork } from "../../../lib/ipv4.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import { loadDockerode } from "../../../platform/docker/load-dockerode.ts";
 import { findListeners } from "../../../platform/host/frozen-process.ts";
-import { configuredProxies, type Proxies } from "../../../platform/host/proxy-environment.ts";
-import { chooseProxy, createAgent, isUsableProxy } from "../../../platform/http/proxy-agent.ts";
+import {
+  chooseProxy,
+  configuredProxies,
+  isUsableProxy,
+  type Proxies,
+} from "../../../platform/host/proxy-environment.ts";
+import { createAgent } from "../../../platform/http/proxy-agent.ts";
 
 export interface EngineNetwork {
   /** Mirrors of Docker Hub. */

@@ -7,6 +7,7 @@ import type { MakeSpace, Traffic } from "../../../agent/agent-services.ts";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import type { SpareSpace } from "../../../agent/disk/spare-space.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
+import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
 import { siteLabel } from "../../../api/board-labels.ts";
 import { mapBoardsToSites, type SiteMember } from "../../../api/board-sites.ts";
 import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
@@ -22,6 +23,7 @@ import { gatewayOf } from "../../../network/render/links.ts";
 import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
+import type { StreamEndpoint } from "../../../protocol/board-streams/stream-endpoint.ts";
 import type { BoardView, BuildCost } from "../board/board-blobs.ts";
 import { BoardImages } from "../board/board-images.ts";
 import { loadedImages } from "../board/choose-build.ts";
@@ -35,9 +37,10 @@ import {
   sharesImages,
   storedImagesAnnotation,
 } from "../contract/image-settings.ts";
+import { acceptRelay, boardRelays } from "./blob-relay.ts";
 import { readEngineNetwork } from "./engine-network.ts";
 import { openImageStore } from "./engines/open-image-store.ts";
-import { blobPort, meshNeighbours, serveBlobs } from "./mesh-blobs.ts";
+import { type BlobListener, blobPort, meshNeighbours, serveBlobs } from "./mesh-blobs.ts";
 import { registryRepository } from "./registry-repository.ts";
 import { unpackWith } from "./unpack-with.ts";
 
@@ -64,7 +67,7 @@ export class ImageWork {
   readonly #view: () => SliceFacts;
   readonly #loop: PartLoop;
   readonly #turns = new KeyedMutex();
-  #server: { readonly address: string; readonly listener: Disposable } | undefined;
+  #server: { readonly address: string; readonly listener: BlobListener } | undefined;
   /** Undefined until this process first reports a cost. */
   #costs: ImageCost[] | undefined;
   #users = 0;
@@ -97,7 +100,7 @@ export class ImageWork {
       engine: await openImageStore(socketPath),
       emptyTrash: async (bytes) => void (await services.makeSpace?.(dirname(directory), bytes)),
       countTrashBytes: async (device) => (await services.trash?.countBytes(device)) ?? 0,
-      neighbours: meshNeighbours(() => work.#server?.address),
+      neighbours: meshNeighbours(() => work.#server?.address, blobPort, boardRelays(context)),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, view().settings, await readEngineNetwork(socketPath)),
       onMoved(bytes, kind) {
@@ -124,6 +127,14 @@ export class ImageWork {
 
   receive(link: UploadLink, signal: AbortSignal): Promise<void> {
     return this.#runWithBlobServer(() => this.#images.receive(link, signal));
+  }
+
+  /** Serves a connection of the board `from` that a voter has relayed. Resolves at its end. */
+  async serveRelayed(stream: StreamEndpoint, from: string, signal: AbortSignal): Promise<void> {
+    const asker = this.#view().peers.find(({ name }) => name === from);
+    if (asker === undefined || this.#server === undefined)
+      throw new StreamRefusal("Unavailable", `${this.#context.node} shares no images with ${from}`);
+    await acceptRelay(stream, this.#server.listener, asker, signal);
   }
 
   findBlob(digest: string): Promise<string | undefined> {

@@ -49,6 +49,7 @@ export const imagesPart = definePart({
           telemetry: downloadTelemetry(context),
         }),
       streams: {
+        blobs: async (stream, { from }, signal) => (await work.get()).serveRelayed(stream, from, signal),
         async imageUpload(stream, _, signal) {
           stream.accept();
           await (await work.get()).receive({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);

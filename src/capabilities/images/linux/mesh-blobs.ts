@@ -5,13 +5,21 @@
  * the board verify its blob. `POST /v1/blobs/<digest>/difference` takes one of `contract/difference-requests.ts`, and
  * `&product=<digest>` after `from` reads its result.
  */
+
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { addAbortSignal, type Duplex } from "node:stream";
 import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
-import { readLimitedBody, sendHttpRequest, writeChunk } from "../../../platform/http/http-exchange.ts";
+import {
+  type Exchange,
+  readLimitedBody,
+  sendHttpRequest,
+  streamBody,
+  writeChunk,
+} from "../../../platform/http/http-exchange.ts";
 import { readSocket } from "../../../platform/http/read-socket.ts";
 import type { BlobQuestion, BlobService, Chunks, Neighbours, Peer } from "../board/ports.ts";
 import { differenceAnswerSchema, holdAnswerMs } from "../contract/difference-requests.ts";
@@ -39,11 +47,20 @@ const offerSchema = z.object({
   standIn: blobSchema.optional(),
 });
 
+/** Returns a connection to the peer's blob service, or undefined if the mesh is to be used. Throws `FetchError`. */
+export type OpenRelay = (peer: Peer, signal: AbortSignal) => Promise<Duplex | undefined>;
+
 /** Creates the client for other boards' blob servers. `ownAddress` returns this board's mesh address. */
-export function meshNeighbours(ownAddress: () => string | undefined, port = blobPort): Neighbours {
+export function meshNeighbours(
+  ownAddress: () => string | undefined,
+  port = blobPort,
+  openRelay?: OpenRelay,
+): Neighbours {
   const send = async (peer: Peer, { digest, proofs }: BlobQuestion, rest: string, given: Sending) => {
     const headers = { [proofsHeader]: proofs.slice(0, proofsMax).join(" ") };
-    const options = { ...given, who: peer.name, headers, agent: false, localAddress: ownAddress() };
+    const relay = await openRelay?.(peer, given.signal);
+    const route = relay ? { createConnection: () => relay } : { agent: false, localAddress: ownAddress() };
+    const options = { ...given, who: peer.name, headers, ...route };
     return {
       options,
       response: await sendHttpRequest(new URL(`http://${peer.address}:${port}/v1/blobs/${digest}${rest}`), options),
@@ -66,7 +83,10 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
       const localAddress = ownAddress();
       const place = { host: peer.address, port, ...(localAddress !== undefined && { localAddress }) };
       try {
-        yield* readResponseBody(readSocket(place, request, { who: peer.name, stallMs, signal }), peer.name);
+        const relay = await openRelay?.(peer, signal);
+        const exchange = { who: peer.name, stallMs, signal };
+        const answer = relay ? readRelay(relay, request, exchange) : readSocket(place, request, exchange);
+        yield* readResponseBody(answer, peer.name);
       } catch (thrown) {
         // Report every error as `unreachable`, because another board may still succeed.
         throw thrown instanceof FetchError ? new FetchError("unreachable", thrown.message, { cause: thrown }) : thrown;
@@ -91,6 +111,12 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
 /** A refused connection means that the board has no blobs: it then runs no blob server. */
 function ignoreRefusedConnection(thrown: unknown): undefined {
   if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
+}
+
+/** Like `readSocket`, for a connection through a voter. */
+function readRelay(relay: Duplex, request: string, exchange: Exchange): Chunks {
+  addAbortSignal(exchange.signal, relay).write(request);
+  return streamBody(relay, exchange);
 }
 
 /** Yields the body of an HTTP/1.0 response, which is not chunked and ends when the connection closes. */
@@ -118,8 +144,13 @@ interface Sending {
   readonly stallMs: number;
 }
 
+export interface BlobListener extends Disposable {
+  /** Serves a connection that a voter has relayed for the board with this mesh address. */
+  adopt(connection: Duplex, address: string): void;
+}
+
 /** Starts the blob server, or rejects if it cannot listen. Disposing of the result ends all transfers. */
-export async function serveBlobs(service: BlobService, address: string, port = blobPort): Promise<Disposable> {
+export async function serveBlobs(service: BlobService, address: string, port = blobPort): Promise<BlobListener> {
   const server = createServer({ headersTimeout: stallMs, requestTimeout: requestMsMax }, (request, response) => {
     handleBlobRequest(service, request, response).catch(() => response.destroy());
   });
@@ -128,6 +159,7 @@ export async function serveBlobs(service: BlobService, address: string, port = b
   server.listen(port, address);
   await once(server, "listening");
   return {
+    adopt: (connection, remoteAddress) => server.emit("connection", Object.assign(connection, { remoteAddress })),
     [Symbol.dispose]() {
       server.close();
       server.closeAllConnections();

@@ -6,8 +6,12 @@ it.each([
   ["ResolverSilent", "confirm"],
   ["UnderVoltage", "confirm"],
   ["Hot", "confirm"],
-])("a trial in which the fault %s begins ends with %s", (reason, type) => {
-  const fault = { part: "a part", reason, message: "", remedy: "", condition: "Degraded", since: "" } as const;
-  const board = { reachesFleet: true, hasEngine: true, faults: [fault], pods: [], uptimeMs: 76_000 };
+  ["ProxyCutsConnections", "confirm"],
+  ["RelayUnreachable", "giveUp"],
+  ["OnePortOnly RelayUnreachable", "confirm"],
+])("a trial in which the fault %s begins ends with %s", (reasons, type) => {
+  const fault = { part: "a part", message: "", remedy: "", condition: "Degraded", since: "" } as const;
+  const faults = reasons.split(" ").map((reason) => ({ ...fault, reason }));
+  const board = { reachesFleet: true, hasEngine: true, faults, pods: [], uptimeMs: 76_000 };
   expect(evaluateTrial("program", { note: "" }, board).type).toBe(type);
 });

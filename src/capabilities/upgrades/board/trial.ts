@@ -30,7 +30,7 @@ const steadyMs = 70_000;
 const defaultLimitMs = 80_000;
 
 /** These faults depend on the site's uplink, power supply and temperature, not on the version. */
-const faultsOfSite = ["ResolverSilent", "UnderVoltage", "Hot"];
+const faultsOfSite = ["ResolverSilent", "OnePortOnly", "ProxyCutsConnections", "UnderVoltage", "Hot"];
 
 const faultKey = ({ part, reason }: HealthRow) => `${part}/${reason}`;
 
@@ -58,8 +58,10 @@ export function evaluateTrial(
 
 /** Describes a problem that is new since the upgrade. Reaching no voter is always new: a voter ordered the trial. */
 function findTrialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
+  const hasOnePort = board.faults.some(({ reason }) => reason === "OnePortOnly");
+  const excused = hasOnePort ? [...faultsOfSite, "RelayUnreachable"] : faultsOfSite;
   const fault = board.faults.find(
-    (row) => row.part !== "upgrade" && !faultsOfSite.includes(row.reason) && !before.faults.includes(faultKey(row)),
+    (row) => row.part !== "upgrade" && !excused.includes(row.reason) && !before.faults.includes(faultKey(row)),
   );
   if (fault !== undefined) return `it had the new fault ${fault.reason}: ${fault.message}`;
   if (!board.reachesFleet) return "it did not reach the fleet's voters";

@@ -1,14 +1,29 @@
 /** Finds the board's home voter: at the known addresses, by a search on the LAN, or under a name from outside. */
+import { lookup } from "node:dns/promises";
 import { podsService } from "../../../agent/agent-services.ts";
 import { hostOf, parseEndpoint } from "../../../lib/endpoint.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { type ContextFor, combineParts, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
+import {
+  type ContextFor,
+  combineParts,
+  definePart,
+  type HomeVoter,
+  type RunningPart,
+} from "../../../platform/board/board-part.ts";
 import { formerVotersOfSlice, ownBrokerAddress, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { findVoterAt } from "../../../platform/mqtt/probe-voter.ts";
 import { isInvited } from "../../voter/voter-invitations.ts";
-import { detourFeed, membershipService, namedVotersFeed, votersFeed, votersOnLanFeed } from "../board-services.ts";
+import {
+  detourFeed,
+  membershipService,
+  namedVotersFeed,
+  voterNamesFeed,
+  votersFeed,
+  votersOnLanFeed,
+} from "../board-services.ts";
 import { searchLanForVoters } from "../lan-discovery.ts";
+import { startLinkWay } from "./link-way.ts";
 
 /** How often a board that uses a voter's name tries the voters' own addresses again. */
 const directCheckMs = { usual: 10 * 60_000, metered: 6 * 3_600_000 };
@@ -21,7 +36,7 @@ const pathNotChecked: Fault = {
 };
 
 const needs = { membership: membershipService, voters: votersFeed, votersOnLan: votersOnLanFeed };
-const homeNeeds = { ...needs, named: namedVotersFeed, detour: detourFeed, pods: podsService };
+const homeNeeds = { ...needs, named: namedVotersFeed, names: voterNamesFeed, detour: detourFeed, pods: podsService };
 type Context = ContextFor<typeof homeNeeds>;
 
 /** Connects the board to its voter. Starts after the pods part, so that every reader of messages is ready. */
@@ -29,10 +44,11 @@ export const homePart = definePart({ name: "home", needs: homeNeeds, opensLink: 
 
 export const lanSearchPart = definePart({ name: "lan-search", needs, start: startLanSearch });
 
-function startHome(context: Context): RunningPart {
+async function startHome(context: Context): Promise<RunningPart> {
   const { node, board, desired, link, isConnected, services } = context;
   const own = ownBrokerAddress(board.identity);
   const ownAddress = `${board.identity.address}:${board.identity.ports.mqtt}`;
+  const way = await startLinkWay(context);
   let known = board.identity.voters;
   const connect = () => {
     // Add this voter's own address if it is missing: after an address change, the slice still has the old one.
@@ -59,7 +75,7 @@ function startHome(context: Context): RunningPart {
   const reconcile = () => checkDetour(context);
   const paths = new PartLoop({ name: "voter-path", failure: pathNotChecked, reconcile }, context);
   isConnected.subscribe(() => paths.wake());
-  return combineParts({ stop: () => link.close() }, paths);
+  return combineParts(way, { stop: () => link.close() }, paths);
 }
 
 /**
@@ -67,7 +83,7 @@ function startHome(context: Context): RunningPart {
  * such a link, by trying a name just as a voter starts. It moves to a direct link, which needs no uplink.
  */
 async function checkDetour({ board, link, services, log }: Context): Promise<Outcome> {
-  const { home } = link;
+  const home = link.home?.way.kind === "proxy" ? await resolveHome(link.home) : link.home;
   // Keep the last result while the link is down, because the pods' packets may still flow.
   if (home === undefined) return {};
   const direct = [...services.voters.value, ...services.votersOnLan.value];
@@ -83,6 +99,14 @@ async function checkDetour({ board, link, services, log }: Context): Promise<Out
   if (!isDirect) link.setVoters(services.voters.value, services.votersOnLan.value);
   if (!isDirect || services.detour.value !== undefined) services.detour.send(undefined);
   return {};
+}
+
+/** The proxy has resolved the voter's name. The mesh needs its address, in case the site lets UDP out. */
+function resolveHome(home: HomeVoter): Promise<HomeVoter | undefined> {
+  return lookup(home.address, { family: 4 }).then(
+    ({ address }) => ({ ...home, address }),
+    () => undefined,
+  );
 }
 
 async function hasVoter(brokers: readonly string[], { credentials }: Context["board"]): Promise<boolean> {

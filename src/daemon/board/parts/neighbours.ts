@@ -3,6 +3,7 @@
  * is reported, and the MTU is lowered on a path that loses large packets.
  */
 
+import { describeWay } from "../../../api/link-way.ts";
 import { hostOf } from "../../../lib/endpoint.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Latest } from "../../../lib/feed.ts";
@@ -91,6 +92,7 @@ function tunnelPart(context: Context, counters: Counters): Part {
   const { board, lacksLeader, services, isConnected, clock } = context;
   const { metered } = board.telemetry;
   let asked: ReadonlySet<string> | undefined;
+  let askedWith: string | undefined;
   let suspectSinceMs: number | undefined;
   return {
     name: "tunnel",
@@ -98,14 +100,17 @@ function tunnelPart(context: Context, counters: Counters): Part {
     async reconcile() {
       const sinceMs = suspectSinceMs ?? clock.monotonicMs();
       suspectSinceMs = undefined;
-      if (services.unreachable.value.size === 0 || !isConnected.value) return {};
-      const sight = observeTunnel(context, counters);
+      const fallback = findFallback(context);
+      if ((services.unreachable.value.size === 0 && fallback === undefined) || !isConnected.value) return {};
+      const sight = { ...observeTunnel(context, counters), fallback };
       const fault = judgeTunnel(sight);
       // Sends probes, because a board's reachability is only updated when packets are sent to it.
       const suspects = fault === undefined ? sight.voters : [...sight.voters, ...sight.others];
-      if (asked !== sight.unreachable || (fault !== undefined && !metered))
+      // A site that has opened the link's port may have opened that of the tunnel too.
+      if (asked !== sight.unreachable || askedWith !== fallback || (fault !== undefined && !metered))
         for (const node of suspects) void isPeerReachable(counters.get(node));
       asked = sight.unreachable;
+      askedWith = fallback;
       if (fault === undefined) return {};
       const againMs = metered ? meteredCheckMs : checkMs / 2;
       // Report no fault without a leader. A voter always reaches itself, so only a leader proves that others run.
@@ -114,6 +119,12 @@ function tunnelPart(context: Context, counters: Counters): Part {
       return { faults: metered && clock.monotonicMs() - sinceMs < meteredCheckMs ? [] : [fault], againMs };
     },
   };
+}
+
+/** A board that needs another way to its voter probably has no tunnel either, so it finds out before a pod does. */
+function findFallback({ link }: Context): string | undefined {
+  const way = link.home?.way;
+  return way === undefined || way.kind === "mqttPort" ? undefined : describeWay(way);
 }
 
 function observeTunnel({ board, desired, services }: Context, counters: Counters): TunnelObservation {

@@ -7,7 +7,7 @@ import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annot
 import { reservedBoardPorts } from "../../../api/services/kept-ports.ts";
 import { kubernetesServicePort } from "../../../api/services/kubernetes-service.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import { hostOf } from "../../../lib/endpoint.ts";
+import { hostOf, portOf } from "../../../lib/endpoint.ts";
 import { formatPrefix, includesAddress } from "../../../lib/ipv4.ts";
 import { ApiServerSelector } from "../../../network/api-server-selector.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
@@ -149,7 +149,11 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
     const addresses = order.flatMap((broker) => (inMesh === undefined ? hostOf(broker) : (inMesh.get(broker) ?? [])));
     const detour = context.services.detour.value;
     if (detour !== undefined && inMesh === undefined) addresses.unshift(detour.address);
-    selector.setVoters(addresses.map((address) => ({ address, port: identity.ports.api })));
+    const voters = addresses.map((address) => ({ address, port: identity.ports.api }));
+    const { home } = context.link;
+    if (home?.way.kind === "apiPort" && inMesh === undefined)
+      voters.unshift({ address: home.address, port: portOf(home.way.server) });
+    selector.setVoters(voters);
   };
   context.desired.followSlice(({ objects }) => {
     // Detect a rekey in both ways: the stored slice may predate it, and a board that joined later has no CA chain.

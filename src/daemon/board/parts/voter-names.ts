@@ -8,7 +8,7 @@ import type { MeshNode } from "../../../network/render/mesh.ts";
 import { type ContextFor, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { nodesOfSlice, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { listNamedEndpoints } from "../../../platform/host/voter-names.ts";
-import { namedVotersFeed } from "../board-services.ts";
+import { namedVotersFeed, voterNamesFeed } from "../board-services.ts";
 
 /** The most names that a board tries for each voter. A name that leads nowhere delays the next attempt by 2 s. */
 const namesMax = 4;
@@ -20,7 +20,7 @@ const notSaved: Fault = {
   condition: "Degraded",
 };
 
-const needs = { named: namedVotersFeed };
+const needs = { named: namedVotersFeed, names: voterNamesFeed };
 
 export const voterNamesPart = definePart({ name: "voter-names", needs, start: startVoterNames });
 
@@ -29,31 +29,35 @@ async function startVoterNames(context: ContextFor<typeof needs>): Promise<Runni
   const { directory, identity, telemetry } = board;
   if (identity.sharedBroker !== undefined) return { stop() {} };
 
-  const own = telemetry.serverNames.join(",").toLowerCase();
+  // Boards of earlier releases skip the names with a port, so each of them is also listed without.
+  const own = [...telemetry.serverNames, ...(telemetry.forwardedServers ?? [])].join(",").toLowerCase();
   const reported = desired.slice.value.view.node(node)?.metadata.annotations?.[serverNamesAnnotation] ?? "";
   if (own !== "" || reported !== "") reporter.node.annotate({ [serverNamesAnnotation]: own });
 
-  let names = await directory.readVoterNames();
+  const { names } = services;
+  names.send(await directory.readVoterNames());
   const reconcile = async () => {
-    await directory.writeVoterNames(names);
+    await directory.writeVoterNames(names.value);
     return {};
   };
   const saving = new PartLoop({ name: "voter-names", failure: notSaved, reconcile }, context);
-  const publish = () => services.named.send(listNamedEndpoints(names, identity.ports.mqtt));
+  names.subscribe(() => saving.wake());
+  const publish = () => services.named.send(listNamedEndpoints(names.value, identity.ports.mqtt));
   publish();
   desired.followSlice(({ objects }) => {
     const voters = new Set(votersOfSlice(objects).map((voter) => voter.node));
     const ofVoters = objects.filter(({ kind, metadata }) => kind === "Node" && voters.has(metadata.name));
     const announced = nodesOfSlice(ofVoters).flatMap(readAnnouncedNames).sort();
-    if (voters.size === 0 || sameJson(announced, names.announced)) return;
-    names = { ...names, announced };
+    if (voters.size === 0 || sameJson(announced, names.value.announced)) return;
+    names.send({ ...names.value, announced });
     publish();
-    saving.wake();
   });
   return saving;
 }
 
 function readAnnouncedNames({ metadata }: MeshNode): readonly string[] {
   const names = metadata.annotations?.[serverNamesAnnotation]?.split(",") ?? [];
-  return names.filter((name) => parseEndpoint(`${name}:1`) !== undefined).slice(0, namesMax);
+  const hosts = names.filter((name) => parseEndpoint(`${name}:1`) !== undefined).slice(0, namesMax);
+  const forwarded = names.filter((name) => hosts.includes(parseEndpoint(name)?.host ?? ""));
+  return [...hosts, ...forwarded.slice(0, namesMax)];
 }

@@ -1,21 +1,19 @@
 /** Sends API requests over HTTPS, and accepts answers only from a voter of the fleet. */
+
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { Agent, request as httpsRequest } from "node:https";
+import { request as httpsRequest } from "node:https";
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../../api/exchange.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
 import { readJsonLines } from "../../../protocol/json-lines.ts";
-import { identityOf } from "../../pki/peer-identity.ts";
-import { serverCertificateError } from "./server-certificate-error.ts";
+import { describeInspection, findProxyWay, ProxyError } from "../network/proxy-tunnel.ts";
+import { isForeignCertificate, serverCertificateError } from "./server-certificate-error.ts";
+import { VoterAgent, type VoterAgentOptions } from "./voter-agent.ts";
 
-export interface HttpsTransportOptions {
+export interface HttpsTransportOptions extends VoterAgentOptions {
   /** The voter's API address, such as `10.99.0.1:6443`. */
   readonly server: string;
-  readonly caPem: string;
-  /** The client certificate; absent for a board that has none yet. */
-  readonly certificatePem?: string;
-  readonly keyPem?: string;
   /** A bearer token, sent with each request. */
   readonly token?: string;
   /** Called when the server refuses the certificate. Resolves with a newer one for the same key, if there is one. */
@@ -32,12 +30,12 @@ const bodyBytesMax = 64 * 1_024 * 1_024;
 export class HttpsTransport implements ApiTransport {
   readonly #server: string;
   #options: HttpsTransportOptions;
-  #agent: Agent;
+  #agent: VoterAgent;
 
   constructor(options: HttpsTransportOptions) {
     this.#server = options.server;
     this.#options = options;
-    this.#agent = createAgent(options);
+    this.#agent = new VoterAgent(options, { keepAlive: true });
   }
 
   async request(request: ApiRequest, signal?: AbortSignal): Promise<ApiReply> {
@@ -107,7 +105,7 @@ export class HttpsTransport implements ApiTransport {
     response.destroy();
     if (certificatePem !== this.#options.certificatePem) {
       this.#options = { ...this.#options, certificatePem };
-      this.#agent = createAgent(this.#options);
+      this.#agent = new VoterAgent(this.#options, { keepAlive: true });
     }
     return this.#sendOnce(request, signal, timeoutMs);
   }
@@ -139,6 +137,9 @@ export class HttpsTransport implements ApiTransport {
       return response;
     } catch (cause) {
       signal?.throwIfAborted();
+      if (cause instanceof ProxyError) throw new FleetUnreachableError(cause.message, { cause });
+      const way = this.#options.isProxied && isForeignCertificate(cause) ? findProxyWay(this.#server) : undefined;
+      if (way !== undefined) throw new FleetUnreachableError(describeInspection(way), { cause });
       const refused = serverCertificateError(this.#server, cause);
       if (refused !== undefined) throw refused;
       throw new FleetUnreachableError(
@@ -163,18 +164,6 @@ export class HttpsTransport implements ApiTransport {
       return text;
     }
   }
-}
-
-function createAgent({ caPem, certificatePem, keyPem }: HttpsTransportOptions): Agent {
-  return new Agent({
-    keepAlive: true,
-    ca: caPem,
-    ...(certificatePem === undefined ? {} : { cert: certificatePem }),
-    ...(keyPem === undefined ? {} : { key: keyPem }),
-    // The fleet's CA also signs plain boards, so check that the server is a voter. Its address does not matter.
-    checkServerIdentity: (_host, certificate) =>
-      identityOf(certificate)?.voterId === undefined ? new Error("it is not a voter of the fleet") : undefined,
-  });
 }
 
 /** Parses `Warning` headers (RFC 7234), such as `299 - "unknown field \"spec.foo\""`. */

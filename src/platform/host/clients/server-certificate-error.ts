@@ -5,8 +5,13 @@ const codes = [
   "SELF_SIGNED_CERT_IN_CHAIN",
   "DEPTH_ZERO_SELF_SIGNED_CERT",
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
+  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
   "CERT_SIGNATURE_FAILURE",
 ];
+
+export function isForeignCertificate(thrown: unknown): boolean {
+  return codes.some((code) => hasErrorCode(thrown, code));
+}
 
 /** Creates the error for an unknown CA or an expired certificate; undefined if the connection failed for another reason. */
 export function serverCertificateError(server: string, cause: unknown): FleetUnreachableError | undefined {
@@ -16,7 +21,7 @@ export function serverCertificateError(server: string, cause: unknown): FleetUnr
       { cause },
     );
   }
-  if (!codes.some((code) => hasErrorCode(cause, code))) return undefined;
+  if (!isForeignCertificate(cause)) return undefined;
   return new FleetUnreachableError(
     `${server} has a certificate of an unknown CA, so it belongs to another fleet, or the fleet was rekeyed: check the address, or get a new kubeconfig from \`bramble access grant\` on a voter`,
     { cause },

@@ -1,6 +1,7 @@
 /** Finds the dashboard's address. Pure. */
 
 import { serverNamesAnnotation } from "../../../../api/mesh-annotations.ts";
+import { parseEndpoint } from "../../../../lib/endpoint.ts";
 import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
 
 /**
@@ -20,5 +21,7 @@ export function findDashboardUrl(
     ...voters.map(({ status }) => status.addresses?.find(({ type }) => type === "InternalIP")?.address),
   ];
   const host = hosts.find((each) => /^[a-z0-9.-]{1,253}$/i.test(each ?? "")) ?? own.address;
-  return `https://${host}:${own.port}/dashboard/`;
+  const names = voters.flatMap(({ metadata }) => metadata.annotations?.[serverNamesAnnotation]?.split(",") ?? []);
+  const forwarded = names.find((name) => parseEndpoint(name)?.host === host);
+  return `https://${forwarded ?? `${host}:${own.port}`}/dashboard/`;
 }

@@ -156,4 +156,17 @@ describe("a link", () => {
     );
     expect(url).toBe(`https://${host}:7443/dashboard/`);
   });
+
+  it("has the port that the voter's name carries", () => {
+    const annotations = { "bramble.io/server-names": "home.example.org,home.example.org:443" };
+    const url = findDashboardUrl(
+      { address: "10.0.0.9", port: 7443, serverNames: [] },
+      {
+        nodes: [makeNode("b1", { metadata: { annotations } })],
+        isVoter: () => true,
+        presence: () => ({ state: "online" }),
+      },
+    );
+    expect(url).toBe("https://home.example.org:443/dashboard/");
+  });
 });
